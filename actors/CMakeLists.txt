@@ -17,7 +17,7 @@ target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
 
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
 add_library(waybill_figures STATIC
-  figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/metrics_text.cpp
+  figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/partitions_page.cpp figures/metrics_text.cpp
   figures/partition_figures.cpp figures/publish_times.cpp figures/topic_sums.cpp)
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 

@@ -268,8 +268,8 @@ result<void> node_config::check(const node_settings& values, const places& set_a
       http && !http->is_loopback() && !values.net.allow_insecure)
     return refused(
         "http.listen = " + to_string(*http) + where(set_at, "http.listen") +
-        " can be reached from other machines, and is refused: without TLS nothing listens beyond "
-        "loopback, unless net.allow-insecure = true.");
+        " can be reached from other machines, and is refused: http.probe-listen serves them health "
+        "and metrics; http.listen does so only with net.allow-insecure = true.");
   if (values.net.listen.is_loopback())
     return {};
   std::string missing;

@@ -173,26 +173,40 @@ option listen(std::string_view key, std::string_view says, Place place) {
   return made;
 }
 
-option http_listen() {
+/// An address that may be empty.
+template <class Place>
+option optional_listen(std::string_view key, std::string_view says, Place place) {
   option made{
-      "http.listen",
+      key,
       {},
       "HOST:PORT, such as 127.0.0.1:7413 or [::1]:7413, where port 0 is any free one; or an empty "
       "text",
-      "Where health and metrics are served over HTTP; empty: nowhere.",
+      says,
       {},
       {},
       {},
       {}};
-  made.read = [](const node_settings& from) {
-    return setting_value{from.http.listen ? to_string(*from.http.listen) : std::string{}};
+  made.read = [place](const node_settings& from) {
+    return setting_value{place(from) ? to_string(*place(from)) : std::string{}};
   };
-  made.write = [](node_settings& to, const setting_value& value) {
+  made.write = [place](node_settings& to, const setting_value& value) {
     const auto& text = std::get<std::string>(value);
     auto address = parse_listen_address(text);
     if (!address && !text.empty())
       return false;
-    to.http.listen = std::move(address);
+    place(to) = std::move(address);
+    return true;
+  };
+  return made;
+}
+
+option http_listen() {
+  auto made = optional_listen(
+      "http.listen", "Where health and metrics are served over HTTP; empty: nowhere.",
+      [](auto& in) -> auto& { return in.http.listen; });
+  made.write = [write = made.write](node_settings& to, const setting_value& value) {
+    if (!write(to, value))
+      return false;
     to.http.is_asked_for = true;
     return true;
   };
@@ -321,6 +335,11 @@ option max_threads() {
 
 void add_http(std::vector<option>& to) {
   to.push_back(http_listen());
+  to.push_back(optional_listen(
+      "http.probe-listen",
+      "Where health and metrics alone are served, to other machines too: whoever reaches it reads "
+      "the names of topics and groups; empty: nowhere.",
+      [](auto& in) -> auto& { return in.http.probe_listen; }));
   const auto are_hosts = [](const std::string& text) {
     return std::ranges::all_of(text, [](char c) {
       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||

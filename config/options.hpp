@@ -56,6 +56,7 @@ struct node_settings {
     std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: nothing is served so
     bool is_asked_for = false; ///< it was set: then a port that is taken is an error
     std::string hosts;         ///< names, with commas between
+    std::optional<listen_address> probe_listen; ///< for probes and metrics alone; none: nowhere
   } http;
   struct {
     std::string policy = "handover"; ///< or CAF's own: sharing, stealing

@@ -17,17 +17,24 @@ wall_time now() {
 void figures_board::confirmed(std::string_view topic, std::uint32_t partition, message_offset first,
                               microseconds took) {
   confirms_.add(took);
-  const auto bucket = bucket_of<quick_ends>(took);
-  const auto at = now();
-  const auto last = exampled_[bucket].load(std::memory_order_relaxed);
-  if (at.time_since_epoch() - milliseconds{last} < example_again)
+  example(stage::confirm, topic, partition, first, took, now());
+}
+
+void figures_board::example(stage until, std::string_view topic, std::uint32_t partition,
+                            message_offset which, microseconds took, wall_time at) {
+  took = std::max(took, microseconds{0});
+  const auto kind = static_cast<std::size_t>(until);
+  const auto bucket =
+      until == stage::confirm ? bucket_of<quick_ends>(took) : bucket_of<slow_ends>(took);
+  auto& last = exampled_[kind][bucket];
+  if (at.time_since_epoch() - milliseconds{last.load(std::memory_order_relaxed)} < example_again)
     return;
-  exampled_[bucket].store(at.time_since_epoch().count(), std::memory_order_relaxed);
-  auto id = message_id(topic, partition, first);
+  last.store(at.time_since_epoch().count(), std::memory_order_relaxed);
+  auto id = message_id(topic, partition, which);
   if (id.size() > example_bytes_max)
     return;
   const std::lock_guard lock{guard_};
-  others_.slow_confirms[bucket] = slow_example{std::move(id), took, at};
+  others_.examples[kind][bucket] = slow_example{std::move(id), took, at};
 }
 
 /// Whoever raises one again tells more of the same.

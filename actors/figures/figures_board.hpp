@@ -41,7 +41,14 @@ struct slow_example {
   microseconds took{};
   wall_time at{};
 };
+/// By bucket; a histogram with fewer buckets leaves the last ones empty.
 using slow_examples = std::array<std::optional<slow_example>, quick_histogram::size>;
+static_assert(slow_histogram::size <= quick_histogram::size);
+
+/// The durations whose buckets name a message: until it was confirmed, delivered, settled.
+enum class stage : std::uint8_t { confirm, delivery, settle };
+template <class Each>
+using by_stage = std::array<Each, 3>;
 
 enum class audit_verdict : std::uint8_t { balance, differ, unread };
 inline constexpr std::array<std::string_view, 3> verdict_names{"balance", "differ", "unread"};
@@ -67,7 +74,7 @@ struct board_view {
   std::map<std::string, peer_figures> peers;
   std::optional<disk_figures> disk; ///< none: the store is being opened
   std::map<std::pair<std::string, unsigned>, std::uint64_t> http_requests; ///< by route and status
-  slow_examples slow_confirms;
+  by_stage<slow_examples> examples;
 };
 
 /// One of something that is counted, for as long as this lives.
@@ -96,6 +103,8 @@ public:
 
   // ---- Counted as it happens.
   shared_histogram syncs;                    ///< synced writes of the journal
+  shared_histogram http_answers;             ///< from a request until its answer was there
+  std::atomic<std::uint64_t> lost{0};        ///< messages that the lists of losses name
   std::atomic<std::uint64_t> connections{0}; ///< of clients
   std::atomic<std::uint64_t> http_connections{0};
   std::atomic<std::uint64_t> producers{0}, consumers{0}; ///< sessions
@@ -110,6 +119,10 @@ public:
   /// A batch was confirmed to its producer, its first message so long after it came.
   void confirmed(std::string_view topic, std::uint32_t partition, message_offset first,
                  microseconds took);
+  /// This message took so long. One in ten seconds is kept for each bucket; the others cost a
+  /// comparison.
+  void example(stage until, std::string_view topic, std::uint32_t partition, message_offset which,
+               microseconds took, wall_time at);
   [[nodiscard]] quick_histogram confirms() const noexcept { return confirms_.read(); }
 
   // ---- Told now and then.
@@ -143,8 +156,8 @@ private:
   void end(const place_key& where);
 
   shared_histogram confirms_;
-  std::array<std::atomic<std::int64_t>, quick_histogram::size>
-      exampled_{};           ///< when, in milliseconds
+  /// When each bucket got its example, in milliseconds.
+  by_stage<std::array<std::atomic<std::int64_t>, quick_histogram::size>> exampled_{};
   mutable std::mutex guard_; ///< of the rest; never held for longer than it takes to copy
   std::map<place_key, place> led_;
   std::map<std::pair<std::string, std::string>, alarm_level> alarms_; ///< by name and subject

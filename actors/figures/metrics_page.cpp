@@ -9,9 +9,6 @@ namespace waybill {
 
 namespace {
 
-/// Ages do not go on the wire: a time that stands can be subtracted from any clock.
-microseconds since_1970(wall_time at) { return at.time_since_epoch(); }
-
 class page {
   using enum metric_kind;
 
@@ -92,10 +89,14 @@ private:
         sums_.left_out);
   }
 
+  [[nodiscard]] const slow_examples* examples_of(stage until) const {
+    return &now_.examples[static_cast<std::size_t>(until)];
+  }
+
   void durations() {
     to_.begin("waybill_confirm_duration_seconds", histogram,
               "From a batch's arrival until its producer was sent the receipts.");
-    to_.add({}, board_.confirms(), &now_.slow_confirms);
+    to_.add({}, board_.confirms(), examples_of(stage::confirm));
     to_.begin(
         "waybill_commit_duration_seconds", histogram,
         "From an entry's beginning until the leader's disk had it, and until it was committed.");
@@ -103,10 +104,10 @@ private:
     to_.add(label("until", "committed"), sums_.took.committed);
     to_.begin("waybill_delivery_duration_seconds", histogram,
               "From a message's arrival until a group first got it.");
-    to_.add({}, sums_.took.delivered);
+    to_.add({}, sums_.took.delivered, examples_of(stage::delivery));
     to_.begin("waybill_settle_duration_seconds", histogram,
               "From a message's arrival until a group's acknowledgement was committed.");
-    to_.add({}, sums_.took.settled);
+    to_.add({}, sums_.took.settled, examples_of(stage::settle));
   }
 
   void deliveries() {
@@ -235,6 +236,8 @@ private:
               "Of the partitions led here: when the books were checked that wait for it longest.");
     if (sums_.oldest_check != wall_time{})
       to_.add({}, since_1970(sums_.oldest_check));
+    one("waybill_messages_lost", gauge, "Messages that this node's lists of losses name.",
+        board_.lost.load());
   }
 
   void clients() {
@@ -272,6 +275,9 @@ private:
     for (const auto& [what, times] : now_.http_requests)
       to_.add(label("route", what.first) + ',' + label("status", std::to_string(what.second)),
               times);
+    to_.begin("waybill_http_duration_seconds", histogram,
+              "From a request over HTTP until its answer was there.");
+    to_.add({}, board_.http_answers.read());
     one("waybill_scrape_duration_seconds", gauge, "How long it took to write the last such page.",
         microseconds{board_.page_took.load()});
   }

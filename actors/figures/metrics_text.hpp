@@ -18,6 +18,9 @@ enum class metric_kind : std::uint8_t { counter, gauge, histogram };
 /// `name="value"`, with the value's quotes, backslashes and line ends escaped.
 [[nodiscard]] std::string label(std::string_view name, std::string_view value);
 
+/// Ages do not go on the wire: a time that stands can be subtracted from any clock.
+[[nodiscard]] inline microseconds since_1970(wall_time at) { return at.time_since_epoch(); }
+
 class metrics_text {
 public:
   /// @param bytes how large it will become, about

@@ -26,12 +26,20 @@ void lost_lists::look() {
   }
 }
 
+std::uint64_t lost_lists::messages() const {
+  std::uint64_t all = 0;
+  for (const auto& [name, each] : lists_)
+    all += each.messages;
+  return all;
+}
+
 /// Further losses are news, though an alarm stands for the first.
 void lost_lists::read(const lost_file& which, list& known) {
   auto found = lost_list::of_file(which.name);
   if (!found)
     return; // a person's own file, or a list that was renamed: it is dealt with
   const auto whole = data_.read_lost(which, [&found](std::string_view line) { found->read(line); });
+  known.messages = found->count();
   take_back(known, "its list has changed");
   if (whole && found->empty())
     return;

@@ -21,10 +21,13 @@ public:
   /// Now and then, not where anybody waits: reads a folder, and what is new in it. A list that
   /// changes is read when it has not grown since the last look.
   void look();
+  /// How many messages the lists name that were read.
+  [[nodiscard]] std::uint64_t messages() const;
 
 private:
   struct list {
     std::uint64_t bytes = 0;
+    std::uint64_t messages = 0;
     bool is_read = false;
     std::optional<alarm_report> alarm; ///< that stands
   };

@@ -122,6 +122,7 @@ struct storage_reader_state {
 
   void look_at_lists() {
     lists->look();
+    node->figures->lost = lists->messages();
     self->delayed_send(self, look_at_lists_again, atom::looked_v);
   }
 

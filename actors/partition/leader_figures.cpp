@@ -100,6 +100,10 @@ void partition_leader_state::count_delivered(consumer_id who, const chunks& what
     const auto first = static_cast<std::uint64_t>(
         std::ranges::count(each.messages, std::uint32_t{1}, &chunk::message::attempt));
     figures->tally.delivered(who, each.published, first, each.messages.size() - first, now.wall);
+    if (first > 0 && each.messages.front().attempt == 1)
+      args.node->figures->example(stage::delivery, args.topic, each.partition,
+                                  each.messages.front().offset, now.wall - each.published,
+                                  now.wall);
   }
 }
 
@@ -109,6 +113,11 @@ void partition_leader_state::count_settled(const delivery_record& record) {
   const auto now = now_of(*self).wall;
   for (const auto& changes : record.groups) {
     figures->tally.settled(changes.acked, now);
+    if (!changes.acked.empty())
+      if (const auto oldest = changes.acked.front().first;
+          const auto published = figures->tally.times().of(oldest))
+        args.node->figures->example(stage::settle, args.topic, args.partition.number, oldest,
+                                    now - *published, now);
     for (const auto& each : changes.failed)
       figures->tally.failed(changes.group, each.why);
   }

@@ -101,16 +101,20 @@ void lost_list::read(std::string_view line) {
     beyond_ += (beyond_.empty() ? "" : "; ") + std::string{line.substr(beyond + 2)};
 }
 
+std::uint64_t lost_list::count() const {
+  auto all = unknown_.count();
+  for (const auto& [written, offsets] : known_)
+    all += offsets.count();
+  return all;
+}
+
 std::string lost_list::in_words() const {
-  auto count = unknown_.count();
   auto all = unknown_;
-  for (const auto& [written, offsets] : known_) {
-    count += offsets.count();
+  for (const auto& [written, offsets] : known_)
     all.unite(offsets);
-  }
   if (all.empty())
     return "no messages";
-  return std::to_string(count) + (count == 1 ? " message, offset " : " messages, offsets ") +
+  return std::to_string(count()) + (count() == 1 ? " message, offset " : " messages, offsets ") +
          offsets_text({all.first(), all.end()});
 }
 

@@ -43,6 +43,8 @@ public:
   void read(std::string_view line);
 
   [[nodiscard]] bool empty() const { return known_.empty() && unknown_.empty() && beyond_.empty(); }
+  /// Messages with a receipt or without. Of what lies beyond a log's end nobody knows a number.
+  [[nodiscard]] std::uint64_t count() const;
   /// `3 messages, offsets 5 to 7`: all of them, with a receipt or without.
   [[nodiscard]] std::string in_words() const;
   /// @param path where the list is; empty: the disk has not taken it

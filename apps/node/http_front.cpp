@@ -2,13 +2,16 @@
 #include "apps/node/http_front.hpp"
 
 #include "actors/figures/metrics_page.hpp"
+#include "actors/figures/partitions_page.hpp"
 #include "actors/figures/stop_survey.hpp"
 #include "actors/limit_gauge.hpp"
 #include "apps/waybilld/watchdog.hpp"
 #include "net/http/host_names.hpp"
 #include "net/http/http_server.hpp"
 
+#include <algorithm>
 #include <array>
+#include <map>
 #include <mutex>
 #include <utility>
 
@@ -29,6 +32,30 @@ using http::answerer;
 
 answer text(unsigned status, std::string what) { return {status, shared_bytes{std::move(what)}}; }
 
+text_form form_for(const http::request& what) {
+  return what.accept.find("application/openmetrics-text") == std::string::npos
+             ? text_form::prometheus
+             : text_form::open_metrics;
+}
+
+answer metrics_answer(shared_bytes page, text_form form) {
+  return {200, std::move(page),
+          form == text_form::open_metrics
+              ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
+              : "text/plain; version=0.0.4; charset=utf-8"};
+}
+
+/// A name has no letter that an address would have to escape.
+answer partitions_of(const figures_board& figures, const http::request& what) {
+  constexpr std::string_view key = "topic=";
+  const std::string_view query = what.query;
+  if (!query.starts_with(key) || !is_valid_name(query.substr(key.size())))
+    return text(400, "Name one topic, and nothing else: /metrics/partitions?topic=orders\n");
+  const auto form = form_for(what);
+  return metrics_answer(shared_bytes{partitions_page(figures, query.substr(key.size()), form)},
+                        form);
+}
+
 /// The metrics as they were written last, in each form.
 class pages {
 public:
@@ -36,22 +63,17 @@ public:
       : frame_{config.bounds(), version_text().substr(version_text().find(' ') + 1), {}},
         figures_{std::move(figures)} {}
 
-  answer get(const std::string& accept) {
-    const bool is_open = accept.find("application/openmetrics-text") != std::string::npos;
-    auto& page = written_[is_open ? 1 : 0];
+  answer get(text_form form) {
+    auto& page = written_[static_cast<std::size_t>(form)];
     const auto now = std::chrono::steady_clock::now();
     if (page.body.size() == 0 || now - page.at >= page_lasts) {
       frame_.used = read_process_figures();
       frame_.bytes = page.body.size() + page.body.size() / 8;
-      page = {shared_bytes{metrics_page(*figures_, frame_,
-                                        is_open ? text_form::open_metrics : text_form::prometheus)},
-              now};
+      page = {shared_bytes{metrics_page(*figures_, frame_, form)}, now};
       figures_->page_took =
           std::chrono::duration_cast<microseconds>(std::chrono::steady_clock::now() - now).count();
     }
-    return {200, page.body,
-            is_open ? "application/openmetrics-text; version=1.0.0; charset=utf-8"
-                    : "text/plain; version=0.0.4; charset=utf-8"};
+    return metrics_answer(page.body, form);
   }
 
 private:
@@ -66,7 +88,7 @@ private:
 
 } // namespace
 
-/// Shared with the server's thread, which may outlive all else if it hangs.
+/// Shared with the servers' threads, which may outlive all else if they hang.
 struct front_state : std::enable_shared_from_this<front_state> {
   enum class phase : std::uint8_t { opening, recovering, serving, stopping };
 
@@ -85,9 +107,10 @@ struct front_state : std::enable_shared_from_this<front_state> {
   context_ptr node;
   std::vector<answerer> asking; ///< whether the node can be stopped
 
-  // The server's thread alone.
+  std::mutex serving; ///< of the next four; taken before `guard`
   pages metrics;
   limit_gauge connections, topics;
+  std::map<std::string, std::uint64_t> open; ///< connections, by the setting that has the address
 
   alarm_way way() {
     return [this](alarm_report report) {
@@ -152,15 +175,29 @@ struct front_state : std::enable_shared_from_this<front_state> {
       then(told);
   }
 
-  answer page(const std::string& accept) {
+  answer page(text_form form) {
+    const std::lock_guard lock{serving};
     topics.look(figures->led().topics);
-    return metrics.get(accept);
+    return metrics.get(form);
+  }
+
+  /// Each server has the whole limit: who fills the one keeps no probe from the other.
+  void count_connections(const std::string& key, std::uint64_t now_open) {
+    const std::lock_guard lock{serving};
+    open[key] = now_open;
+    std::uint64_t all = 0, most = 0;
+    for (const auto& [whose, count] : open) {
+      all += count;
+      most = std::max(most, count);
+    }
+    figures->http_connections = all;
+    connections.look(most);
   }
 };
 
 struct http_front::impl {
   std::shared_ptr<front_state> state;
-  std::unique_ptr<http::http_server> server;
+  std::vector<std::unique_ptr<http::http_server>> servers;
   std::unique_ptr<watchdog> watching{};
   std::unique_ptr<standing_alarm> silent{}; ///< the watchdog's
   bool hung = false;                        ///< likewise: when it looked last
@@ -172,7 +209,8 @@ struct http_front::impl {
       const std::lock_guard lock{state->guard};
       state->trouble = found ? std::string{} : found.error().detail;
     }
-    const bool hangs = !server->answers(http_patience);
+    const bool hangs = !std::ranges::all_of(
+        servers, [](const auto& each) { return each->answers(http_patience); });
     const bool hangs_still = std::exchange(hung, hangs) && hangs; // once may be a busy machine
     if (hangs_still && !silent->is_raised())
       silent->raise("health and metrics are not served any more: what serves HTTP has not answered "
@@ -192,8 +230,37 @@ static std::vector<http::route> routes_of(const std::shared_ptr<front_state>& st
       {"/health/can-stop",
        [state](const http::request&, const answerer& then) { state->can_stop(then); }},
       {"/metrics", [state](const http::request& what,
-                           const answerer& then) { then(state->page(what.accept)); }},
+                           const answerer& then) { then(state->page(form_for(what))); }},
+      {"/metrics/partitions",
+       [state](const http::request& what, const answerer& then) {
+         then(partitions_of(*state->figures, what));
+       }},
   };
+}
+
+/// @param key the setting that has `address`
+static result<std::unique_ptr<http::http_server>>
+serve_at(const std::string& key, listen_address address, const node_config& config,
+         const std::shared_ptr<front_state>& state,
+         const std::function<void(log_level, const std::string&)>& log) {
+  http::server_options options;
+  options.key = key;
+  options.listen = to_string(address);
+  options.names = http::host_names(config.values().http.hosts + "," + address.host);
+  options.limits = config.bounds().http;
+  options.routes = routes_of(state);
+  options.log = [log](const std::string& line) { log(log_level::info, line); };
+  options.connections = [state, key](std::uint64_t open) { state->count_connections(key, open); };
+  options.answered = [state](const std::string& route, unsigned status) {
+    state->figures->answered(route, status);
+  };
+  options.took = [state](microseconds span) { state->figures->http_answers.add(span); };
+  auto started = http::http_server::start(std::move(options));
+  if (started) {
+    address.port = (*started)->port();
+    log(log_level::info, "health and metrics are served at http://" + to_string(address));
+  }
+  return started;
 }
 
 http_front::http_front(std::unique_ptr<impl> started) : impl_{std::move(started)} {}
@@ -202,35 +269,26 @@ result<std::unique_ptr<http_front>>
 http_front::start(const node_config& config, std::shared_ptr<figures_board> figures,
                   std::function<void(log_level, const std::string&)> log) {
   const auto& settings = config.values().http;
-  if (!settings.listen)
-    return std::unique_ptr<http_front>{};
-  const auto state = std::make_shared<front_state>(config, figures);
-  http::server_options options;
-  options.listen = to_string(*settings.listen);
-  options.names = http::host_names(settings.hosts + "," + settings.listen->host);
-  options.limits = config.bounds().http;
-  options.routes = routes_of(state);
-  options.log = [log](const std::string& line) { log(log_level::info, line); };
-  options.connections = [state](std::uint64_t open) {
-    state->figures->http_connections = open;
-    state->connections.look(open);
-  };
-  options.answered = [state](const std::string& route, unsigned status) {
-    state->figures->answered(route, status);
-  };
-  auto started = http::http_server::start(std::move(options));
-  if (!started && settings.is_asked_for)
-    return started.error();
-  if (!started) {
-    log(log_level::info, "health and metrics are not served: " + started.error().detail +
-                             " Set http.listen to another port");
-    return std::unique_ptr<http_front>{};
+  auto made = std::make_unique<impl>(impl{std::make_shared<front_state>(config, figures), {}});
+  if (settings.probe_listen) {
+    auto started = serve_at("http.probe-listen", *settings.probe_listen, config, made->state, log);
+    if (!started)
+      return started.error();
+    made->servers.push_back(*std::move(started));
   }
-  auto address = *settings.listen;
-  address.port = (*started)->port();
-  log(log_level::info, "health and metrics are served at http://" + to_string(address));
-  return std::unique_ptr<http_front>{
-      new http_front{std::make_unique<impl>(impl{state, *std::move(started)})}};
+  if (settings.listen) {
+    auto started = serve_at("http.listen", *settings.listen, config, made->state, log);
+    if (started)
+      made->servers.push_back(*std::move(started));
+    else if (settings.is_asked_for)
+      return started.error();
+    else if (made->servers.empty())
+      log(log_level::info, "health and metrics are not served: " + started.error().detail +
+                               " Set http.listen to another port");
+  }
+  if (made->servers.empty())
+    return std::unique_ptr<http_front>{};
+  return std::unique_ptr<http_front>{new http_front{std::move(made)}};
 }
 
 http_front::~http_front() { stops(); }

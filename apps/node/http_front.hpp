@@ -14,8 +14,8 @@ namespace waybill {
 class http_front {
 public:
   /// @returns null where nothing is to be served, and where the port is taken that nobody asked
-  /// for: the
-  ///   log says so. @errors `bad_argument`: `http.listen` cannot be listened on
+  ///   for: the log says so
+  /// @errors `bad_argument`: `http.listen` or `http.probe-listen` cannot be listened on
   [[nodiscard]] static result<std::unique_ptr<http_front>>
   start(const node_config& config, std::shared_ptr<figures_board> figures,
         std::function<void(log_level, const std::string&)> log);

@@ -47,7 +47,7 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
       listener = address->listen();
       bound = static_cast<std::uint16_t>(listener->getPort());
     } catch (const kj::Exception& e) {
-      started.set_value(cannot_listen("http.listen", options.listen, e));
+      started.set_value(cannot_listen(options.key, options.listen, e));
       return;
     }
     site served{options, out, *timer};

@@ -28,6 +28,9 @@ struct server_options {
   std::function<void(std::uint64_t)> connections;
   /// A request was answered. `route`: its path, or `other`.
   std::function<void(const std::string& route, unsigned status)> answered;
+  /// How long a route took to have its answer.
+  std::function<void(std::chrono::microseconds)> took = [](std::chrono::microseconds) {};
+  std::string key = "http.listen"; ///< the setting that has `listen`, for an error
 };
 
 /// `GET` and `HEAD` alone. Bounds: `http.connections-max`; who sends or reads too slowly is cut

@@ -86,7 +86,10 @@ kj::Promise<void> site::request(kj::HttpMethod method, kj::StringPtr url,
   KJ_IF_MAYBE (accept, headers.get(accept_))
     what.accept = accept->cStr();
   const auto how = method == kj::HttpMethod::HEAD ? sends_body::no : sends_body::yes;
-  return ask(*found, what).then([this, &response, found, how](answer&& told) {
+  const auto asked = std::chrono::steady_clock::now();
+  return ask(*found, what).then([this, &response, found, how, asked](answer&& told) {
+    options_.took(std::chrono::duration_cast<std::chrono::microseconds>(
+        std::chrono::steady_clock::now() - asked));
     options_.answered(found->path, told.status);
     return send(response, kj::mv(told), how);
   });

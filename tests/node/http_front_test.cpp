@@ -109,6 +109,22 @@ TEST_CASE("a port that was asked for must be free, and the usual one need not") 
   CHECK(refused.error().detail.find(taken + " (http.listen)") != std::string::npos);
 }
 
+TEST_CASE("probes may be served to other machines, and their port must be free") {
+  node_config config;
+  const std::vector<std::string> flags{"--http.probe-listen=*:7414"};
+  CHECK(config.read(flags));
+
+  fault_env env, other;
+  hosted_node first{{.env = &env, .flags = {"--http.listen=", "--http.probe-listen=127.0.0.1:0"}}};
+  first.start();
+  CHECK(ask_http(first.http_port(), "GET /health/ready").status == 200);
+  const auto taken = "127.0.0.1:" + std::to_string(first.http_port());
+  hosted_node second{{.env = &other, .flags = {anywhere, "--http.probe-listen=" + taken}}};
+  const auto refused = second.try_start();
+  REQUIRE_FALSE(refused);
+  CHECK(refused.error().detail.find(taken + " (http.probe-listen)") != std::string::npos);
+}
+
 TEST_CASE("what serves HTTP may hang, and holds up no stop") {
   node_config config;
   const std::vector<std::string> flags{"--node.data-dir=/data/node", anywhere,

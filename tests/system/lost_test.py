@@ -188,10 +188,14 @@ def a_loss_stands(cli, node, work):
              "1 message, offset 41" in alarm["detail"] and str(kept) in alarm["detail"] and
              "remove that file" in alarm["advice"], alarm)
         node.stop()
+    http = f"127.0.0.1:{programs.free_port()}"
+    node.command.append(f"--http.probe-listen={http}")
     node.start()
     until("it stands", lambda: loss_alarms(cli))
+    until("it is counted", lambda: "\nwaybill_messages_lost 1\n" in programs.ask_http(http, "/metrics")[1])
     kept.rename(kept.with_suffix(".done"))
     until("it is over when the list is gone", lambda: not loss_alarms(cli))
+    until("and counted no more", lambda: "\nwaybill_messages_lost 0\n" in programs.ask_http(http, "/metrics")[1])
     node.stop()
     say("a loss is an alarm until its list is removed, also over restarts")
 

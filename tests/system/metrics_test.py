@@ -66,9 +66,27 @@ def a_node_says_how_it_is(address: str) -> str:
     status, said = ask_http(address, "/nothing")
     must("a path that is not there is told", status == 404 and "/metrics" in said, (status, said))
     of_group = 'waybill_messages_acknowledged_total{topic="orders",group="billing"} 2\n'
-    until("what was acknowledged is counted", lambda: of_group in ask_http(address, "/metrics")[1])
+    for line in (of_group, 'waybill_messages_confirmed_total{topic="orders"} 3\n'):
+        until(f"it tells {line}", lambda: line in ask_http(address, "/metrics")[1])
     say("health: live, ready, can-stop")
     return str(ask_http(address, "/metrics")[1])
+
+
+def partitions_are_told(address: str) -> str:
+    """@returns the metrics of the partitions of `orders`"""
+    status, page = ask_http(address, "/metrics/partitions?topic=orders")
+    counts = re.findall(
+        r'^waybill_partition_messages_confirmed_total{topic="orders",partition="(\d)"} (\d+)$',
+        page, re.MULTILINE)
+    must("each partition has a series, and together they have all",
+         status == 200 and [each[0] for each in counts] == ["0", "1"]
+         and sum(int(each[1]) for each in counts) == 3, page)
+    status, other = ask_http(address, "/metrics/partitions?topic=others")
+    must("a topic that is not led here has none", status == 200 and "topic=" not in other, other)
+    for query in ("", "?topic=", "?topic=a%22b", "?group=billing"):
+        status, said = ask_http(address, "/metrics/partitions" + query)
+        must(f"`{query}` is told what to ask", status == 400 and "?topic=orders" in said, said)
+    return str(page)
 
 
 def promtool(*words: str | pathlib.Path, page: str | None = None) -> None:
@@ -145,12 +163,13 @@ def prometheus_reads_it(folder: pathlib.Path, node: str) -> None:
         rules = until("it has looked at the rules", looked_at)
         must("every rule can be judged", all(rule["health"] == "ok" for rule in rules), rules)
         now = time.time()
-        slow = query(address, "query_exemplars", query="waybill_confirm_duration_seconds_bucket",
-                     start=str(now - 600), end=str(now + 60))
-        named = [each["labels"]["message"]
-                 for series in slow or [] for each in series["exemplars"]]
-        must("a bucket names a message",
-             named and all(name.startswith("orders/") for name in named), slow)
+        for stage in ("confirm", "delivery", "settle"):
+            slow = query(address, "query_exemplars", start=str(now - 600), end=str(now + 60),
+                         query=f"waybill_{stage}_duration_seconds_bucket")
+            named = [each["labels"]["message"]
+                     for series in slow or [] for each in series["exemplars"]]
+            must(f"a bucket of {stage} names a message",
+                 named and all(name.startswith("orders/") for name in named), slow)
     say(f"prometheus: it reads the node, {len(rules)} rules and the board's queries")
 
 
@@ -159,19 +178,26 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-metrics-") as directory:
         folder = pathlib.Path(directory)
         port, http = programs.free_port(), f"127.0.0.1:{programs.free_port()}"
+        probes = f"127.0.0.1:{programs.free_port()}"
         node = programs.Node(binaries, folder / "data", port, folder / "node.log",
-                             f"--http.listen={http}", "--storage.disk-free-min=0")
+                             f"--http.listen={http}", f"--http.probe-listen={probes}",
+                             "--storage.disk-free-min=0")
         node.start()
         try:
             work(programs.CommandLine(binaries, port))
             page = a_node_says_how_it_is(http)
+            a_node_says_how_it_is(probes)
+            must("requests are timed",
+                 re.search(r"^waybill_http_duration_seconds_count [1-9]", page, re.MULTILINE), page)
+            of_partitions = partitions_are_told(probes)
             promtool("check", "metrics", page=page)
+            promtool("check", "metrics", page=of_partitions)
             promtool("check", "rules", RULES)
             promtool("test", "rules", RULES.with_suffix(".test.yml"))
-            everything_is_told(page)
+            everything_is_told(page + of_partitions)
             must("OpenMetrics has an end",
                  ask_http(http, "/metrics", OPEN_METRICS)[1].endswith("\n# EOF\n"))
-            prometheus_reads_it(folder, http)
+            prometheus_reads_it(folder, probes)
             node.stop()
         finally:
             node.kill_if_alive()

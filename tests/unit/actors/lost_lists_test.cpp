@@ -64,6 +64,7 @@ TEST_CASE("an alarm stands for a list until it is removed, also for the next pro
 
   s.data->remove_lost("orders-0");
   CHECK(s.look() == words{"over orders#0: its list was removed"});
+  CHECK(s.lists.messages() == 0);
   CHECK(s.look().empty());
 }
 
@@ -80,6 +81,7 @@ TEST_CASE("what is lost besides is news", "[lost]") {
   CHECK(told[0] == "over orders#0: its list has changed");
   CHECK_THAT(told[1], Catch::StartsWith("orders#0: 4 messages, offsets 5 to 8"));
   CHECK_THAT(told[2], Catch::StartsWith("others#0: 1 message, offset 0"));
+  CHECK(s.lists.messages() == 5);
 }
 
 TEST_CASE("a file that is no list raises nothing, and one that cannot be read does", "[lost]") {

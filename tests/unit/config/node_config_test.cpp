@@ -91,6 +91,7 @@ std::string another(const option& key) {
       {"coordinator.secret", "secret"},
       {"net.listen", "[::1]:7413"},
       {"http.listen", "[::1]:7414"},
+      {"http.probe-listen", "*:7415"},
       {"http.hosts", "depot-1"},
       {"scheduler.policy", "stealing"},
       {"extensions.alarm-sinks", "own"},
