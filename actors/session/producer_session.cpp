@@ -57,6 +57,7 @@ struct producer_session_state {
   std::uint64_t offered_bytes = 0;                     ///< of them, plain
   std::uint64_t next_question = 1;
   bool opening = true;
+  std::size_t settled_once = 0; ///< places before it have been: no answer looks at all of them
   bool ending = false;
   std::optional<call_id> closing; ///< it ends because its client said so
   bool looking = false;
@@ -218,7 +219,9 @@ struct producer_session_state {
   }
 
   void answer_if_settled() {
-    if (!opening || !std::ranges::all_of(places, is_settled))
+    while (settled_once < places.size() && is_settled(places[settled_once]))
+      ++settled_once;
+    if (!opening || settled_once < places.size() || !std::ranges::all_of(places, is_settled))
       return;
     opening = false;
     opened_producer answer{self, {}};

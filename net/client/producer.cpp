@@ -186,6 +186,8 @@ void producer::impl::set_leaderless(std::uint32_t partition, bool so) {
 }
 
 producer::impl::batch_handle producer::impl::start_batch(std::uint32_t partition) {
+  if (!std::exchange(lanes_[partition].is_filling, true))
+    filling_.push_back(partition);
   auto b = std::make_shared<outgoing_batch>();
   b->partition = partition;
   b->words = client_parts::empty_batch_words;
@@ -216,7 +218,8 @@ void producer::impl::seal(std::uint32_t partition) {
 }
 
 void producer::impl::seal_all() {
-  for (std::uint32_t p = 0; p < lanes_.size(); ++p) {
+  for (const auto p : std::exchange(filling_, {})) {
+    lanes_[p].is_filling = false;
     if (!lanes_[p].open)
       continue;
     seal(p);

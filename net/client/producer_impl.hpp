@@ -106,6 +106,7 @@ private:
   struct lane { ///< one partition's
     // Under the lock.
     batch_handle open;               ///< being filled
+    bool is_filling = false;         ///< it stands in `filling_`
     bool in_a_hurry = false;         ///< somebody waits for `open`
     bool is_blocked = false;         ///< so many batches stand in `queue` as may be under way
     bool has_no_leader = false;      ///< as far as is known
@@ -235,6 +236,7 @@ private:
   std::vector<lane> lanes_; ///< made at the first opening, never more or fewer
   std::vector<last_batch> first_last_;
   std::vector<std::uint32_t> touched_; ///< lanes with something new for the loop
+  std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
   bool pump_posted_ = false;
   numbering numbering_ = numbering::undecided;
   std::uint32_t keyless_ = 0; ///< the partition whose turn it is
@@ -256,6 +258,7 @@ private:
   std::set<std::uint32_t> leaderless_; ///< lanes that `has_no_leader` is said of
   std::uint32_t send_from_ = 0;
   bool pump_scheduled_ = false;
+  steady_time pump_rests_until_{};
   bool is_finished_ = false;
   std::uint64_t sends_ = 0;
   std::uint64_t openings_ = 0;

@@ -18,6 +18,10 @@ namespace {
 
 using client_parts::look_again;
 constexpr milliseconds room_again{10};
+/// The pump looks at every lane that has work. With many of them it rests after each round, or each
+/// answer would cost a look at all.
+constexpr std::size_t lanes_without_rest = 256;
+constexpr std::chrono::microseconds rest_for_lane{4};
 
 /// The node judged the batch before it took it: this send put nothing into the log.
 bool is_surely_not_taken(ec code) {
@@ -71,6 +75,8 @@ void producer::impl::pump() {
   if (is_finished_ || !net)
     return;
   const auto now = steady_clock::now();
+  if (now < pump_rests_until_)
+    return waker_->at(pump_rests_until_);
   for (const auto partition : std::vector<std::uint32_t>(active_.begin(), active_.end()))
     expire(partition, now);
   if (is_finished_)
@@ -79,6 +85,8 @@ void producer::impl::pump() {
   const auto linger_due = collect(now);
   open_lanes(now);
   send_all(now);
+  if (active_.size() > lanes_without_rest)
+    pump_rests_until_ = steady_clock::now() + rest_for_lane * active_.size();
   if (const auto wake = next_wake(linger_due, now); wake != steady_time::max())
     waker_->at(wake);
 }
