@@ -9,6 +9,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 
 # What the client library needs; the node's libraries are looked for below.
 find_package(CapnProto REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
 find_package(Threads REQUIRED)
 find_package(xxhash REQUIRED)
 find_package(zstd REQUIRED)

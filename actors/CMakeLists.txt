@@ -9,7 +9,7 @@ add_library(waybill_rules STATIC
   rules/leader_log.cpp rules/redriven_batch.cpp rules/books_marks.cpp rules/lost_list.cpp rules/history.cpp rules/story.cpp
   rules/link_frames.cpp rules/link_gathering.cpp rules/link_greeting.cpp rules/link_lanes.cpp
   rules/follower_log.cpp rules/damage.cpp rules/log_match.cpp rules/adoption.cpp rules/diagnosis.cpp rules/lost_record.cpp
-  rules/can_stop.cpp
+  rules/can_stop.cpp rules/grants.cpp rules/ip_network.cpp rules/logins.cpp rules/users.cpp
   rules/message_filter.cpp)
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
@@ -26,7 +26,7 @@ add_library(waybill_actors STATIC
   context.cpp crossing.cpp extension_board.cpp limit_gauge.cpp figures/stop_survey.cpp
   coordination/cluster_records.cpp coordination/embedded_coordinator.cpp coordination/known_topics.cpp
   coordination/record_mirror.cpp coordination/record_write.cpp coordination/zookeeper_coordinator.cpp
-  coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
+  coordination/zookeeper_closing.cpp coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
   coordination/zookeeper_session.cpp
   node/alarm_desk.cpp node/alarm_log.cpp node/extension_supervisor.cpp node/node_supervisor.cpp node/process_figures.cpp node/storage_reader.cpp node/story_reader.cpp node/browse_reader.cpp
   node/storage_writer.cpp node/audit_walks.cpp node/lost_lists.cpp node/lost_survey.cpp
@@ -40,11 +40,17 @@ add_library(waybill_actors STATIC
   partition/partition_supervisor.cpp partition/supervisor_copies.cpp partition/supervisor_ends.cpp partition/supervisor_peers.cpp
   partition/supervisor_topics.cpp partition/supervisor_moves.cpp partition/supervisor_replicas.cpp partition/supervisor_audits.cpp
   partition/supervisor_log_ends.cpp partition/supervisor_strays.cpp partition/supervisor_adoption.cpp
-  node/link_supervisor.cpp node/node_link.cpp links/link_stream.cpp
+  node/link_supervisor.cpp node/node_link.cpp links/link_stream.cpp links/link_terms.cpp
   session/admin_session.cpp session/consumer_session.cpp session/producer_session.cpp
   session/session_supervisor.cpp
   links/far_actors.cpp links/link.cpp links/link_hub.cpp links/types_between_nodes.cpp)
 waybill_use_precompiled(waybill_actors caf)
 set_target_properties(waybill_actors PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core
-                      PRIVATE zookeeper::zookeeper_mt)
+                      PRIVATE waybill_tls zookeeper::zookeeper_mt)
+
+# Users, their logins, and the log of what they do.
+add_library(waybill_access STATIC
+  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
+waybill_use_precompiled(waybill_access caf)
+target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)

@@ -4,6 +4,13 @@
 
 namespace waybill {
 
+alarm_way alarms_to_desk(caf::actor_system& system) {
+  return [&system](alarm_report report) {
+    if (const auto desk = find_role<alarm_desk_actor>(system, role::alarm_desk))
+      caf::anon_send(desk, atom::alarm_v, std::move(report));
+  };
+}
+
 alarm_way alarms_of(caf::local_actor& self) {
   return [&self](alarm_report report) { raise_alarm(self, std::move(report)); };
 }

@@ -15,6 +15,8 @@ namespace waybill {
 using alarm_way = std::function<void(alarm_report)>;
 /// @pre what the answer is given to ends before `self`
 [[nodiscard]] alarm_way alarms_of(caf::local_actor& self);
+/// For who is no actor. @pre likewise before `system`
+[[nodiscard]] alarm_way alarms_to_desk(caf::actor_system& system);
 
 /// `limit-near` of a limit that stands on the page of limits. `whose`: `orders#3, group billing`;
 /// empty: the node's.

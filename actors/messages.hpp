@@ -637,8 +637,10 @@ struct peer_news {
 using partition_leader_actor = audited_actor::extend<
     // From a producer session; answered by `published` once committed, or refused.
     caf::reacts_to<atom::publish, publisher_actor, publish_request>,
-    // From a producer session: open this producer (instance; 1: take over). Answers once committed.
-    caf::replies_to<atom::open, std::string, std::uint64_t, bool, naming>::with<opened_here>,
+    // From a producer session: open this producer (instance; 1: take over; for which user). Answers
+    // once committed.
+    caf::replies_to<atom::open, std::string, std::uint64_t, bool, naming,
+                    std::string>::with<opened_here>,
     // From a consumer session; the group is created if it does not exist. Answers the group's
     // lease.
     caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,
@@ -1036,6 +1038,7 @@ struct open_producer_call {
   topic_id id{};                           ///< the topic must have it; 0: whichever has the name
   std::vector<std::uint32_t> partitions{}; ///< of these alone; none: of all
   naming named = naming::untold;
+  std::string user{}; ///< whose the name is to be; empty: an administrator asks
 };
 struct subscribe_call {
   subscription_id subscription; ///< chosen by the connection

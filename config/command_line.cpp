@@ -14,7 +14,8 @@ failure wrong(std::string what) { return {ec::bad_argument, std::move(what)}; }
 
 result<void> read_flag(const std::string& argument, command_line& to) {
   if (!argument.starts_with("--") || argument.size() == 2)
-    return wrong("the argument '" + argument +
+    return wrong("the argument '" +
+                 (may_be_secret(argument.substr(0, argument.find('='))) ? "…" : argument) +
                  "' is no flag: a flag is written --group.key=value; --help-all lists them all.");
   const auto equals = argument.find('=');
   const bool has_value = equals != std::string::npos;
@@ -43,7 +44,8 @@ result<void> read_flag(const std::string& argument, command_line& to) {
     to.flags.push_back({name, {"true", false}, "the flag " + argument});
     return {};
   }
-  to.flags.push_back({name, {value, false}, "the flag " + argument});
+  to.flags.push_back(
+      {name, {value, false}, "the flag " + (may_be_secret(name) ? "--" + name : argument)});
   return {};
 }
 

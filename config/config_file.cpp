@@ -34,7 +34,7 @@ std::string_view trim(std::string_view text) {
 }
 
 /// A line as an error shows it: short, and without what a terminal would act upon.
-std::string shown(std::string_view line) {
+std::string shortened(std::string_view line) {
   std::string text{line.substr(0, 80)};
   std::ranges::replace_if(
       text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, '?');
@@ -109,7 +109,13 @@ private:
     return wrong((done ? "it is UTF-16" : done.error().detail) + ": save the file as UTF-8");
   }
 
+  [[nodiscard]] std::string shown(std::string_view text) const {
+    return is_secret_ ? "'…'" : shortened(text);
+  }
+
   result<void> read_line(std::string_view line) {
+    const std::string word{line.substr(0, line.find_first_of(" \t=:"))};
+    is_secret_ = may_be_secret(group_ + "." + word);
     if (ends_here(line))
       return {};
     if (line.front() == '[')
@@ -208,6 +214,7 @@ private:
   std::string name_;
   std::size_t line_ = 0;
   std::string group_;
+  bool is_secret_ = false; ///< the line may have one
   std::vector<assignment> found_;
 };
 

@@ -100,6 +100,27 @@ void add_http(keys& to) {
       "None of them has: the metrics of all are told as sums.", near));
 }
 
+void add_users(keys& to) {
+  constexpr auto g = &limits::users;
+  using m = user_limits;
+  to.push_back(count<g, &m::connections_max>(
+      "users.connections-max", "connections", 0, 1'000'000,
+      "How many connections one user may have to this node; 0: any number.",
+      "A further login is refused with limit_reached.", answered));
+  to.push_back(count<g, &m::partitions_max>(
+      "users.partitions-max", "partitions", 0, 1'000'000,
+      "How many partitions the topics that one user manages may have together; 0: any number.",
+      "Making a further topic is refused with limit_reached.", answered));
+  to.push_back(count<g, &m::publish_bytes_max>(
+      "users.publish-bytes-max", "bytes", 0, 64 * gib,
+      "How many bytes a second one user may publish to this node; 0: any number.",
+      "Its receipts wait, 8 s at the most, so that its producers slow down.", none));
+  to.push_back(count<g, &m::deliver_bytes_max>(
+      "users.deliver-bytes-max", "bytes", 0, 64 * gib,
+      "How many bytes a second this node delivers to one user; 0: any number.",
+      "Its deliveries wait, while their leases run.", none));
+}
+
 void add_storage_sizes(keys& to) {
   constexpr auto g = &limits::storage;
   using m = storage_limits;
@@ -422,6 +443,7 @@ void add_extensions(keys& to) {
 keys make_keys() {
   keys all;
   add_net(all);
+  add_users(all);
   add_http(all);
   add_storage_sizes(all);
   add_storage_flow(all);

@@ -105,6 +105,14 @@ struct extension_limits {
   std::uint64_t waiting_max = 1'000;       ///< that wait to be told to one listener
 };
 
+/// Of each user on each node, unless the user's record has its own; 0: no limit.
+struct user_limits {
+  std::uint64_t connections_max = 0;
+  std::uint64_t partitions_max = 0;    ///< of the topics that it manages, in the whole cluster
+  std::uint64_t publish_bytes_max = 0; ///< a second
+  std::uint64_t deliver_bytes_max = 0; ///< likewise
+};
+
 struct limits {
   net_limits net;
   http_limits http;
@@ -115,6 +123,7 @@ struct limits {
   link_limits links;
   supervision_limits supervision;
   extension_limits extensions;
+  user_limits users{};
 };
 
 /// A limit's value: a count, a span of time, or a factor.

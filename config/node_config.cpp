@@ -20,7 +20,10 @@ namespace {
 failure refused(std::string what) { return {ec::bad_argument, std::move(what)}; }
 
 /// A value as an error shows it: short, and without what a terminal would act upon.
-std::string shown(const written_value& value) {
+std::string shown(const assignment& given) {
+  if (may_be_secret(given.key))
+    return "…";
+  const auto& value = given.value;
   std::string text = value.text.substr(0, 80);
   std::ranges::replace_if(
       text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, '?');
@@ -32,7 +35,7 @@ std::string shown(const written_value& value) {
 failure unknown_key(const assignment& given) {
   const std::string nearest{nearest_key(given.key)};
   return refused(given.place + ": there is no key " + given.key.substr(0, 80) +
-                 " (given the value " + shown(given.value) + ")" +
+                 " (given the value " + shown(given) + ")" +
                  (nearest.empty() ? "" : "; did you mean " + nearest + "?") +
                  " (--help-all lists all keys)");
 }
@@ -232,11 +235,10 @@ result<void> node_config::apply(const std::vector<assignment>& from, node_settin
       return unknown_key(each);
     const auto [earlier, is_first] = seen.emplace(each.key, each.place);
     if (!is_first)
-      return refused(each.place + ": " + each.key + " = " + shown(each.value) +
+      return refused(each.place + ": " + each.key + " = " + shown(each) +
                      " is set a second time, after " + earlier->second + ": once is allowed.");
     if (const auto problem = assign(*key, each.value, to))
-      return refused(each.place + ": " + each.key + " = " + shown(each.value) + " " + *problem +
-                     ".");
+      return refused(each.place + ": " + each.key + " = " + shown(each) + " " + *problem + ".");
     set_at.insert_or_assign(each.key, each.place);
   }
   return {};
@@ -249,8 +251,11 @@ result<void> node_config::check(const node_settings& values, const places& set_a
                    where(set_at, conflict->key) + ", " + std::string{conflict->other} +
                    where(set_at, conflict->other) + ".");
   const bool is_single = values.coordinator.servers.empty();
-  if (!is_single && values.coordinator.user.empty() != values.coordinator.secret.empty())
+  const auto& login = values.coordinator;
+  if (!is_single && !login.secret.empty() && login.user.empty())
     return refused("coordinator.user and coordinator.secret belong together: set both, or none.");
+  if (!login.secret.empty() && !login.secret_file.empty())
+    return refused("coordinator.secret and coordinator.secret-file say the same: set one of them.");
   const auto& actors = values.node.actor_listen;
   if (!is_single && values.net.listen.port == 0)
     return refused("net.listen = " + to_string(values.net.listen) + where(set_at, "net.listen") +
@@ -259,31 +264,19 @@ result<void> node_config::check(const node_settings& values, const places& set_a
     return refused(
         "node.actor-listen = " + to_string(actors) + where(set_at, "node.actor-listen") +
         " does not tell other nodes where to connect: name this machine's address, and a port.");
-  if (!is_single && !actors.is_loopback() && !values.net.allow_insecure)
-    return refused(
-        "node.actor-listen = " + to_string(actors) + where(set_at, "node.actor-listen") +
-        " can be reached from other machines, and is refused: without TLS nothing listens beyond "
-        "loopback, unless net.allow-insecure = true.");
   if (const auto& http = values.http.listen;
       http && !http->is_loopback() && !values.net.allow_insecure)
     return refused(
         "http.listen = " + to_string(*http) + where(set_at, "http.listen") +
         " can be reached from other machines, and is refused: http.probe-listen serves them health "
         "and metrics; http.listen does so only with net.allow-insecure = true.");
-  if (values.net.listen.is_loopback())
+  if (values.net.listen.is_loopback() || !is_single || values.node.allow_single)
     return {};
-  std::string missing;
-  if (is_single && !values.node.allow_single)
-    missing += " A node without a coordinator keeps one copy only and listens on loopback, unless "
-               "node.allow-single = true.";
-  if (!values.net.allow_insecure)
-    missing += " Without TLS and users nothing listens beyond loopback, unless "
-               "net.allow-insecure = true.";
-  if (missing.empty())
-    return {};
-  return refused("net.listen = " + to_string(values.net.listen) + where(set_at, "net.listen") +
-                 " can be reached from other machines, and is refused." + missing +
-                 " Allowed as it is: 127.0.0.1, [::1] or localhost.");
+  return refused(
+      "net.listen = " + to_string(values.net.listen) + where(set_at, "net.listen") +
+      " can be reached from other machines, and is refused. A node without a coordinator "
+      "keeps one copy only and listens on loopback, unless node.allow-single = true. "
+      "Allowed as it is: 127.0.0.1, [::1] or localhost.");
 }
 
 /// Nodes of a cluster know each other's actors.
@@ -294,6 +287,8 @@ void node_config::begin_middleman() {
 
 void node_config::hand_to_caf() {
   for (const auto& each : options()) {
+    if (each.is_secret)
+      continue;
     auto value = to_caf(each.read(values_));
     caf::put(content, caf::string_view{each.key.data(), each.key.size()}, std::move(value));
   }

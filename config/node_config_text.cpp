@@ -15,6 +15,10 @@ std::string_view group_title(std::string_view group) {
     return "ZooKeeper, which makes several nodes one cluster";
   if (group == "net")
     return "connections, and what clients may send";
+  if (group == "tls")
+    return "certificates";
+  if (group == "users")
+    return "what each user may take, unless it has limits of its own";
   if (group == "http")
     return "health and metrics over HTTP";
   if (group == "storage")
@@ -176,6 +180,10 @@ std::string config_text(const node_settings& values, keys_set set) {
               "\n; Alarm ahead: " + std::string{each.alarm} + "\n";
     const auto value = each.read(values);
     const bool left_out = set == keys_set::not_at_default && value == each.read(defaults);
+    if (each.is_secret && value != each.read(defaults)) {
+      text += "; " + std::string{each.name()} + " is set, and not shown.\n";
+      continue;
+    }
     text += (left_out ? "; " : "") + std::string{each.name()} + " = " + to_string(value) + "\n";
   }
   return text;

@@ -135,6 +135,11 @@ option node_id() {
   return made;
 }
 
+bool is_path(const std::string& text) {
+  const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+  return text.size() <= 4'095 && std::ranges::none_of(text, is_control);
+}
+
 option data_dir() {
   option made{"node.data-dir",
               {},
@@ -147,8 +152,7 @@ option data_dir() {
   made.read = [](const node_settings& from) { return setting_value{from.node.data_dir.string()}; };
   made.write = [](node_settings& to, const setting_value& value) {
     const auto& text = std::get<std::string>(value);
-    const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
-    if (text.empty() || text.size() > 4'095 || std::ranges::any_of(text, is_control))
+    if (text.empty() || !is_path(text))
       return false;
     to.node.data_dir = text;
     return true;
@@ -311,6 +315,49 @@ void add_coordinator(std::vector<option>& to) {
       "coordinator.secret", "a text", "The secret that belongs to coordinator.user.",
       [](auto& in) -> auto& { return in.coordinator.secret; },
       [](const std::string&) { return true; }));
+  to.back().is_secret = true;
+  to.push_back(placing(
+      "coordinator.secret-file", "a path, or an empty text",
+      "A file that has that secret, and that not everybody can read; without either, "
+      "zookeeper.secret in tls.directory counts.",
+      [](auto& in) -> auto& { return in.coordinator.secret_file; }, is_path));
+}
+
+void add_net(std::vector<option>& to) {
+  to.push_back(listen(
+      "net.listen", "Where clients connect.", [](auto& in) -> auto& { return in.net.listen; }));
+  to.push_back(placing(
+      "net.socket", "a path of 100 bytes at most that begins with a slash, or an empty text",
+      "A Unix socket at which clients of this machine connect besides, and root administers.",
+      [](auto& in) -> auto& { return in.net.socket; },
+      [](const std::string& text) {
+        return text.empty() || (text.starts_with('/') && text.size() <= 100 && is_path(text));
+      }));
+  to.push_back(choice(
+      "net.tls", "Whether clients on other machines have to use TLS.", {"required", "allowed"},
+      [](auto& in) -> auto& { return in.net.tls; }));
+  to.push_back(toggle(
+      "net.allow-insecure", "Whether other machines may connect without TLS and without users.",
+      [](auto& in) -> auto& { return in.net.allow_insecure; }));
+}
+
+void add_tls(std::vector<option>& to) {
+  auto folder = placing(
+      "tls.directory", "a path, or an empty text",
+      "The folder with the node's certificates, as waybill certs new writes it; empty: none.",
+      [](auto& in) -> auto& { return in.tls.directory; }, is_path);
+  folder.write = [write = folder.write](node_settings& in, const setting_value& value) {
+    if (!write(in, value))
+      return false;
+    in.tls.is_asked_for = true;
+    return true;
+  };
+  to.push_back(std::move(folder));
+  to.push_back(span(
+      "tls.expired-nodes-for", "14d",
+      "For so long after its end nodes still take each other's certificate; clients never do.",
+      milliseconds{0}, std::chrono::days{90},
+      [](auto& in) -> auto& { return in.tls.expired_nodes_for; }));
 }
 
 option max_threads() {
@@ -379,12 +426,10 @@ std::vector<option> make_options() {
       milliseconds{100}, milliseconds{60'000},
       [](auto& in) -> auto& { return in.node.replica_lag; }));
   add_coordinator(all);
-  all.push_back(listen(
-      "net.listen", "Where clients connect.", [](auto& in) -> auto& { return in.net.listen; }));
-  all.push_back(toggle(
-      "net.allow-insecure", "Whether other machines may connect without TLS and without users.",
-      [](auto& in) -> auto& { return in.net.allow_insecure; }));
+  add_net(all);
   for (const auto& limit : limit_keys()) {
+    if (limit.key == "users.connections-max")
+      add_tls(all); // behind the limits of `net`
     if (limit.key == "http.connections-max")
       add_http(all); // before the limits of its group
     all.push_back(from_limit(limit));
@@ -425,6 +470,17 @@ std::string_view nearest_key(std::string_view key) {
   for (const auto& each : options())
     known.push_back(each.key);
   return nearest(key, known);
+}
+
+bool may_be_secret(std::string_view key) {
+  if (const auto* known = find_option(key))
+    return known->is_secret;
+  std::string name{key.substr(key.rfind('.') + 1)};
+  std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
+  const std::vector<std::string_view> words{"secret", "password", "token"};
+  return !nearest(name, words).empty() || std::ranges::any_of(words, [&name](auto word) {
+    return name.find(word.substr(0, 4)) != std::string::npos;
+  });
 }
 
 std::string_view nearest_group(std::string_view group) { return nearest(group, option_groups()); }

@@ -47,10 +47,13 @@ struct node_settings {
     milliseconds session_timeout{4'000};
     std::string root = "/waybill"; ///< below which the cluster's records lie
     std::string user, secret;      ///< digest authentication; both or none
+    std::string secret_file{};     ///< has `secret`
   } coordinator;
   struct {
     listen_address listen;
     bool allow_insecure = false;
+    std::string tls = "required"; ///< of other machines; or `allowed`
+    std::string socket{};         ///< the path of a Unix socket; empty: there is none
   } net;
   struct {
     std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: nothing is served so
@@ -69,6 +72,11 @@ struct node_settings {
     std::string redelivery_policies; ///< likewise
   } extensions;
   limits bounds;
+  struct {
+    std::string directory = "/etc/waybill/tls";
+    bool is_asked_for = false; ///< it was set: then a node on loopback reads it too
+    milliseconds expired_nodes_for = std::chrono::days{14};
+  } tls;
 };
 
 /// `HOST:PORT` each, with commas between. Nothing when the text is no such list.
@@ -95,6 +103,7 @@ struct option {
   /// False when the value, though of the right type, is not allowed; nothing is changed then.
   std::function<bool(node_settings&, const setting_value&)> write;
   std::vector<std::string_view> words{}; ///< all values, where these are a few words
+  bool is_secret = false;                ///< its value is shown nowhere
 
   [[nodiscard]] std::string_view group() const { return key.substr(0, key.find('.')); }
   [[nodiscard]] std::string_view name() const { return key.substr(key.find('.') + 1); }
@@ -111,6 +120,10 @@ struct option {
 [[nodiscard]] std::string_view nearest_key(std::string_view key);
 /// The same for a group.
 [[nodiscard]] std::string_view nearest_group(std::string_view group);
+
+/// Whether the value of this key may be a secret, also where the key is mistyped: no error shows
+/// it.
+[[nodiscard]] bool may_be_secret(std::string_view key);
 
 /// As in a configuration file: texts in quotes, spans of time with their unit.
 [[nodiscard]] std::string to_string(const setting_value& value);

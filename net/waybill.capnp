@@ -1,5 +1,5 @@
 # The contract between Waybill's nodes and their clients: Cap'n Proto RPC, level 1, over one TCP
-# connection (7411 by default). The bootstrap capability is `Depot`.
+# connection (7411 by default), with TLS unless both ends are on one machine. The bootstrap capability is `Depot`.
 #
 # Rules that hold for every call:
 # - What a caller must act on is data: each outcome is a union of `ok` and `error`. An RPC exception
@@ -10,6 +10,8 @@
 #   de-duplicated by number, the others say what they found.
 # - Capabilities are given out by `login` and by its session only, none by a callback. `close` is
 #   explicit; dropping a capability or the connection works too, and counts as vanishing.
+# - A call that the user has no grant for is `notAllowed`, and names the grant (docs/security.md). What stands on
+#   a grant ends with it: a producer's next batch is `notAllowed`, and a receiver hears `ended`.
 # - Times are milliseconds since 1970 UTC; spans are milliseconds; sizes are bytes.
 @0xb1d5e3a97c20f486;
 
@@ -84,6 +86,9 @@ struct Position {
 
 interface Depot {
   login @0 (user :Text, secret :Text, client :Text, version :UInt32) -> (outcome :LoginOutcome);
+  # `secret`: a password, or a token; with a token or a certificate `user` may be empty. Without both the node goes
+  # by the system user on its own machine, or takes the client for `anonymous`, if there is such a user.
+  # `notAllowed` is final; `overloaded`: too many wrong ones, or too many passwords wait.
   # `client`: a name for logs, 128 bytes at most. `version`: protocolVersion.
   # `versionUnsupported` says which versions the node speaks. Until a login has succeeded no message may
   # be larger than 16 KiB. What is sent behind it, without waiting for its answer, may be.
@@ -96,9 +101,11 @@ struct LoginOutcome {
       node @1 :Text;              # the node's name
       limits @2 :Limits;
       development @4 :Bool;       # a single node without a coordinator
+      user @5 :Text;              # whom the node takes the client for
     }
     error @3 :Error;
   }
+  tlsOnly @6 :Bool;               # with `error`: the same login may succeed over TLS
 }
 
 struct Limits {
@@ -250,10 +257,104 @@ interface Session {
   # gives the same `before`: so nothing goes that came meanwhile.
   explainGroup @32 (topic :Text, group :Text) -> (outcome :ExplainOutcome);
   # Why the group does not settle its messages: of each partition the first reason that fits.
+  listUsers @33 () -> (outcome :UsersOutcome);
+  # All of them for an administrator; for anybody else that user alone.
+  changeUser @34 (change :UserChange) -> (outcome :ChangeUserOutcome);
+  # Answers when the coordinator has it; other nodes go by it within a second. For administrators. Besides, who has
+  # logged in with a password may change it, and make itself a token of 12 hours at the most; and anybody may revoke
+  # the token that it has logged in with.
+  banNode @35 (node :Text, banned :Bool) -> (outcome :Done);
+  # No node keeps or makes a link with one that has this name, or a certificate with it.
   nodeStats @15 (resetMemoryPeak :Bool) -> (outcome :NodeStatsOutcome);
   # What the node's process has used and done since it started: two answers with the same `started`
   # tell what lies between them. `resetMemoryPeak`: for whoever asks later, `memoryPeakBytes` counts
   # from this answer on, where the node's system allows that.
+}
+
+# ---- Users --------------------------------------------------------------------------------------
+
+struct Token {
+  id @0 :Text;                # the eight letters behind `wb_`
+  name @1 :Text;
+  made @2 :Int64;
+  ends @3 :Int64;             # 0: never
+  seen @4 :Int64;             # when somebody logged in with it, to an hour; 0: never
+  from @5 :List(Text);        # networks, such as 10.0.0.0/8; none: any
+}
+
+struct UserLimit {
+  name @0 :Text;              # connections, partitions, publish-bytes, deliver-bytes (a second)
+  union {
+    asTheNode @1 :Void;       # `users.NAME-max` of each node
+    value @2 :UInt64;         # 0: no limit
+  }
+}
+
+struct Visit {
+  # Connections of one user to the node that answers, alike in all of this.
+  address @0 :Text;           # empty: the Unix socket
+  client @1 :Text;
+  by @2 :Text;                # token NAME, password, certificate, system-user, nothing
+  tls @3 :Bool;
+  open @4 :UInt32;            # now
+  last @5 :Int64;             # when one logged in
+  topics @6 :List(Text);      # that they have published to or consumed; the first ten
+}
+
+struct User {
+  name @0 :Text;
+  grants @1 :List(Text);      # publish TOPIC, consume TOPIC/GROUP, look TOPIC, manage TOPIC, administer
+  local @2 :Bool;             # the system user of this name needs no secret on a node's machine
+  hasPassword @3 :Bool;
+  certificates @4 :List(Text);
+  tokens @5 :List(Token);
+  limits @6 :List(UserLimit); # those of its own
+  visits @7 :List(Visit);
+}
+
+struct UsersOutcome {
+  union {
+    ok :group {
+      users @0 :List(User);
+      authority @1 :Text;     # `sha256:…` of the CA that this node shows clients; empty: it has no certificate
+      banned @3 :List(Text);  # nodes
+    }
+    error @2 :Error;
+  }
+}
+
+struct UserChange {
+  # All of it, or nothing. Lists have 200 items at the most, texts 256 bytes.
+  name @0 :Text;
+  kind @1 :Kind;
+  enum Kind { set @0; add @1; remove @2; }
+  grant @2 :List(Text);
+  withdraw @3 :List(Text);
+  certify @4 :List(Text);     # a DNS name, e-mail address or URI of a certificate that is this user
+  uncertify @5 :List(Text);
+  local :union { same @6 :Void; value @7 :Bool; }
+  password :union { same @8 :Void; value @9 :Text; }   # 15 characters at least; empty: none from now on
+  token :union {
+    none @10 :Void;
+    make :group {
+      name @11 :Text;         # empty: its id
+      lastsMs @12 :UInt64;    # 0: for ever
+      from @13 :List(Text);
+    }
+  }
+  revoke @14 :Text;           # a token, by name or id
+  limits @15 :List(UserLimit);
+  endConnections @16 :Bool;   # all that it has now
+}
+
+struct ChangeUserOutcome {
+  union {
+    ok :group {
+      user @0 :User;
+      token @1 :Text;         # the one that was made. It is told this once: the node keeps its hash
+    }
+    error @2 :Error;
+  }
 }
 
 # ---- Producers ----------------------------------------------------------------------------------

@@ -260,6 +260,13 @@ result<message_view> read_message(std::string_view message) {
   return read_flat<message_view>(message, ec::damaged, message_name, read);
 }
 
+std::string batch_of_bodies(const std::vector<std::string_view>& bodies) {
+  std::vector<message_view> messages;
+  for (const auto each : bodies)
+    messages.push_back({{}, {}, each});
+  return batch_of(messages, {});
+}
+
 result<std::string> cut_batch(std::string_view batch, const std::vector<std::uint32_t>& positions) {
   const auto not_ascending = std::ranges::adjacent_find(positions, std::ranges::greater_equal{});
   WAYBILL_ASSERT(not_ascending == positions.end());

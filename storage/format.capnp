@@ -104,6 +104,7 @@ struct ProducerRecord {
   opened @1 :UInt64;
   instance @2 :UInt64;
   naming @3 :UInt8;   # 0 not told, 1 chosen, 2 drawn at random: nobody opens that name again
+  user @4 :Text;      # who has opened it, and owns the name from then on; none: an administrator
 }
 
 struct RedriveRecord {
@@ -204,6 +205,7 @@ struct ProducerState {
   last @4 :UInt64;
   batches @5 :List(RememberedBatch);
   naming @6 :UInt8;   # as in ProducerRecord
+  user @7 :Text;      # whose the name is; none: nobody's
 }
 
 struct AttemptsState {

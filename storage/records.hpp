@@ -129,6 +129,8 @@ struct producer_record {
   producer_epoch opened;
   std::uint64_t instance = 0; ///< random, of the client process that holds it
   naming named = naming::untold;
+  std::string
+      user{}; ///< who has opened it, and owns the name from then on; empty: an administrator
   friend bool operator==(const producer_record&, const producer_record&) = default;
 };
 
@@ -302,6 +304,7 @@ struct producer_snapshot {
   batch_number last;                     ///< the highest number taken
   std::vector<remembered_batch> batches; ///< the newest ones, ascending
   naming named = naming::untold;
+  std::string user{}; ///< whose the name is; empty: nobody's
   friend bool operator==(const producer_snapshot&, const producer_snapshot&) = default;
 };
 

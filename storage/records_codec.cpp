@@ -242,6 +242,8 @@ void put(format::ProducerState::Builder out, const producer_snapshot& p) {
   out.setLast(p.last.value);
   put_list([&](unsigned n) { return out.initBatches(n); }, p.batches);
   out.setNaming(static_cast<std::uint8_t>(p.named));
+  if (!p.user.empty())
+    out.setUser(text_of(p.user));
 }
 producer_snapshot take(format::ProducerState::Reader in) {
   return {.producer = name_of(in.getProducer()),
@@ -250,7 +252,8 @@ producer_snapshot take(format::ProducerState::Reader in) {
           .last_used = time_of(in.getLastUsed()),
           .last = batch_number{in.getLast()},
           .batches = take_list<remembered_batch>(in.getBatches()),
-          .named = naming_of(in.getNaming())};
+          .named = naming_of(in.getNaming()),
+          .user = in.hasUser() ? name_of(in.getUser()) : ""};
 }
 
 void put(format::AttemptsState::Builder out, const attempts_item& item) {
@@ -418,12 +421,15 @@ void put(format::ProducerRecord::Builder out, const producer_record& r) {
   out.setOpened(r.opened.value);
   out.setInstance(r.instance);
   out.setNaming(static_cast<std::uint8_t>(r.named));
+  if (!r.user.empty())
+    out.setUser(text_of(r.user));
 }
 producer_record take(format::ProducerRecord::Reader in) {
   return {.producer = name_of(in.getProducer()),
           .opened = producer_epoch{in.getOpened()},
           .instance = in.getInstance(),
-          .named = naming_of(in.getNaming())};
+          .named = naming_of(in.getNaming()),
+          .user = in.hasUser() ? name_of(in.getUser()) : ""};
 }
 
 void put(format::RedriveRecord::Builder out, const redrive_record& r) {

@@ -82,6 +82,8 @@ struct checked_batch {
 [[nodiscard]] result<std::string>
 join_messages(const std::vector<std::string>& messages,
               const std::vector<std::vector<std::pair<std::string, std::string>>>& added);
+/// A batch of messages with these bodies, without keys and headers.
+[[nodiscard]] std::string batch_of_bodies(const std::vector<std::string_view>& bodies);
 /// The batch with other headers for the messages at some places; all else stays as it is, times
 /// too.
 /// @errors `damaged`, `bad_argument`: it has no message at such a place

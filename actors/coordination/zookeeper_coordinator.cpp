@@ -17,6 +17,7 @@ constexpr milliseconds again_after{2'000};
 /// Calls under way. The C client wakes its thread with a byte in a pipe for each, and a pipe that
 /// is full costs the connection; and a server takes no more than a thousand at a time.
 constexpr std::size_t unanswered_max = 4'096;
+constexpr std::size_t closing_max = 16; ///< of these: nothing waits for that
 /// After a cut the C client sets all of its watches again in one request, and a server cuts off who
 /// sends more than 1 MiB (jute.maxbuffer): again and again.
 constexpr std::size_t watched_bytes_max = 900'000;
@@ -28,6 +29,7 @@ void zookeeper_coordinator_state::start(context_ptr n, zookeeper_options o) {
   options = std::move(o);
   lost.emplace(alarms_of(*self), "coordinator-lost", options.servers, alarm_level::critical);
   down_since = now();
+  look_for_login();
   open_session();
   self->delayed_send(self, tick_interval, atom::tick_v);
 }
@@ -56,6 +58,7 @@ void zookeeper_coordinator_state::open_session() {
   later.clear(); // all of it is done anew
   for (const auto& each : readings)
     each->mirror.on_new_session();
+  begin_closing();
 }
 
 void zookeeper_coordinator_state::take(std::uint64_t of, const zookeeper_news& news) {
@@ -130,10 +133,13 @@ void zookeeper_coordinator_state::pump() {
     if (may_ask())
       for (const auto& what : each->mirror.take_reads(unanswered_max - session->unanswered()))
         read(each, what);
+  while (!unclosed.empty() && closing < closing_max && may_ask())
+    close_next();
 }
 
 void zookeeper_coordinator_state::tick() {
   self->delayed_send(self, tick_interval, atom::tick_v);
+  look_for_login();
   const auto time = now();
   for (const auto& each : asked) {
     if (each->deadline > time)

@@ -100,6 +100,14 @@ struct zookeeper_coordinator_state {
   /// ZooKeeper refuses; what is to be done again is done when somebody may have changed that.
   failure refused(const zookeeper_answer& told, std::function<void()> again = {});
 
+  // ---- Records that were written before there was a login
+  void look_for_login();
+  /// From the root on, unless that has been done.
+  void begin_closing();
+  void close_next();
+  /// @returns whether the answer says something about that node; if it was lost, it is asked again
+  bool closing_goes_on(const std::string& path, const zookeeper_answer& told);
+
   // ---- Followers
   caf::result<versioned_list> list(const std::string& prefix);
   void follow(record_follower_actor who, const std::string& prefix);
@@ -127,6 +135,10 @@ struct zookeeper_coordinator_state {
   std::set<std::string> unwritten;          ///< keys of announcements
   std::vector<std::function<void()>> later; ///< what was refused
   milliseconds refused_at{0};
+
+  std::vector<std::string> unclosed; ///< paths that are still to be looked at
+  std::size_t closing = 0;           ///< calls under way for that
+  bool has_begun_closing = false;
 
   std::list<reading_ptr> readings;
   std::map<caf::actor_addr, record_follower_actor> followers;

@@ -55,10 +55,10 @@ failure zookeeper_coordinator_state::refused(const zookeeper_answer& told,
   if (told.code != zookeeper_code::not_allowed)
     return {ec::bad_argument, "ZooKeeper refused: " + told.detail};
   refused_at = now();
-  const failure why{
-      ec::not_allowed,
-      "ZooKeeper (" + options.servers + ") refuses access below " + options.root +
-          ": its nodes were made with another coordinator.user or coordinator.secret"};
+  const failure why{ec::not_allowed, "ZooKeeper (" + options.servers + ") refuses access below " +
+                                         options.root +
+                                         ": its nodes were made with another coordinator.user or "
+                                         "coordinator.secret (zookeeper.secret in tls.directory)"};
   if (!lost->is_raised())
     lost->raise(why.detail);
   return why;

@@ -137,20 +137,46 @@ result<std::unique_ptr<zookeeper_session>> zookeeper_session::open(const zookeep
   // Names are looked up when a connection is made. By default that happens before each answer is
   // read, and a connection that stands is given up when a name is missing for a moment.
   zoo_set_servers_resolution_delay(made->handle, -1);
-  if (!options.user.empty()) {
-    const auto who = options.user + ":" + options.secret;
-    // Sent ahead of everything else, with every connection anew. Any secret is taken: a wrong one
-    // shows at the first node of somebody else's.
-    const int code = zoo_add_auth(made->handle, "digest", who.data(), static_cast<int>(who.size()),
-                                  nullptr, nullptr);
-    if (code != ZOK) { // its first connection has ended already, and the login is not remembered
-      zookeeper_close(made->handle);
-      return failure{ec::unreachable, "the ZooKeeper servers " + options.servers +
-                                          " cannot be reached: " + zerror(code)};
-    }
-    made->access = &ZOO_CREATOR_ALL_ACL;
-  }
-  return std::unique_ptr<zookeeper_session>{new zookeeper_session{std::move(made)}};
+  std::unique_ptr<zookeeper_session> opened{new zookeeper_session{std::move(made)}};
+  if (!options.user.empty() && !opened->log_in(options))
+    return failure{ec::unreachable, "the ZooKeeper servers " + options.servers +
+                                        " cannot be reached: the first connection has ended"};
+  return opened;
+}
+
+bool zookeeper_session::log_in(const zookeeper_options& options) {
+  const auto who = options.user + ":" + options.secret;
+  // Sent ahead of everything else, with every connection anew. Any secret is taken: a wrong one
+  // shows at the first node of somebody else's. Between two connections it is not remembered.
+  if (zoo_add_auth(impl_->handle, "digest", who.data(), static_cast<int>(who.size()), nullptr,
+                   nullptr) != ZOK)
+    return false;
+  if (options.closes_records)
+    impl_->access = &ZOO_CREATOR_ALL_ACL;
+  return true;
+}
+
+void zookeeper_session::access_to(const std::string& path, then what) {
+  impl_->begin(std::move(what), [&](impl_call mine) {
+    return zoo_aget_acl(
+        impl_->handle, path.c_str(),
+        [](int code, ACL_vector* found, Stat* about, impl_call data) {
+          auto made = to_answer(code, about);
+          for (int i = 0; code == ZOK && found && i < found->count; ++i)
+            made.is_open = made.is_open || std::strcmp(found->data[i].id.scheme, "world") == 0;
+          made.has_children = code == ZOK && about && about->numChildren > 0;
+          answer_to<impl::call>(data, std::move(made));
+        },
+        mine);
+  });
+}
+
+void zookeeper_session::close_node(const std::string& path, then what) {
+  impl_->begin(std::move(what), [&](impl_call mine) {
+    return zoo_aset_acl(
+        impl_->handle, path.c_str(), -1, &ZOO_CREATOR_ALL_ACL, // -1: whichever version
+        [](int code, impl_call data) { answer_to<impl::call>(data, to_answer(code)); }, mine);
+  });
 }
 
 zookeeper_session::~zookeeper_session() { zookeeper_close(impl_->handle); }

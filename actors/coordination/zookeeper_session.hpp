@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,11 @@ struct zookeeper_options {
   std::chrono::milliseconds session_timeout{4'000};
   std::string root = "/waybill"; ///< all records lie below it
   std::string user, secret;      ///< digest authentication; both or none
+  /// Where there is no `user`: asked now and then, until it gives user and secret. Any thread.
+  std::function<std::optional<std::pair<std::string, std::string>>()> later_login{};
+  /// Whether, with a login, records are closed to everybody else. Not while other nodes may lack
+  /// it.
+  bool closes_records = true;
 };
 
 /// What became of a call.
@@ -46,6 +52,7 @@ struct zookeeper_answer {
   zookeeper_node node{};            ///< of `get`; of `create` and `set` without its value
   std::vector<std::string> names{}; ///< of `names`
   std::string detail{};
+  bool is_open = false, has_children = false; ///< of `access_to`
 };
 
 /// What ZooKeeper's threads have to tell.
@@ -87,6 +94,13 @@ public:
   ~zookeeper_session();
   zookeeper_session(const zookeeper_session&) = delete;
   zookeeper_session& operator=(const zookeeper_session&) = delete;
+
+  /// As with a login in the options. @returns false: only another session helps
+  [[nodiscard]] bool log_in(const zookeeper_options& options);
+  /// Whether the node is open to the world.
+  void access_to(const std::string& path, then what);
+  /// From now on for this session's login alone.
+  void close_node(const std::string& path, then what);
 
   void get(const std::string& path, watch how, then what);
   /// Of the nodes right below that one.

@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t reading_bytes = 256 * 1'024; ///< at once
 constexpr int batches_of_a_turn = 4;               ///< then the others' turn comes
+constexpr milliseconds check_again{250};
 
 } // namespace
 
@@ -119,9 +120,14 @@ std::optional<std::string> link::greeted(std::string_view message) {
   const auto other = decode_greeting(message, own_.protocol);
   if (!other)
     return "what came is no greeting of another node's";
+  if (auto why = hub_.terms.why_not(*line_, other->node))
+    return why;
   if (!by_us_)
     greet(); // also if it is refused: so it can say why
   if (auto why = why_refused(own_, *other))
+    return why;
+  // The kernel knows whose the other end is only once that has been accepted.
+  if (auto why = by_us_ ? hub_.terms.why_unknown(*line_) : std::nullopt)
     return why;
   if (by_us_ && !system_.assignable(other->interface, by_us_->interface))
     return "node " + other->node + " understands other messages: run the same version of Waybill";
@@ -156,13 +162,33 @@ std::optional<std::string> link::take(std::string_view message) {
   return actors_ ? actors_->take(message) : greeted(message);
 }
 
+bool link::line_ended() {
+  auto words = line_->refusal();
+  if (words.empty())
+    return break_off(peer_.empty() ? "" : "the connection has ended");
+  is_heard_ = true;
+  return refuse(by_us_ ? "node " + by_us_->wanted + ": " + words : std::move(words));
+}
+
 bool link::read(milliseconds now) {
+  bool goes_on = read_once(now);
+  while (goes_on && line_->has_input()) // the socket would not wake anybody for that
+    goes_on = read_once(now);
+  return goes_on;
+}
+
+bool link::read_once(milliseconds now) {
   const auto count = line_->read(std::span{came_}.subspan(there_));
   if (!count)
-    return break_off(peer_.empty() ? "" : "the connection has ended");
+    return line_ended();
+  silence_.heard(now); // also of a record of TLS that is not whole yet
   if (*count == 0)
     return true;
-  silence_.heard(now);
+  if (!std::exchange(is_heard_, true) && !by_us_)
+    if (auto why = hub_.terms.why_unknown(*line_)) {
+      line_->insist_on_tls();
+      return refuse(*std::move(why));
+    }
   there_ += *count;
   const auto done = gathering_.read({came_.data(), there_},
                                     [this](std::string_view message) { return take(message); });
@@ -180,16 +206,16 @@ bool link::write(milliseconds now) {
   for (int i = 0; i < batches_of_a_turn && !is_blocked_; ++i) {
     if (batch_.is_done())
       outlet_->take(batch_);
-    if (batch_.is_done()) {
+    if (batch_.is_done() && !line_->has_output()) {
       silence_.idle(now);
       return true;
     }
     const auto taken = line_->write(batch_.rest());
     if (!taken)
       return break_off("the connection has ended");
-    is_blocked_ = *taken == 0;
-    if (is_blocked_)
-      break;
+    is_blocked_ = line_->has_output() || (*taken == 0 && !batch_.is_done());
+    if (*taken == 0)
+      continue;
     silence_.sent(now);
     batch_.written(*taken);
   }
@@ -199,6 +225,11 @@ bool link::write(milliseconds now) {
 bool link::look(milliseconds now, milliseconds polled) {
   if (!actors_)
     return now - began_ < hub_.bounds.greeting_timeout || refuse("nobody has greeted in time");
+  if (now - checked_ >= check_again) {
+    checked_ = now;
+    if (auto why = hub_.terms.why_not(*line_, peer_))
+      return refuse(*std::move(why));
+  }
   const auto waiting = outlet_->bytes();
   waiting_->look(waiting);
   if (waiting > hub_.bounds.waiting_bytes_max)
@@ -226,7 +257,7 @@ void link::end() {
     actors_->end();
   if (by_us_)
     by_us_->greeted.set_value(
-        failure{why_.is_refusal && there_ > 0 ? ec::version_unsupported : ec::unreachable,
+        failure{why_.is_refusal && is_heard_ ? ec::version_unsupported : ec::unreachable,
                 why_.words.empty() ? "the connection has ended" : why_.words});
   by_us_.reset();
 }

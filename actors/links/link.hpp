@@ -88,7 +88,9 @@ public:
   [[nodiscard]] bool look(milliseconds now, milliseconds polled);
   /// The line took less than there was: wait until it takes more.
   [[nodiscard]] bool is_blocked() const noexcept { return is_blocked_; }
-  [[nodiscard]] bool has_output() { return !batch_.is_done() || !outlet_->is_empty(); }
+  [[nodiscard]] bool has_output() {
+    return !batch_.is_done() || !outlet_->is_empty() || line_->has_output();
+  }
 
   struct reason {
     std::string words;       ///< a sentence for people; none: nobody needs to know
@@ -101,6 +103,8 @@ public:
 private:
   bool refuse(std::string words);
   bool break_off(std::string words);
+  bool read_once(milliseconds now);
+  bool line_ended();
   std::optional<std::string> take(std::string_view message);
   std::optional<std::string> greeted(std::string_view message);
   void greet();
@@ -122,6 +126,8 @@ private:
   bool is_blocked_ = false;
   link_silence silence_;
   const milliseconds began_;
+  bool is_heard_ = false;  ///< something has come
+  milliseconds checked_{}; ///< whether the other may still be there
   std::optional<limit_gauge> waiting_;
   reason why_;
 };

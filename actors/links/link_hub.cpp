@@ -205,6 +205,7 @@ private:
           break;
         }
         if (links_.size() < options_.bounds.connections_max) {
+          line->follow_first_bytes(options_.terms.context());
           add_link(std::move(line), std::nullopt);
           connections_.rose(links_.size()); // told before one is refused
         } else

@@ -5,7 +5,7 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/links/far_actors.hpp"
-#include "actors/links/link_stream.hpp"
+#include "actors/links/link_terms.hpp"
 #include "actors/rules/link_greeting.hpp"
 #include "config/link_limits.hpp"
 
@@ -28,6 +28,7 @@ struct link_hub_options {
   std::set<std::string> interface {}; ///< its messages, as CAF names them
   std::shared_ptr<const incoming_types> types{};
   alarm_way alarms{}; ///< any thread
+  link_terms terms{};
 };
 
 /// What an accepted greeting gives.
@@ -53,7 +54,8 @@ public:
   /// Greets the node at the other end. Blocks until it has answered, for `links.greeting-timeout`
   /// at the most. Any thread but an actor's that others need.
   /// @param interface messages that its door has to understand
-  /// @errors `version_unsupported`: it is not `wanted`, or no node that this one understands;
+  /// @errors `version_unsupported`: it is not `wanted`, or no node that this one understands,
+  /// or either has refused the other;
   /// `unreachable`: it has not answered
   [[nodiscard]] result<far_door> greet(std::unique_ptr<link_stream> line, std::string wanted,
                                        const std::set<std::string>& interface);

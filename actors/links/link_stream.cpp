@@ -1,5 +1,8 @@
 #include "actors/links/link_stream.hpp"
 
+#include "net/tls/socket_peer.hpp"
+#include "net/tls/socket_session.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -19,6 +22,9 @@ namespace {
 /// What waits in the kernel cannot be overtaken by what is urgent.
 constexpr int unsent_bytes_max = 128 * 1'024;
 constexpr std::size_t parts_of_a_call = 1'024; ///< that a system call takes
+
+/// TLS's own "handshake failure". What a link sends first begins with zeros.
+constexpr std::string_view tls_alert{"\x15\x03\x03\x00\x02\x02\x28", 7};
 
 struct address_freer {
   void operator()(addrinfo* list) const { freeaddrinfo(list); }
@@ -95,7 +101,64 @@ link_stream::link_stream(int socket) : socket_{socket} {
 
 link_stream::~link_stream() { close(socket_); }
 
+bool link_stream::secure(std::shared_ptr<const tls::context> by, const std::string& node,
+                         std::chrono::milliseconds patience) {
+  is_ = side::has_begun;
+  tls_ = std::make_unique<tls::socket_session>(
+      socket_, std::make_unique<tls::session>(std::move(by),
+                                              tls::expected{tls::expected::kind::node, node}));
+  return tls_->shake_hands(patience);
+}
+
+void link_stream::follow_first_bytes(std::shared_ptr<const tls::context> by) {
+  is_ = side::accepts;
+  offered_ = std::move(by);
+}
+
+void link_stream::insist_on_tls() { static_cast<void>(write({&tls_alert, 1})); }
+
+const tls::session* link_stream::secured() const { return tls_ ? &tls_->state() : nullptr; }
+bool link_stream::is_here() const { return tls::peer_of(socket_).is_here; }
+bool link_stream::has_input() const { return tls_ && tls_->state().has_input(); }
+bool link_stream::has_output() const { return tls_ && tls_->has_output(); }
+
+bool link_stream::has_found_no_tls() const {
+  return tls_ && secured()->ended() && secured()->ended()->what == tls::trouble::kind::not_tls;
+}
+
+std::string link_stream::refusal() const {
+  if (is_told_to_use_tls_)
+    return "it takes nobody without a certificate: give this node one (`waybill certs new`)";
+  if (!tls_ || !secured()->ended() || secured()->ended()->what == tls::trouble::kind::closed)
+    return {};
+  return has_found_no_tls() ? "it has no certificate: give it one (`waybill certs new`)"
+                            : secured()->ended()->words;
+}
+
+bool link_stream::look_at_first_bytes() {
+  char first = 0;
+  if (const auto count = recv(socket_, &first, 1, MSG_DONTWAIT | MSG_PEEK); count <= 0)
+    return count < 0 && (errno == EAGAIN || errno == EINTR);
+  const auto was = std::exchange(is_, side::has_begun);
+  is_told_to_use_tls_ = was == side::dials && first == tls_alert[0];
+  if (was != side::accepts || !tls::begins_handshake(first, tls_alert[1]))
+    return !is_told_to_use_tls_;
+  if (!offered_) {
+    static_cast<void>(write({&tls::no_tls_here, 1}));
+    return false;
+  }
+  tls_ = std::make_unique<tls::socket_session>(socket_,
+                                               std::make_unique<tls::session>(std::move(offered_)));
+  return true;
+}
+
 std::optional<std::size_t> link_stream::read(std::span<char> into) {
+  if (is_ != side::has_begun && !look_at_first_bytes())
+    return std::nullopt;
+  if (is_ != side::has_begun)
+    return 0;
+  if (tls_)
+    return tls_->read(into);
   const auto count = recv(socket_, into.data(), into.size(), MSG_DONTWAIT);
   if (count > 0)
     return static_cast<std::size_t>(count);
@@ -105,6 +168,8 @@ std::optional<std::size_t> link_stream::read(std::span<char> into) {
 }
 
 std::optional<std::size_t> link_stream::write(std::span<const std::string_view> parts) {
+  if (tls_)
+    return tls_->write(parts);
   std::array<iovec, parts_of_a_call> all; // not filled: it is large
   const auto count = std::min(parts.size(), all.size());
   for (std::size_t i = 0; i < count; ++i)

@@ -1,5 +1,5 @@
 // Connections between nodes as streams of bytes: dialling, listening, and reading and writing that
-// never block. What encrypts them belongs here, and nobody else notices.
+// never block. TLS belongs here; who may be at the other end is said by link_terms.hpp.
 #pragma once
 
 #include <chrono>
@@ -13,6 +13,12 @@
 
 namespace waybill {
 
+namespace tls {
+class context;
+class session;
+class socket_session;
+} // namespace tls
+
 class link_stream {
 public:
   /// Takes a connected socket over.
@@ -21,14 +27,43 @@ public:
   link_stream(const link_stream&) = delete;
   link_stream& operator=(const link_stream&) = delete;
 
+  // ---- TLS. Without either of the first two it is plain.
+  /// The side that dials. Blocks for so long at the most. @returns whether it is secured
+  [[nodiscard]] bool secure(std::shared_ptr<const tls::context> by, const std::string& node,
+                            std::chrono::milliseconds patience);
+  /// The side that accepts: the first bytes decide. @param by null: a handshake is declined
+  void follow_first_bytes(std::shared_ptr<const tls::context> by);
+  /// Tells a peer that has come without TLS that this will not do.
+  void insist_on_tls();
+  /// Null: it is plain.
+  [[nodiscard]] const tls::session* secured() const;
+  /// Whether the other side has declined a handshake, for it has no certificate.
+  [[nodiscard]] bool has_found_no_tls() const;
+  /// Why it has ended, if either side has refused the other; else empty.
+  [[nodiscard]] std::string refusal() const;
+  /// Whether `read` may have more, although the socket has not.
+  [[nodiscard]] bool has_input() const;
+  /// Whether bytes that were taken have not gone out yet; writing nothing sends them.
+  [[nodiscard]] bool has_output() const;
+
   /// @returns how many bytes; 0: there is none now; none: the connection has ended
   [[nodiscard]] std::optional<std::size_t> read(std::span<char> into);
   /// Writes as much of these as the line takes now. @returns as `read`
   [[nodiscard]] std::optional<std::size_t> write(std::span<const std::string_view> parts);
   [[nodiscard]] int socket() const noexcept { return socket_; } ///< to wait for
+  /// Whether the other end is on this machine.
+  [[nodiscard]] bool is_here() const;
 
 private:
+  /// @returns whether it goes on
+  [[nodiscard]] bool look_at_first_bytes();
+
   const int socket_;
+  enum class side : std::uint8_t { dials, accepts, has_begun };
+  side is_ = side::dials; ///< until the first bytes have come
+  std::shared_ptr<const tls::context> offered_;
+  std::unique_ptr<tls::socket_session> tls_;
+  bool is_told_to_use_tls_ = false;
 };
 
 struct host_and_port {

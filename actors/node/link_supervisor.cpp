@@ -66,10 +66,8 @@ struct link_supervisor_state {
             .door = caf::actor_cast<caf::strong_actor_ptr>(self),
             .interface = system.message_types<link_door_actor>(),
             .types = types_between_nodes(system),
-            .alarms = [&system](alarm_report report) {
-              if (const auto desk = find_role<alarm_desk_actor>(system, role::alarm_desk))
-                caf::anon_send(desk, atom::alarm_v, std::move(report));
-            }};
+            .alarms = alarms_to_desk(system),
+            .terms = args.terms};
   }
 
   /// Who is started again knows nothing: the coordinator is told again where this node is, the
@@ -120,7 +118,7 @@ struct link_supervisor_state {
   void begin_link(const std::string& peer, other& o) {
     if (o.link)
       self->send_exit(o.link, caf::exit_reason::user_shutdown);
-    o.link = spawn_node_link(self->system(), {args.node, self, hub, peer, o.record});
+    o.link = spawn_node_link(self->system(), {args.node, self, hub, peer, o.record, args.terms});
     if (o.news.now == peer_news::state::up && o.news.process == o.record.process &&
         !connects_to(args.node->node, peer))
       self->send(o.link, atom::peer_v, o.news); // it was faster than the coordinator

@@ -3,16 +3,18 @@
 #pragma once
 
 #include "actors/context.hpp"
+#include "actors/links/link_terms.hpp"
 
 namespace waybill {
 
 /// Which messages a node speaks with others; raised when they change.
-inline constexpr std::uint32_t node_protocol = 6;
+inline constexpr std::uint32_t node_protocol = 7;
 
 struct link_supervisor_args {
   context_ptr node;
   node_record record;  ///< of this node: where it listens
   std::string cluster; ///< `coordinator.root`
+  link_terms terms{};
 };
 
 /// What of it other nodes ask first: who greets is given this.

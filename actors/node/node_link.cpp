@@ -24,13 +24,14 @@ struct node_link_state {
   node_link_args args;
   link_door_actor peer;   ///< of the other node, while this one has connected to it
   std::uint64_t line = 0; ///< the connection to it
+  bool is_plain = false;  ///< that one
   /// Of connections, whether they came about or not. What is said of an earlier one comes too late.
   std::uint64_t attempt = 0;
   bool is_up = false;
   bool is_gone = false;            ///< as the supervisor was told
   std::optional<milliseconds> due; ///< the next step
   milliseconds pause = pause_min;
-  std::optional<standing_alarm> skew, refused;
+  std::optional<standing_alarm> skew, refused, plain;
 
   ~node_link_state() {
     if (args.hub && peer)
@@ -41,6 +42,7 @@ struct node_link_state {
     args = std::move(a);
     skew.emplace(alarms_of(*self), "clock-skew", args.peer, alarm_level::warning);
     refused.emplace(alarms_of(*self), "peer-refused", args.peer, alarm_level::critical);
+    plain.emplace(alarms_of(*self), "link-plain", args.peer, alarm_level::warning);
     next_step_after(milliseconds{0});
   }
 
@@ -69,9 +71,41 @@ struct node_link_state {
       refuse("node " + args.node->node + " speaks version " + std::to_string(node_protocol) +
              " with other nodes, and node " + args.peer + " version " +
              std::to_string(args.record.protocol) + ": run versions of Waybill that go together");
+    else if (auto why = args.terms.why_banned(args.peer))
+      refuse(*std::move(why));
     else if (called.state == port_state::open && connects_to(args.node->node, args.peer))
       return connect(std::move(called.line));
     later();
+  }
+
+  [[nodiscard]] result<far_door> greet(std::unique_ptr<link_stream> to) const {
+    return args.hub->greet(std::move(to), args.peer,
+                           self->system().message_types<link_door_actor>());
+  }
+
+  /// @errors as `link_hub::greet`; `not_found`: the other has no certificate
+  [[nodiscard]] result<far_door> greet_over_tls(std::unique_ptr<link_stream> to) const {
+    if (to->secure(args.terms.context(), args.peer, args.node->bounds.links.greeting_timeout))
+      return greet(std::move(to));
+    const auto code = to->has_found_no_tls()  ? ec::not_found
+                      : to->refusal().empty() ? ec::unreachable
+                                              : ec::version_unsupported;
+    return failure{code, "node " + args.peer + ": " + to->refusal()};
+  }
+
+  /// A link without TLS ends as soon as one with it stands. @returns whether that has happened
+  bool change_to_tls() {
+    if (!is_plain || !args.terms.context())
+      return false;
+    auto called = dial(args.record.actors, dial_patience);
+    const auto found = called.line ? greet_over_tls(std::move(called.line)) : failure{};
+    if (!found)
+      return false;
+    let_go();
+    tell(peer_news::state::lost);
+    is_up = is_plain = false;
+    say_hello(*found);
+    return true;
   }
 
   void refuse(std::string why) {
@@ -88,15 +122,27 @@ struct node_link_state {
   [[nodiscard]] bool is_current(std::uint64_t number) const { return number == attempt; }
 
   void connect(std::unique_ptr<link_stream> to) {
-    const auto found =
-        args.hub->greet(std::move(to), args.peer, self->system().message_types<link_door_actor>());
-    if (!found) {
-      if (found.error().code == ec::version_unsupported)
-        refuse(found.error().detail);
-      return later();
-    }
-    peer = caf::actor_cast<link_door_actor>(found->actor);
-    line = found->link;
+    const bool has_keys = args.terms.context() != nullptr;
+    const bool may_be_plain = args.terms.takes_plain || to->is_here();
+    is_plain = !has_keys;
+    auto found = has_keys ? greet_over_tls(std::move(to)) : greet(std::move(to));
+    if (!found && has_keys && may_be_plain &&
+        (found.error().code == ec::not_found ||
+         (args.terms.takes_plain && found.error().code != ec::unreachable)))
+      if (auto again = dial(args.record.actors, dial_patience); again.line) {
+        is_plain = true;
+        found = greet(std::move(again.line));
+      }
+    if (found)
+      return say_hello(*found);
+    if (found.error().code == ec::version_unsupported || found.error().code == ec::not_found)
+      refuse(found.error().detail);
+    later();
+  }
+
+  void say_hello(const far_door& found) {
+    peer = caf::actor_cast<link_door_actor>(found.actor);
+    line = found.link;
     ++attempt;
     self->monitor(peer);
     self->request(peer, args.node->cluster.session_timeout / 4, atom::hello_v,
@@ -138,6 +184,10 @@ struct node_link_state {
     args.record.process = other.process;
     if (refused->is_raised())
       refused->take_back("node " + args.peer + " and this one understand each other now");
+    if (is_plain && args.terms.takes_plain && !plain->is_raised())
+      plain->raise("the link to node " + args.peer + " has no TLS");
+    else if (!is_plain && plain->is_raised())
+      plain->take_back("the link to node " + args.peer + " has TLS now");
     tell(peer_news::state::up, other.partitions);
     next_step_after(first_ping_after);
   }
@@ -147,6 +197,8 @@ struct node_link_state {
   void ping() {
     if (!peer)
       return; // the other one has connected, and does this
+    if (change_to_tls())
+      return;
     const auto asked = now_of(*self).wall;
     self->request(peer, args.node->cluster.session_timeout, atom::ping_v)
         .then(
@@ -198,6 +250,8 @@ struct node_link_state {
       return lost();
     is_up = true;
     is_gone = false;
+    if (refused->is_raised())
+      refused->take_back("node " + args.peer + " has connected to this one");
   }
 };
 

@@ -24,6 +24,7 @@ struct node_link_args {
   std::shared_ptr<link_hub> hub;
   std::string peer;
   node_record record;
+  link_terms terms{};
 };
 
 /// Of two nodes the one with the lesser name connects: there is one connection between them,

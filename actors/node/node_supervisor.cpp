@@ -83,8 +83,9 @@ struct node_supervisor_state {
     if (what == role::coordinator)
       return strong(spawn_embedded_coordinator(system, args.node));
     if (what == role::links)
-      return strong(spawn_link_supervisor(
-          system, {args.node, args.cluster->self, args.cluster->coordinator.root}));
+      return strong(
+          spawn_link_supervisor(system, {args.node, args.cluster->self,
+                                         args.cluster->coordinator.root, args.cluster->links}));
     if (what == role::partition_supervisor)
       return strong(spawn_partition_supervisor(system, args.node));
     if (what == role::session_supervisor)

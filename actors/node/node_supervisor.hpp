@@ -4,6 +4,7 @@
 
 #include "actors/context.hpp"
 #include "actors/coordination/zookeeper_session.hpp"
+#include "actors/links/link_terms.hpp"
 
 #include <optional>
 
@@ -13,6 +14,7 @@ namespace waybill {
 struct cluster_place {
   zookeeper_options coordinator;
   node_record self;
+  link_terms links{};
 };
 
 struct node_supervisor_args {

@@ -120,10 +120,10 @@ void partition_leader_state::publish(const publisher_actor& from, const publish_
 
 caf::result<opened_here> partition_leader_state::open(const std::string& producer,
                                                       std::uint64_t instance, bool take_over,
-                                                      naming named) {
+                                                      naming named, const std::string& user) {
   if (auto why = refusal())
     return to_error(*why);
-  const auto verdict = state->senders().judge_opening(producer, instance, take_over, named);
+  const auto verdict = state->senders().judge_opening(producer, instance, take_over, named, user);
   if (const auto* why = std::get_if<failure>(&verdict))
     return to_error(*why);
   if (const auto* holder = std::get_if<still_holder>(&verdict))

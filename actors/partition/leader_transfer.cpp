@@ -170,7 +170,8 @@ void partition_leader_state::open_target(const parcel& p, const topic_view& foun
   if (!place.leader)
     return fail(p, place.why);
   self->request(place.leader, args.node->bounds.storage.request_timeout, atom::open_v,
-                transfer_producer(args.partition), random() | 1, true, naming::chosen)
+                transfer_producer(args.partition), random() | 1, true, naming::chosen,
+                std::string{})
       .then([this, p](const opened_here& opened) { begin_transfer(p, opened); },
             [this, p](const caf::error& why) { fail(p, to_failure(why)); });
 }

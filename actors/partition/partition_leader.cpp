@@ -233,7 +233,9 @@ partition_leader(partition_leader_actor::stateful_pointer<partition_leader_state
         state.publish(from, what);
       },
       [&state](atom::open, const std::string& producer, std::uint64_t instance, bool take_over,
-               naming named) { return state.open(producer, instance, take_over, named); },
+               naming named, const std::string& user) {
+        return state.open(producer, instance, take_over, named, user);
+      },
       [&state](atom::join, const receiver_actor& who, const join_request& what) {
         return state.join(who, what);
       },

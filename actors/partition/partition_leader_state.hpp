@@ -346,7 +346,7 @@ struct partition_leader_state {
   void answer(const publisher_actor& to, publish_outcome outcome);
   void send_answers();
   caf::result<opened_here> open(const std::string& producer, std::uint64_t instance, bool take_over,
-                                naming named);
+                                naming named, const std::string& user);
 
   // ---- Groups and consumers (leader_deliver.cpp)
   // --------------------------------------------------

@@ -68,10 +68,11 @@ constexpr std::array kinds{
         "Let both follow a time server: a new leader's clock decides about messages' times."},
     alarm_kind{
         "peer-refused",
-        "Two nodes speak versions that do not go together, or another node answers where one "
-        "was looked for, until they understand each other.",
-        "Run versions of Waybill on all nodes that go together, and give each node a node.id "
-        "and a node.actor-listen of its own."},
+        "Two nodes speak versions that do not go together, one does not take the other's "
+        "certificate or has it banned, or another node answers where one was looked for, until "
+        "they understand each other.",
+        "Run versions of Waybill on all nodes that go together, and give each node a node.id, a "
+        "node.actor-listen and a certificate of its own."},
     alarm_kind{"link-refused",
                "A connection between nodes was closed, or has to wait: what came was no node's, "
                "went beyond a limit of the group `links`, or needs more files than the process "
@@ -165,6 +166,33 @@ constexpr std::array kinds{
         "What serves health and metrics over HTTP has not answered for half a minute, until it "
         "does. Clients notice nothing of it.",
         "Start the node again when it suits you, and keep its log: this is a defect."},
+    alarm_kind{"plain-allowed",
+               "Other machines may connect without TLS, as long as the configuration says so.",
+               "Give the node certificates and clients TLS, then take net.allow-insecure and "
+               "net.tls = allowed out of the configuration (docs/security.md)."},
+    alarm_kind{
+        "link-plain",
+        "With net.allow-insecure, the link that this node has made to another one has no TLS, "
+        "until both have certificates of one CA.",
+        "Make certificates with `waybill certs new`, and copy them to both nodes."},
+    alarm_kind{"anonymous-allowed", "There is a user anonymous, until it is removed.",
+               "`waybill user show anonymous` lists who comes without a name: give them users, "
+               "then `waybill user remove anonymous`."},
+    alarm_kind{"certificate-unusable",
+               "What lies in tls.directory cannot be used, and the node goes on with what it had, "
+               "until it can.",
+               "Put the files right: they are looked at again within ten seconds."},
+    alarm_kind{"certificate-expires",
+               "A certificate of the node, a CA or a user ends within 60 days (critical: 14) or "
+               "has ended, until another one takes its place.",
+               "Renew it; for nodes: `waybill certs renew DIRECTORY`, and copy their folders."},
+    alarm_kind{"logins-refused",
+               "A hundred logins or more were refused within a minute, until it is fewer.",
+               "The node's log says from where, and why: mend that client, or shut its address "
+               "out."},
+    alarm_kind{"access-log-behind",
+               "The topic waybill.access does not take this node's lines, until it does.",
+               "Do what its words say; the lines stand in the node's log as well."},
     alarm_kind{"sink-behind",
                "A listener was not told of everything, since it is too slow or fails, until it has "
                "caught up.",

@@ -22,6 +22,7 @@ struct committed_producer {
   batch_number last;
   std::deque<remembered_batch> batches; ///< by number, ascending; the newest ones
   naming named = naming::untold;
+  std::string user{}; ///< whose the name is; empty: nobody's
 };
 
 /// Who is forgotten before whom, however long ago they were used.
@@ -207,7 +208,7 @@ producers::producers(const producer_limits& limits, const partition_snapshot& fr
         each.producer,
         committed_producer{each.opened, each.instance, each.last_used, each.last,
                            std::deque<remembered_batch>(each.batches.begin(), each.batches.end()),
-                           each.named});
+                           each.named, each.user});
     WAYBILL_ASSERT(is_new);
     impl_->order_of(place->first, each.named).emplace(each.last_used, place->first);
     impl_->highest = std::max(impl_->highest, each.opened.value);
@@ -233,6 +234,8 @@ void producers::apply(const producer_record& r, wall_time stamped) {
   impl_->settle_pending(r);
   impl_->highest = std::max(impl_->highest, r.opened.value);
   auto& producer = impl_->touch(r.producer, stamped, r.named);
+  if (producer.user.empty())
+    producer.user = r.user;
   if (r.opened > producer.opened) {
     producer.opened = r.opened;
     producer.instance = r.instance;
@@ -250,7 +253,8 @@ void producers::snapshot(partition_snapshot& into) const {
                               each.last_used,
                               each.last,
                               {each.batches.begin(), each.batches.end()},
-                              each.named});
+                              each.named,
+                              each.user});
 }
 
 // ---- the leader --------------------------------------------------------------------------------
@@ -340,15 +344,22 @@ void producers::appended(const batch_claim& claim, log_index entry) {
 }
 
 opening_verdict producers::judge_opening(const std::string& producer, std::uint64_t instance,
-                                         bool take_over, naming named) const {
+                                         bool take_over, naming named,
+                                         const std::string& user) const {
   if (instance == 0)
     return failure{ec::bad_argument,
                    quoted(producer) + " was opened with instance 0: it must be a random number"};
-  const append_opening opening{{producer, producer_epoch{impl_->highest + 1}, instance, named}};
-  if (take_over)
-    return opening;
+  const append_opening opening{
+      {producer, producer_epoch{impl_->highest + 1}, instance, named, user}};
   const auto* known = impl_->find(producer);
   const auto* waiting = impl_->find_pending(producer);
+  const auto is_another = [&user](const auto& by) { return !by.user.empty() && by.user != user; };
+  if (!user.empty() && ((known && is_another(*known)) ||
+                        (waiting && std::ranges::any_of(waiting->openings, is_another))))
+    return failure{ec::not_allowed,
+                   quoted(producer) + " belongs to another user: choose another name"};
+  if (take_over)
+    return opening;
   if (waiting && !waiting->openings.empty()) {
     // Its number may only be told once it is committed: if this leader fell before, the next one
     // might give the same number to somebody else. So the holder gets a further one, and waits.

@@ -97,9 +97,11 @@ public:
   /// An opening in the log and not yet committed counts; the one who holds it gets a further one,
   /// for its number must not be told before it is committed. @errors in the verdict: `fenced`,
   /// `unknown_producer` (not `take_over`, and nobody holds it: open it anew), `bad_argument`
-  /// (instance 0)
+  /// (instance 0), `not_allowed` (the name is another user's)
+  /// @param user owns the name from its first opening on; empty: an administrator, who may open any
   [[nodiscard]] opening_verdict judge_opening(const std::string& producer, std::uint64_t instance,
-                                              bool take_over, naming named = naming::untold) const;
+                                              bool take_over, naming named = naming::untold,
+                                              const std::string& user = {}) const;
   /// The opening was put into the leader's log.
   void appended(const producer_record& r);
   /// The highest number taken, committed or appended; 0: none.

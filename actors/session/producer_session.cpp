@@ -126,7 +126,7 @@ struct producer_session_state {
     bind(number, partition.leader);
     self->request(partition.leader, args.node->bounds.storage.request_timeout, atom::open_v,
                   args.producer.name, args.producer.instance, args.producer.take_over,
-                  args.producer.named)
+                  args.producer.named, args.producer.user)
         .then(
             [this, number](const opened_here& opened) { opened_at(number, opened); },
             [this, number](const caf::error& error) { not_opened_at(number, to_failure(error)); });

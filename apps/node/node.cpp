@@ -7,6 +7,7 @@
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/node_supervisor.hpp"
 #include "apps/node/http_front.hpp"
+#include "apps/node/security.hpp"
 #include "net/rpc/rpc_server.hpp"
 #include "storage/store.hpp"
 
@@ -44,16 +45,19 @@ store_options options_of(const node_config& config, const node_options& options)
   return result;
 }
 
-std::optional<cluster_place> place_of(const node_settings& from, const node_context& context) {
+std::optional<cluster_place> place_of(const node_settings& from, const node_context& context,
+                                      const security& closed) {
   if (!context.cluster.is_clustered)
     return std::nullopt;
   const auto& c = from.coordinator;
   auto clients = from.net.listen;
   if (clients.host == "*")
     clients.host = from.node.actor_listen.host;
-  return cluster_place{{c.servers, c.session_timeout, c.root, c.user, c.secret},
-                       {context.process, to_string(from.node.actor_listen), to_string(clients),
-                        from.node.rack, node_protocol, context.started}};
+  cluster_place place{{c.servers, c.session_timeout, c.root, {}, {}},
+                      {context.process, to_string(from.node.actor_listen), to_string(clients),
+                       from.node.rack, node_protocol, context.started}};
+  closed.close(place);
+  return place;
 }
 
 /// Other nodes look its name up for themselves, and find another address than it has listened at.
@@ -105,6 +109,7 @@ struct node::impl {
   node_config& config;
   node_options options;
   context_ptr context;
+  std::unique_ptr<security> closed; ///< links ask it as long as there are actors
   std::unique_ptr<caf::actor_system> system;
   alarm_log_actor alarm_log;
   node_supervisor_actor root;
@@ -126,6 +131,12 @@ struct node::impl {
       return free;
     if (auto found = look_at_door(config.values()); !found)
       return found;
+    auto secured = security::open(config.values(), [log = options.log](const std::string& line) {
+      log(log_level::info, line);
+    });
+    if (!secured)
+      return secured.error();
+    closed = *std::move(secured);
     auto told = http_front::start(config, figures, options.log);
     if (!told)
       return told.error();
@@ -142,12 +153,15 @@ struct node::impl {
                         .session_timeout = settings.coordinator.session_timeout,
                         .replica_lag = settings.node.replica_lag};
     context->extensions.fill(config.extensions(), places_of(settings));
+    if (auto read = closed->read_users(context); !read)
+      return read;
     config.add_message_types<caf::id_block::waybill>();
     system = std::make_unique<caf::actor_system>(config);
     if (front)
       front->recovers(*system, context);
     alarm_log = spawn_alarm_log(*system, [this](const alarm_report& a) { tell(a); });
-    root = spawn_node_supervisor(*system, {context, alarm_log, place_of(settings, *context)});
+    root =
+        spawn_node_supervisor(*system, {context, alarm_log, place_of(settings, *context, *closed)});
     watcher = system->spawn<caf::hidden>(root_watcher, root,
                                          [this](const caf::error& reason) { root_ended(reason); });
     caf::scoped_actor asker{*system};
@@ -157,6 +171,7 @@ struct node::impl {
         .receive([](done) {}, [&](const caf::error& error) { outcome = to_failure(error); });
     if (!outcome)
       return outcome;
+    closed->serve(*system);
     if (const auto listening = listen(); !listening)
       return listening;
     if (front)
@@ -186,12 +201,8 @@ struct node::impl {
 
   result<void> listen() {
     const auto& settings = config.values();
-    connections.emplace(
-        [this](alarm_report report) {
-          if (auto desk = find_role<alarm_desk_actor>(*system, role::alarm_desk))
-            caf::anon_send(desk, atom::alarm_v, std::move(report));
-        },
-        "net.connections-max", "", near_limit{config.bounds().net.connections_max});
+    connections.emplace(alarms_to_desk(*system), "net.connections-max", "",
+                        near_limit{config.bounds().net.connections_max});
     auto started = rpc::rpc_server::start({
         to_string(settings.net.listen),
         settings.node.id,
@@ -204,6 +215,9 @@ struct node::impl {
           figures->connections = open;
           connections->look(open);
         },
+        settings.net.socket,
+        config.bounds().users,
+        closed->access(),
     });
     if (!started)
       return started.error();
@@ -281,6 +295,8 @@ struct node::impl {
       front->stops();
     if (server)
       server->stop_accepting();
+    if (closed)
+      closed->stop();
     if (system && !failed) {
       caf::scoped_actor asker{*system};
       // Every step below has its own patience, so this ends.
@@ -294,6 +310,7 @@ struct node::impl {
     end_log();
     front.reset();
     system.reset();
+    closed.reset();
     context.reset();
   }
 };
@@ -323,6 +340,8 @@ result<std::unique_ptr<node>> node::start(node_config& config, node_options opti
 node::~node() { impl_->stop(); }
 
 std::uint16_t node::port() const { return impl_->server->port(); }
+
+void node::reload() { impl_->closed->reload(); }
 
 void node::stop() { impl_->stop(); }
 

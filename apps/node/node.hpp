@@ -30,13 +30,15 @@ class node {
 public:
   /// Opens the store, recovers, listens; returns when every partition that can lead does.
   /// `config` outlives the node. @errors `directory_held`, `damaged`, `version_unsupported`,
-  /// `storage_failed`, `bad_argument` (the address)
+  /// `storage_failed`, `bad_argument` (the address, the certificates)
   [[nodiscard]] static result<std::unique_ptr<node>> start(node_config& config,
                                                            node_options options);
   /// As `stop`, if it was not called.
   ~node();
 
   [[nodiscard]] std::uint16_t port() const;
+  /// Its certificates are looked at now, and not within ten seconds. Any thread, while it runs.
+  void reload();
   /// A clean stop: no new connections; what is in flight is answered or left for the next start;
   /// subscriptions give back what they hold; a checkpoint; then everything ends.
   void stop();

@@ -9,7 +9,7 @@ add_library(waybill_cli_parts STATIC
   bench/plan.cpp bench/row.cpp
   cluster/child_process.cpp cluster/control.cpp cluster/directory.cpp cluster/member.cpp
   cluster/plan.cpp cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp)
-target_link_libraries(waybill_cli_parts PUBLIC waybill_limits nlohmann_json::nlohmann_json)
+target_link_libraries(waybill_cli_parts PUBLIC waybill_limits nlohmann_json::nlohmann_json PRIVATE waybill_tls)
 
 # All commands: the program's, and what the manual is written from.
 add_library(waybill_commands STATIC
@@ -21,10 +21,11 @@ add_library(waybill_commands STATIC
   message_text.cpp node.cpp node_alarms.cpp other_input.cpp partition.cpp partition_moves.cpp placement.cpp publish.cpp rebalance.cpp
   topic.cpp topic_purge.cpp trace.cpp trace_text.cpp verify.cpp why_text.cpp
   message_record.cpp
+  access.cpp certs.cpp certs_folder.cpp login.cpp user.cpp user_views.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
-                      PRIVATE waybill_limits waybill_rules waybill_storage)
+                      PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
 target_precompile_headers(waybill_commands PRIVATE <CLI/CLI.hpp> <nlohmann/json.hpp>)
 

@@ -40,6 +40,9 @@ std::vector<std::string> options_of(const CLI::App* command) {
 }
 
 std::string unknown_option_text(const CLI::App& command, const std::string& word) {
+  if (word.starts_with("--secret") && !word.starts_with("--secret-"))
+    return "A secret is never an argument, for `ps` shows those to everybody: use --secret-file, "
+           "or `waybill login`";
   const auto near = nearest_name(word.substr(0, word.find('=')), options_of(&command));
   return "`" + printable(word, 80) + "` is no option of `" + full_name(command) + "`" +
          (near.empty() ? "" : "; did you mean `" + near + "`?");

@@ -114,7 +114,7 @@ public:
   }
   /// Until a signal comes. @throws client_error when nobody has answered for a call's time-out
   void wait() {
-    auto depot = impatient_client(c_.servers);
+    auto depot = impatient_client(c_, c_.servers);
     const auto patience = c_.timeout.value_or(client_options{}.call_timeout);
     auto looked = steady_clock::now();
     while (!is_over()) {
@@ -153,7 +153,7 @@ private:
 
   void run(const node_info& node, const std::string& address, alarm_list known) {
     try {
-      auto depot = impatient_client(address);
+      auto depot = impatient_client(c_, address);
       for (bool answers = true; !is_over();) {
         try {
           auto news = depot.alarms_after(known, ask_alarms_again);
@@ -197,7 +197,7 @@ status alarms(context& c, const alarms_settings& s) {
   const auto nodes = c.connect().list_nodes();
   alarm_printer to{c, nodes.size() > 1};
   bool any = false, all_answered = true;
-  auto told = ask_for_alarms(nodes, c.servers);
+  auto told = ask_for_alarms(nodes, c);
   for (auto& each : told) {
     if (!each.why.empty()) {
       all_answered = false;

@@ -20,15 +20,38 @@ audited; verify: a receipt is not in the log); 2 wrong usage; 3 publish gave up 
 (alarms).
 Example: waybill topic create orders --partitions 4)";
 
+void add_access_options(CLI::App& app, client_options& to) {
+  app.add_option("--user", to.user, "Who you are; not needed with a token or a certificate")
+      ->type_name("NAME")
+      ->envname("WAYBILL_USER");
+  app.add_option("--secret-file", to.secret_file, "Has your token or password, in one line")
+      ->type_name("FILE")
+      ->envname("WAYBILL_SECRET_FILE");
+  app.add_option("--ca", to.ca_file, "The CA of the nodes' certificates")
+      ->type_name("FILE")
+      ->envname("WAYBILL_CA");
+  auto* own = app.add_option("--tls-certificate", to.certificate_file, "Log in by this certificate")
+                  ->type_name("FILE");
+  app.add_option("--tls-key", to.key_file, "Its key, if that is in another file")
+      ->type_name("FILE")
+      ->needs(own);
+  auto* always = app.add_flag_callback(
+      "--tls", [&to] { to.tls = tls_use::always; }, "Use TLS, also on this machine");
+  app.add_flag_callback(
+         "--plain", [&to] { to.tls = tls_use::never; }, "No TLS: for a network that is yours alone")
+      ->excludes(always);
+}
+
 void add_global_options(CLI::App& app, context& c) {
   app.set_version_flag("-V,--version", "waybill " WAYBILL_VERSION, "Print the version and end");
   app.add_option(
          "-s,--server", c.servers,
          "Where the nodes are: HOST:PORT, several with commas between; without a port it is "
-         "7411")
+         "7411. Else WAYBILL_URL, where you have logged in, or this machine's node "
+         "(127.0.0.1:7411)")
       ->type_name("HOST")
-      ->envname("WAYBILL_SERVERS")
-      ->capture_default_str();
+      ->envname("WAYBILL_SERVERS");
+  add_access_options(app, c.as.given);
   add_duration(app, "--timeout", c.timeout,
                "How long to look for a node and to wait for an answer (30s, but 2s where nothing "
                "listens on this machine)");
@@ -86,6 +109,9 @@ void add_all_commands(CLI::App& app, context& c) {
   add_trace_command(app, c);
   add_alarms_command(app, c);
   add_bench_commands(app, c);
+  add_user_commands(app, c);
+  add_login_commands(app, c);
+  add_certs_commands(app, c);
   add_node_commands(app, c);
   add_partition_commands(app, c);
   add_rebalance_command(app, c);

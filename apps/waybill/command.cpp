@@ -46,6 +46,7 @@ void context::expect_node() {
 }
 
 client context::connect() {
+  as.settle(servers);
   expect_node();
   client_options options;
   options.name = "waybill-cli";
@@ -53,7 +54,7 @@ client context::connect() {
   options.call_timeout = timeout.value_or(options.call_timeout);
   options.log = [this](const std::string& text) { err.note(text); };
   try {
-    return client{servers, std::move(options)};
+    return as.open(servers, std::move(options));
   } catch (const client_error& e) {
     if (e.code() == ec::bad_argument && ledger.empty())
       throw usage_error{"--server: " + std::string{e.what()}};

@@ -1,6 +1,7 @@
 // What all commands share: the global options, the exit status, and how errors are told.
 #pragma once
 
+#include "apps/waybill/access.hpp"
 #include "apps/waybill/console.hpp"
 #include "apps/waybill/duration.hpp"
 #include "apps/waybill/json.hpp"
@@ -25,7 +26,8 @@ struct usage_error : std::runtime_error {
 };
 
 struct context {
-  std::string servers = "127.0.0.1:7411";
+  std::string servers; ///< as they were named; after `connect`, where it has gone
+  cli::access as;
   bool json_wanted = false;
   std::optional<milliseconds> timeout; ///< of one call, looking for a node included
   std::string ledger;                  ///< as in `client_options`
@@ -114,6 +116,10 @@ void add_lost_command(CLI::App& app, context& c);
 void add_trace_command(CLI::App& app, context& c);
 void add_alarms_command(CLI::App& app, context& c);
 void add_bench_commands(CLI::App& app, context& c);
+void add_user_commands(CLI::App& app, context& c);
+void add_user_views(CLI::App& user, context& c); ///< of `user`: what changes nothing
+void add_login_commands(CLI::App& app, context& c);
+void add_certs_commands(CLI::App& app, context& c);
 void add_node_commands(CLI::App& app, context& c);
 void add_partition_commands(CLI::App& app, context& c);
 void add_rebalance_command(CLI::App& app, context& c);

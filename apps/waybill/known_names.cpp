@@ -27,10 +27,13 @@ std::vector<std::string> ask(const std::string& what, const std::vector<std::str
   const auto* set = std::getenv("WAYBILL_SERVERS");
   auto servers = servers_of_line(line);
   if (servers.empty())
-    servers = set ? set : context{}.servers;
+    servers = set ? set : "";
+  access as;
+  as.read_environment();
+  as.settle(servers);
   if (look_for_node(places_of(servers), milliseconds{0}) != presence::possible)
     return {};
-  client depot{servers, {.call_timeout = patience, .log = [](const std::string&) {}}};
+  client depot = as.open(servers, {.call_timeout = patience, .log = [](const std::string&) {}});
   auto topics = names_of(depot.list_topics());
   if (what == "topics")
     return topics;

@@ -50,6 +50,7 @@ int main(int argc, char** argv) {
     return 0;
   }
   context c;
+  c.as.read_environment();
   CLI::App app{summary, "waybill"};
   add_all_commands(app, c);
   try {

@@ -90,6 +90,20 @@ status drain(context& c, const node_settings& s) {
   return status::done;
 }
 
+void add_standing(CLI::App& command, context& c, node_standing how) {
+  auto node = std::make_shared<std::string>();
+  command.add_option("NODE", *node, "The node's name")->required()->check(name_of_something());
+  command.callback([node, &c, how] {
+    c.run = [node, &c, how] {
+      c.connect().set_node_standing(*node, how);
+      const bool is_banned = how == node_standing::banned;
+      answer(c, {{"node", *node}, {"banned", is_banned}},
+             "Node " + *node + (is_banned ? " is banned.\n" : " is not banned.\n"));
+      return status::done;
+    };
+  });
+}
+
 } // namespace
 
 void add_node_commands(CLI::App& app, context& c) {
@@ -116,6 +130,15 @@ void add_node_commands(CLI::App& app, context& c) {
                 "may get replicas on it again.\n"
                 "Example: waybill node drain 3");
   empty->callback([s, &c] { c.run = [s, &c] { return drain(c, *s); }; });
+
+  add_standing(*all.add_subcommand("ban", "Shut a node out whose key is in the wrong hands")
+                    ->footer("No node keeps or makes a link with it. Whoever has its folder has "
+                             "ZooKeeper's secret too: see docs/security.md.\n"
+                             "Example: waybill node ban depot-3"),
+               c, node_standing::banned);
+  add_standing(*all.add_subcommand("unban", "Let a node in again that was banned")
+                    ->footer("Example: waybill node unban depot-3"),
+               c, node_standing::welcome);
 }
 
 } // namespace waybill::cli

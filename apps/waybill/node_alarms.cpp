@@ -4,32 +4,31 @@
 
 namespace waybill::cli {
 
-client impatient_client(const std::string& servers) {
+client impatient_client(const context& c, const std::string& servers) {
   client_options options;
   options.name = "waybill-cli";
   options.call_timeout = options.connect_timeout = alarms_within;
   options.log = [](const std::string&) {}; // that it does not answer is told by name
-  return client{servers, std::move(options)};
+  return c.as.open(servers, std::move(options));
 }
 
 std::string address_of(const node_info& node, std::size_t nodes, const std::string& servers) {
   return node.clients.empty() && nodes == 1 ? servers : node.clients;
 }
 
-std::vector<told_alarms> ask_for_alarms(const std::vector<node_info>& nodes,
-                                        const std::string& servers) {
+std::vector<told_alarms> ask_for_alarms(const std::vector<node_info>& nodes, const context& c) {
   std::vector<told_alarms> all(nodes.size());
   std::vector<std::jthread> asking;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     all[i].node = nodes[i];
-    const auto address = address_of(nodes[i], nodes.size(), servers);
+    const auto address = address_of(nodes[i], nodes.size(), c.servers);
     if (address.empty()) {
       all[i].why = "it is not in the cluster now";
       continue;
     }
-    asking.emplace_back([&one = all[i], address] {
+    asking.emplace_back([&one = all[i], &c, address] {
       try {
-        one.list = impatient_client(address).alarms();
+        one.list = impatient_client(c, address).alarms();
       } catch (const std::exception& e) {
         one.why = e.what();
       }

@@ -2,7 +2,7 @@
 // answer holds up nobody.
 #pragma once
 
-#include "net/client/client.hpp"
+#include "apps/waybill/command.hpp"
 
 #include <string>
 #include <vector>
@@ -20,12 +20,12 @@ struct told_alarms {
 inline constexpr milliseconds alarms_within{3'000};
 
 /// That gives up soon, and says nothing by itself.
-[[nodiscard]] client impatient_client(const std::string& servers);
+[[nodiscard]] client impatient_client(const context& c, const std::string& servers);
 /// Where clients reach a node: a single one is where it was asked.
 [[nodiscard]] std::string address_of(const node_info& node, std::size_t nodes,
                                      const std::string& servers);
 /// In the order of `nodes`. `servers`: where they were asked for.
 [[nodiscard]] std::vector<told_alarms> ask_for_alarms(const std::vector<node_info>& nodes,
-                                                      const std::string& servers);
+                                                      const context& c);
 
 } // namespace waybill::cli

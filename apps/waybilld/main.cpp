@@ -24,6 +24,23 @@ sigset_t stop_signals() {
   return set;
 }
 
+/// And the one by which `systemctl reload` has certificates read again.
+sigset_t all_signals() {
+  auto set = stop_signals();
+  sigaddset(&set, SIGHUP);
+  return set;
+}
+
+/// Every user of the machine sees a process's arguments.
+void hide_secrets(std::span<char*> arguments) {
+  for (char* each : arguments) {
+    const std::string_view flag = each;
+    if (const auto equals = flag.find('='); flag.starts_with("--") && equals != flag.npos &&
+                                            waybill::may_be_secret(flag.substr(2, equals - 2)))
+      std::fill(each + equals + 1, each + flag.size(), '\0');
+  }
+}
+
 /// Without a word to its service manager a daemon goes on: who cannot be told, was not asked for.
 void told(const waybill::result<void>& outcome) {
   if (!outcome)
@@ -43,13 +60,14 @@ std::unique_ptr<waybill::watchdog> watch(waybill::node& running,
 }
 
 /// Until a signal or a failure of the node; then ends it. @returns the exit status
-int serve(waybill::node& running, const waybill::service_manager& manager,
-          const sigset_t& signals) {
+int serve(waybill::node& running, const waybill::service_manager& manager) {
   using namespace waybill;
   auto watching = watch(running, manager);
   running.on_failure([](const failure&) { ::kill(::getpid(), SIGTERM); });
-  int signal = 0;
-  sigwait(&signals, &signal);
+  const auto signals = all_signals();
+  const bool is_on_terminal = ::isatty(STDERR_FILENO) == 1; // then SIGHUP says that it was closed
+  for (int signal = 0; sigwait(&signals, &signal) == 0 && signal == SIGHUP && !is_on_terminal;)
+    running.reload();
   told(manager.stopping("Answering what is in flight"));
   watching.reset();
   if (const auto why = running.failed()) {
@@ -60,9 +78,9 @@ int serve(waybill::node& running, const waybill::service_manager& manager,
   }
   write_log(log_level::info, "stopping: answering what is in flight");
   // A second signal while stopping ends at once: what is confirmed is on the disk.
-  std::thread{[signals] {
+  std::thread{[stops = stop_signals()] {
     int again = 0;
-    sigwait(&signals, &again);
+    sigwait(&stops, &again);
     std::_Exit(130);
   }}.detach();
   running.stop();
@@ -73,7 +91,7 @@ int serve(waybill::node& running, const waybill::service_manager& manager,
 int run(waybill::node_config& config) {
   using namespace waybill;
   begin_log(config.values().node.log_level);
-  const auto signals = stop_signals();
+  const auto signals = all_signals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   std::signal(SIGPIPE, SIG_IGN); // a peer that hangs up is an error of its connection alone
   const auto manager = service_manager::of_environment();
@@ -95,13 +113,14 @@ int run(waybill::node_config& config) {
     return 1;
   }
   told(manager.ready("Serves " + to_string(address)));
-  return serve(running, manager, signals);
+  return serve(running, manager);
 }
 
 } // namespace
 
 int main(int argc, char** argv) {
   auto config = waybill::node_config::parse(argc, argv);
+  hide_secrets({argv, static_cast<std::size_t>(argc)});
   if (!config) {
     std::cerr << "waybilld: " << config.error().detail << '\n';
     return 2;

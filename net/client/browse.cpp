@@ -49,7 +49,7 @@ void write_question(wire::BrowseWish::Builder to, const browse_question& what) {
 result<void> read_chunk(wire::Chunk::Reader chunk, browsed_page& into) {
   const auto published = to_time(chunk.getPublished());
   const auto places = chunk.getDeliveries();
-  std::vector<read_message> contents(places.size());
+  std::vector<client_parts::read_message> contents(places.size());
   if (chunk.getBatch().size() > 0) {
     std::vector<std::uint32_t> positions;
     for (const auto each : places)

@@ -8,8 +8,8 @@ namespace waybill {
 
 namespace {
 
-std::vector<client_parts::server_address> servers_of(const std::string& text) {
-  auto parsed = client_parts::parse_servers(text);
+template <class Value>
+Value or_throw(result<Value> parsed) {
   if (!parsed)
     throw client_error{parsed.error()};
   return *std::move(parsed);
@@ -24,7 +24,9 @@ client_options sane(client_options o) {
 } // namespace
 
 client::client(std::string servers, client_options options) : impl_{std::make_shared<impl>()} {
-  impl_->core = std::make_shared<client_parts::core>(servers_of(servers), sane(std::move(options)));
+  const auto url = or_throw(client_parts::parse_url(servers));
+  impl_->core = std::make_shared<client_parts::core>(
+      or_throw(client_parts::parse_servers(url.servers)), sane(std::move(options)), url);
   impl_->line = std::make_shared<client_parts::lifeline>(impl_->core);
 }
 

@@ -1,10 +1,12 @@
 // The client library: publish with confirms, consume with acknowledgement after the work,
-// administer. Needs KJ only. Every object may be used from any thread; calls block unless their
-// name says otherwise. Source: docs/design.md, sections 7 and 8; the contract: net/waybill.capnp.
+// administer. Needs KJ and OpenSSL only. Every object may be used from any thread; calls block
+// unless their name says otherwise. Source: docs/design.md, sections 7 and 8; the contract:
+// net/waybill.capnp.
 #pragma once
 
 #include "net/client/administration.hpp"
 #include "net/client/browsing.hpp"
+#include "net/client/users.hpp"
 #include "storage/error.hpp"
 #include "storage/types.hpp"
 
@@ -85,9 +87,17 @@ struct retry_policy {
   milliseconds delivery_timeout{30'000}; ///< for all of it, looking for a server included
 };
 
+enum class tls_use : std::uint8_t {
+  /// Wherever a CA or a certificate is named; to other machines wherever there is a secret; and
+  /// wherever the node insists on it.
+  automatic,
+  always,
+  never ///< for closed networks; no secret is sent to another machine then
+};
+
 struct client_options {
-  std::string user{};
-  std::string secret{};
+  std::string user{};                  ///< not needed with a token or a certificate
+  std::string secret{};                ///< a password or a token
   std::string name = "waybill-client"; ///< for the node's logs
   milliseconds connect_timeout{5'000};
   milliseconds call_timeout{30'000}; ///< of administrative calls, looking for a server included
@@ -99,6 +109,16 @@ struct client_options {
   std::string ledger{};
   /// Lines for people: connections lost and found, messages given up. Default: stderr.
   std::function<void(const std::string&)> log{};
+
+  // Files are read again for each connection, so that new ones need no restart.
+  /// Has the secret, in one line; not for everybody to read. Where no secret is given in any way,
+  /// `WAYBILL_SECRET_FILE` and `WAYBILL_USER` count.
+  std::string secret_file{};
+  /// Who may have signed the nodes' certificates (PEM). Else the fingerprint in a URL,
+  /// `WAYBILL_CA`, /etc/waybill/tls/ca.crt, or the system's list: the first that is there.
+  std::string ca_file{};
+  std::string certificate_file{}, key_file{}; ///< of a user that logs in by its certificate (PEM)
+  tls_use tls = tls_use::automatic;
 };
 
 enum class compression : std::uint8_t { none, zstd };
@@ -270,8 +290,8 @@ private:
 
 class client {
 public:
-  /// `servers`: HOST:PORT, several with commas between; without a port it is 7411. Does not connect
-  /// yet.
+  /// `servers`: HOST:PORT, several with commas between; without a port it is 7411. Or `unix:/PATH`;
+  /// or a URL as `waybill user add --url` prints it. Does not connect yet.
   explicit client(std::string servers, client_options options = {});
   client(client&&) noexcept;
   ~client();
@@ -382,6 +402,15 @@ public:
   /// Takes copies in again that no node serves, since the coordinator has lost its records of them.
   /// Returns when it has records; they lead soon after.
   adoption_info adopt_copies(const adoption_wish& wish);
+  /// All for an administrator; for anybody else that user alone.
+  user_list list_users();
+  /// These three return when the coordinator has the change; all nodes go by it within a second.
+  /// @throws client_error `not_allowed`: for administrators; or it would leave none
+  updated_user add_user(const std::string& name, const user_update& with);
+  updated_user set_user(const std::string& name, const user_update& change);
+  void remove_user(const std::string& name);
+  /// No node keeps or makes a link with one that is banned, or has a certificate with its name.
+  void set_node_standing(const std::string& node, node_standing how);
   alarm_list alarms();
   /// Waits for news behind `known`, `patience` at the most (and no longer than half of the call
   /// time-out). After a restart of the node: all that is remembered, without waiting.

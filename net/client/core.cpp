@@ -51,6 +51,8 @@ std::optional<server_address> parse_server(std::string_view text) {
     text.remove_prefix(1);
   while (!text.empty() && text.back() == ' ')
     text.remove_suffix(1);
+  if (text.starts_with("unix:/"))
+    return server_address{std::string{text}, 0};
   auto host = text;
   std::optional<std::uint16_t> port{usual_port};
   const auto colon = text.rfind(':');
@@ -70,6 +72,8 @@ std::optional<server_address> parse_server(std::string_view text) {
 } // namespace
 
 std::string server_address::text() const {
+  if (port == 0)
+    return host;
   const bool is_six = host.find(':') != std::string::npos;
   return (is_six ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
@@ -95,10 +99,9 @@ result<std::vector<server_address>> parse_servers(const std::string& text) {
   return found;
 }
 
-core::core(std::vector<server_address> addresses, client_options chosen)
-    : servers{std::move(addresses)}, options{std::move(chosen)}, event_fd_{::eventfd(
-                                                                     0,
-                                                                     EFD_NONBLOCK | EFD_CLOEXEC)} {
+core::core(std::vector<server_address> addresses, client_options chosen, const server_url& url)
+    : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url},
+      event_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} {
   if (event_fd_ < 0)
     throw client_error{{ec::internal, "no event descriptor: the limit of open files is reached"}};
   if (options.ledger.empty())

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "net/client/client.hpp"
+#include "net/client/credentials.hpp"
 #include "net/client/own_books.hpp"
 
 #include <kj/async-io.h>
@@ -25,7 +26,7 @@ class node_links;
 
 struct server_address {
   std::string host;
-  std::uint16_t port = 0;
+  std::uint16_t port = 0; ///< 0: `host` is `unix:` and the path of a socket
   [[nodiscard]] std::string text() const;
 };
 
@@ -33,13 +34,14 @@ struct server_address {
 inline constexpr std::uint16_t usual_port = 7411;
 
 /// HOST or HOST:PORT, several with commas between; `[…]` around an IPv6 address that has a port.
+/// Or `unix:/PATH`.
 /// @errors `bad_argument`
 [[nodiscard]] result<std::vector<server_address>> parse_servers(const std::string& text);
 
 /// The loop thread holds one as well, so an object may outlive its client by as long as it likes.
 class core : public std::enable_shared_from_this<core> {
 public:
-  core(std::vector<server_address> addresses, client_options chosen);
+  core(std::vector<server_address> addresses, client_options chosen, const server_url& url = {});
   ~core();
   core(const core&) = delete;
   core& operator=(const core&) = delete;
@@ -64,6 +66,7 @@ public:
 
   const std::vector<server_address> servers;
   const client_options options;
+  credentials shown; ///< loop only
 
 private:
   friend class lifeline;

@@ -3,7 +3,6 @@
 
 #include "net/client/wire_values.hpp"
 #include "net/plain_words.hpp"
-#include "net/watch_for_silence.hpp"
 
 #include <kj/debug.h>
 
@@ -15,14 +14,10 @@
 namespace waybill::client_parts {
 namespace {
 
-constexpr std::uint32_t protocol_version = wire::PROTOCOL_VERSION;
 constexpr milliseconds pause_first{50};
 constexpr milliseconds pause_max{2'000};
 /// A session that ended sooner, and answered nothing, is no success: the next attempt waits longer.
 constexpr milliseconds short_session{1'000};
-/// With several servers, the first round gives each no more than this, and each next round twice as
-/// much: one that hangs must not hold up the way to the others.
-constexpr milliseconds first_patience{1'000};
 /// How often a node is looked at, how long it may say nothing before it is asked for a sign of life
 /// (sooner when somebody waits for it), and how long after that it is given up.
 constexpr milliseconds look_every{250};
@@ -32,15 +27,6 @@ constexpr milliseconds probe_patience{2'000};
 /// With a node that cannot help either; twice as long after each.
 constexpr milliseconds stay_first{500};
 constexpr milliseconds stay_max{30'000};
-constexpr std::size_t client_name_bytes_max = 128;
-
-/// What one RPC message may hold: batches of 16 MiB at the most, several to a delivery.
-capnp::ReaderOptions reader_options() {
-  capnp::ReaderOptions options;
-  options.traversalLimitInWords = (128u << 20) / sizeof(capnp::word);
-  return options;
-}
-
 std::string why_not(const kj::Exception& e) {
   const auto words = plain_words(e.getDescription().cStr());
   return words == plain_words(std::strerror(ECONNREFUSED))
@@ -112,78 +98,6 @@ void link::look() {
       [this, &server](kj::Exception&& e) { attempt_failed(server.text() + ": " + why_not(e)); }));
 }
 
-kj::Promise<void> link::connect_to(const server_address& server) {
-  auto stream = network_.parseAddress(server.host, server.port)
-                    .then([](kj::Own<kj::NetworkAddress>&& address) {
-                      auto connecting = address->connect();
-                      return connecting.attach(kj::mv(address));
-                    });
-  return timer_.timeoutAfter(to_kj(attempt_patience()), kj::mv(stream))
-      .then([this, &server](kj::Own<kj::AsyncIoStream>&& connected) {
-        return log_in(server, kj::mv(connected));
-      });
-}
-
-kj::Promise<void> link::log_in(const server_address& server, kj::Own<kj::AsyncIoStream> stream) {
-  watch_for_silence(*stream);
-  auto parts = kj::heap<session_parts>();
-  parts->server = server.text();
-  parts->number = ++sessions_;
-  parts->network = kj::heap<capnp::TwoPartyVatNetwork>(*stream, capnp::rpc::twoparty::Side::CLIENT,
-                                                       reader_options());
-  parts->stream = kj::mv(stream);
-  parts->rpc = kj::heap(capnp::makeRpcClient(*parts->network));
-  capnp::MallocMessageBuilder id_message{8};
-  auto id = id_message.initRoot<capnp::rpc::twoparty::VatId>();
-  id.setSide(capnp::rpc::twoparty::Side::SERVER);
-  auto depot = parts->rpc->bootstrap(id).castAs<wire::Depot>();
-  auto request = depot.loginRequest();
-  request.setUser(core_.options.user);
-  request.setSecret(core_.options.secret);
-  request.setClient(core_.options.name.substr(0, client_name_bytes_max));
-  request.setVersion(protocol_version);
-  return timer_.timeoutAfter(to_kj(attempt_patience()), request.send())
-      .then([this, parts = kj::mv(parts)](auto&& response) mutable {
-        return judge_login(kj::mv(parts), response.getOutcome());
-      });
-}
-
-milliseconds link::attempt_patience() const {
-  const auto most = core_.options.connect_timeout;
-  if (to_.servers.size() == 1)
-    return most;
-  const auto rounds = std::min<std::size_t>(failed_in_a_row_ / to_.servers.size(), 10);
-  return std::min(first_patience * (1 << rounds), most);
-}
-
-kj::Promise<void> link::judge_login(kj::Own<session_parts> parts,
-                                    wire::LoginOutcome::Reader outcome) {
-  switch (outcome.which()) {
-  case wire::LoginOutcome::OK:
-    parts->node = to_text(outcome.getOk().getNode());
-    if (is_to_one_node() && parts->node != to_.node)
-      attempt_failed(parts->server + ": it is not node '" + to_.node + "', but '" + parts->node +
-                     "'");
-    else
-      came_up(kj::mv(parts), outcome.getOk());
-    break;
-  case wire::LoginOutcome::ERROR: {
-    auto refusal = to_failure(outcome.getError());
-    refusal.why.detail = parts->server + ": " + refusal.why.detail;
-    if (refusal.why.code == ec::not_allowed || refusal.why.code == ec::version_unsupported)
-      refuse(refusal.why);
-    else
-      attempt_failed(refusal.why.detail);
-    break;
-  }
-  default:
-    attempt_failed(parts->server + ": its answer to the login is of a kind that this library does "
-                                   "not know; is the node newer?");
-  }
-  // Not before this answer is done with: it is part of that connection.
-  return kj::evalLater([gone = kj::mv(parts)]() mutable { gone = nullptr; });
-}
-
 void link::came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader ok) {
   parts->session = ok.getSession();
   parts->line.emplace(*parts->stream);
@@ -191,7 +105,7 @@ void link::came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader 
   session_ = kj::mv(parts);
   was_up_ = true;
   looking_ = false;
-  failed_in_a_row_ = 0;
+  failed_in_a_row_ = turned_away_ = 0;
   up_since_ = steady_clock::now();
   was_heard_ = probing_ = false;
   silent_for_ = {};
@@ -210,7 +124,18 @@ void link::came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader 
   }));
 }
 
+void link::turned_away(const failure& why) {
+  const auto count = turned_away_ + 1;
+  if (count >= to_.servers.size()) {
+    turned_away_ = 0;
+    return refuse(why);
+  }
+  attempt_failed(why.detail);
+  turned_away_ = count;
+}
+
 void link::attempt_failed(const std::string& why) {
+  turned_away_ = 0;
   trouble_ = why;
   if (is_to_one_node())
     return refuse({ec::unreachable, why});

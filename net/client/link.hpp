@@ -4,6 +4,7 @@
 
 #include "net/client/core.hpp"
 #include "net/client/traffic.hpp"
+#include "net/tls/stream.hpp"
 #include "net/waybill.capnp.h"
 
 #include <capnp/rpc-twoparty.h>
@@ -105,7 +106,12 @@ private:
   void taskFailed(kj::Exception&& e) override;
   void look();
   kj::Promise<void> connect_to(const server_address& server);
-  kj::Promise<void> log_in(const server_address& server, kj::Own<kj::AsyncIoStream> stream);
+  kj::Promise<void> secure(const server_address& server, kj::Own<tls::stream> stream);
+  kj::Promise<void> log_in(const server_address& server, kj::Own<tls::stream> stream);
+  void tls_failed(const std::string& server, const tls::trouble& why);
+  void login_refused(const session_parts& parts, wire::LoginOutcome::Reader outcome);
+  /// This server will not do, whenever it is asked. When none of them will, that is final.
+  void turned_away(const failure& why);
   kj::Promise<void> judge_login(kj::Own<session_parts> parts, wire::LoginOutcome::Reader outcome);
   void came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader ok);
   void attempt_failed(const std::string& why);
@@ -125,7 +131,7 @@ private:
   struct session_parts {
     std::string server, node;
     std::uint64_t number = 0;
-    kj::Own<kj::AsyncIoStream> stream;
+    kj::Own<tls::stream> stream;
     kj::Own<capnp::TwoPartyVatNetwork> network;
     kj::Own<capnp::RpcSystem<capnp::rpc::twoparty::VatId>> rpc;
     kj::Maybe<traffic> line;
@@ -147,7 +153,9 @@ private:
   bool was_heard_ = false; ///< in this session
   bool has_ended_ = false;
   bool was_up_ = false;
-  bool told_trouble_ = false; ///< one line for each time that no server is there
+  bool told_trouble_ = false;   ///< one line for each time that no server is there
+  bool tls_is_wanted_ = false;  ///< by a node, which has said so; until a handshake finds none
+  std::size_t turned_away_ = 0; ///< servers in a row
   std::size_t next_server_ = 0;
   std::size_t failed_in_a_row_ = 0;
   milliseconds pause_;

@@ -3,10 +3,11 @@ add_library(waybill_loop STATIC outbox.cpp)
 target_link_libraries(waybill_loop PUBLIC waybill_options CapnProto::kj-async)
 
 # The server of the contract, and the bridge between its KJ loop and the actors.
-add_library(waybill_rpc STATIC connection.cpp convert.cpp convert_story.cpp convert_adoption.cpp convert_groups.cpp heedful_stream.cpp 
-            rpc_server.cpp services.cpp)
+add_library(waybill_rpc STATIC connection.cpp convert.cpp convert_story.cpp convert_adoption.cpp convert_groups.cpp heedful_stream.cpp
+            gate.cpp needs.cpp opened_services.cpp rpc_server.cpp served_client.cpp services.cpp user_calls.cpp visitor.cpp)
+set_target_properties(waybill_rpc PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 waybill_use_precompiled(waybill_rpc caf)
-target_link_libraries(waybill_rpc PUBLIC waybill_wire waybill_nouns CAF::core PRIVATE waybill_actors waybill_loop)
+target_link_libraries(waybill_rpc PUBLIC waybill_wire waybill_nouns CAF::core PRIVATE waybill_access waybill_actors waybill_loop waybill_tls)
 # KJ holds an answer in a Maybe. Its variant has so many kinds by now that g++ 12, having inlined their
 # destructors, does not see that those of an empty Maybe are never reached.
-set_source_files_properties(connection.cpp PROPERTIES COMPILE_OPTIONS -Wno-maybe-uninitialized)
+target_compile_options(waybill_rpc PRIVATE -Wno-maybe-uninitialized)

@@ -68,13 +68,14 @@ void connection_port::session_ended(caf::actor_addr session, failure why) {
 // ---- The loop
 // ---------------------------------------------------------------------------------------
 
-connection::connection(const server_options& options, std::shared_ptr<outbox> out)
-    : options_{options}, alive_{std::make_shared<connection*>(this)},
+connection::connection(gate& at, std::shared_ptr<outbox> out, const tls::stream& line)
+    : gate_{at}, guest_{at, *this, line}, alive_{std::make_shared<connection*>(this)},
       port_{std::make_shared<connection_port>(std::move(out), alive_)},
       tasks_{kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this))} {}
 
 void connection::end() {
   *alive_ = nullptr;
+  guest_.leave();
   for (const auto& [address, session] : sessions_)
     caf::anon_send(session, atom::vanished_v);
   if (admin_)
@@ -88,7 +89,8 @@ void connection::end() {
 connection::waiting_call connection::begin(caf::actor_addr by) {
   auto paf = kj::newPromiseAndFulfiller<client_answer>();
   const call_id id{next_call_++};
-  calls_.emplace(id, pending{kj::mv(paf.fulfiller), std::move(by)});
+  if (!has_ended()) // else no answer comes, and the promise breaks at once
+    calls_.emplace(id, pending{kj::mv(paf.fulfiller), std::move(by)});
   return {id, kj::mv(paf.promise)};
 }
 
@@ -123,6 +125,18 @@ void connection::session_ended(const caf::actor_addr& session, const failure& wh
     answer(id, why);
   if (admin_ && admin_.address() == session)
     return renew_admin();
+  tell_ended(session, why);
+}
+
+void connection::dismiss(const caf::actor_addr& session, const failure& why) {
+  if (const auto found = sessions_.find(session); found != sessions_.end()) {
+    caf::anon_send(found->second, atom::close_v, call_id{0}); // nobody waits for the answer
+    tell_ended(session, why);
+    std::erase_if(receivers_, [&](const auto& each) { return each.second.session == session; });
+  }
+}
+
+void connection::tell_ended(const caf::actor_addr& session, const failure& why) {
   sessions_.erase(session);
   ended_[session] = why;
   for (auto& [id, each] : receivers_)
@@ -137,8 +151,25 @@ void connection::session_ended(const caf::actor_addr& session, const failure& wh
 // ---- Login and administration
 // -------------------------------------------------------------------------
 
-kj::Promise<client_answer> connection::login() {
-  const auto supervisor = options_.sessions();
+kj::Promise<client_answer> connection::login(std::string user, const secret& given,
+                                             std::string client) {
+  stands_ = login_state::asking;
+  return guest_.log_in(std::move(user), given, std::move(client))
+      .then([this](result<void>&& admitted) -> kj::Promise<client_answer> {
+        if (!admitted)
+          return client_answer{admitted.error()};
+        return open_admin();
+      })
+      .then([this](client_answer&& what) {
+        stands_ = admin_ ? login_state::known : login_state::stranger;
+        if (!admin_)
+          guest_.leave();
+        return kj::mv(what);
+      });
+}
+
+kj::Promise<client_answer> connection::open_admin() {
+  const auto supervisor = options().sessions();
   if (!supervisor)
     return client_answer{failure{ec::stopping, "the node is starting or stopping; repeat"}};
   auto call = begin();
@@ -156,8 +187,10 @@ kj::Promise<client_answer> connection::login() {
 /// was asked may have ended without an answer: then the next one is asked, with the next call.
 void connection::renew_admin() {
   admin_ = admin_session_actor{};
-  if (const auto supervisor = options_.sessions(); supervisor && supervisor.address() != asked_)
-    tasks_->add(login().ignoreResult());
+  if (has_ended())
+    return;
+  if (const auto supervisor = options().sessions(); supervisor && supervisor.address() != asked_)
+    tasks_->add(open_admin().ignoreResult());
 }
 
 kj::Promise<client_answer> connection::ask_admin(admin_call what) {
@@ -206,8 +239,22 @@ void connection::send_deliveries(subscription_id to) {
   if (found == receivers_.end())
     return;
   auto& r = found->second;
-  while (!r.queue.empty() && r.unanswered < unanswered_max)
+  while (!r.queue.empty() && r.unanswered < unanswered_max && !hold_back(to, r))
     send_one(to, r);
+}
+
+/// @returns whether its user has had as many bytes as it may for now; then it goes on by itself
+bool connection::hold_back(subscription_id to, receiver& r) {
+  const auto wait = guest_.delivery_wait();
+  if (wait == milliseconds{0})
+    return false;
+  if (!std::exchange(r.is_held_back, true))
+    tasks_->add(gate_.timer().afterDelay(wait.count() * kj::MILLISECONDS).then([this, to] {
+      if (const auto found = receivers_.find(to); found != receivers_.end())
+        found->second.is_held_back = false;
+      send_deliveries(to);
+    }));
+  return true;
 }
 
 void connection::send_one(subscription_id to, receiver& r) {
@@ -219,6 +266,7 @@ void connection::send_one(subscription_id to, receiver& r) {
     some.push_back(std::move(r.queue.front()));
     r.queue.pop_front();
   }
+  guest_.charge_delivered(bytes);
   std::uint64_t words = bytes / 8 + 64;
   for (const auto& each : some)
     words += 16 + 3 * each.messages.size();
@@ -287,7 +335,7 @@ void connection::leases_ended(subscription_id to, std::uint32_t partition) {
 /// its deliveries (the leases run out), the second ends this connection by itself.
 void connection::taskFailed(kj::Exception&& e) {
   if (e.getType() != kj::Exception::Type::DISCONNECTED)
-    options_.log("a client's receiver failed: " + std::string{e.getDescription().cStr()});
+    options().log("a client's receiver failed: " + std::string{e.getDescription().cStr()});
 }
 
 } // namespace waybill::rpc

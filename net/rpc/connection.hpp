@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/rpc/outbox.hpp"
-#include "net/rpc/rpc_server.hpp"
+#include "net/rpc/visitor.hpp"
 #include "net/waybill.capnp.h"
 
 #include <deque>
@@ -33,7 +33,8 @@ private:
 
 class connection final : public kj::TaskSet::ErrorHandler {
 public:
-  connection(const server_options& options, std::shared_ptr<outbox> out);
+  /// `at` outlives it, and `line` is there until `end`.
+  connection(gate& at, std::shared_ptr<outbox> out, const tls::stream& line);
   /// The client has vanished: every session is told, and nothing goes out any more. The
   /// capabilities that it held may live a little longer than the connection.
   void end();
@@ -45,12 +46,27 @@ public:
   };
   [[nodiscard]] waiting_call begin(caf::actor_addr by = {});
   [[nodiscard]] port_ptr port() const { return port_; }
-  [[nodiscard]] const server_options& options() const { return options_; }
+  [[nodiscard]] const server_options& options() const { return gate_.options(); }
+  [[nodiscard]] gate& at() const { return gate_; }
+  [[nodiscard]] visitor& guest() { return guest_; }
+  /// A call that was read before the end may still be served after it, when the line is gone.
+  [[nodiscard]] bool has_ended() const { return tasks_.get() == nullptr; }
+  /// What somebody on another thread answers. @param ask is given a function, to be called once
+  template <class Answer, class Ask>
+  [[nodiscard]] kj::Promise<Answer> await(Ask ask) {
+    auto call = begin();
+    const auto place = std::make_shared<std::optional<Answer>>();
+    ask([place, port = port_, id = call.id](Answer told) {
+      place->emplace(std::move(told));
+      port->answer(id, done{});
+    });
+    return call.answer.then([place](client_answer&&) { return **std::move(place); });
+  }
 
   /// Whether there is room for a further producer or subscription, those counted that are being
   /// opened.
   [[nodiscard]] bool room_for_session() const {
-    return sessions_.size() + opening_ < options_.limits.sessions_max;
+    return sessions_.size() + opening_ < options().limits.sessions_max;
   }
   /// One is being opened, until `opened` or `not_opened`.
   void opens() { ++opening_; }
@@ -62,6 +78,9 @@ public:
   /// The session is told that its client is gone, unless it ended by itself.
   void vanished(const caf::actor_addr& session);
   void closed(const caf::actor_addr& session) { sessions_.erase(session); }
+  /// Its grant has gone: it ends as if its client had closed it, so that what is under way is
+  /// answered and nothing counts as an attempt. Later calls, and its receiver, are told why.
+  void dismiss(const caf::actor_addr& session, const failure& why);
   /// Why a session has ended; none: it lives.
   [[nodiscard]] const failure* ended(const caf::actor_addr& session) const;
 
@@ -69,10 +88,13 @@ public:
   void bind_receiver(subscription_id subscription, const caf::actor_addr& session);
   void remove_receiver(subscription_id subscription);
 
-  /// Logs in; the answer is `logged_in` or a failure.
-  [[nodiscard]] kj::Promise<client_answer> login();
-  [[nodiscard]] bool has_logged_in() const { return bool(admin_); }
-  [[nodiscard]] bool is_logging_in() const { return bool(asked_); }
+  /// The answer is `logged_in` or a failure.
+  [[nodiscard]] kj::Promise<client_answer> login(std::string user, const secret& given,
+                                                 std::string client);
+  /// Whether a login has succeeded.
+  [[nodiscard]] bool is_known() const { return stands_ == login_state::known; }
+  [[nodiscard]] bool may_log_in() const { return stands_ == login_state::stranger; }
+  /// Whatever its grants are: `guest().ask` looks at them.
   [[nodiscard]] kj::Promise<client_answer> ask_admin(admin_call what);
 
 private:
@@ -87,6 +109,7 @@ private:
     std::size_t unanswered = 0;
     bool is_asked = false; ///< its session is to hear of the next answer
     caf::actor_addr session;
+    bool is_held_back = false; ///< until its user's account is level
   };
   void answer(call_id call, client_answer what);
   void deliver(subscription_id to, chunks what);
@@ -94,14 +117,20 @@ private:
                const std::vector<offset_range>& messages);
   void leases_ended(subscription_id to, std::uint32_t partition);
   void session_ended(const caf::actor_addr& session, const failure& why);
+  void tell_ended(const caf::actor_addr& session, const failure& why);
+  [[nodiscard]] kj::Promise<client_answer> open_admin();
   void renew_admin();
+  [[nodiscard]] bool hold_back(subscription_id to, receiver& r);
   void send_deliveries(subscription_id to);
   void send_one(subscription_id to, receiver& r);
   void ask(subscription_id to, receiver& r);
   void answered(subscription_id to);
   void taskFailed(kj::Exception&& e) override;
 
-  const server_options& options_;
+  gate& gate_;
+  visitor guest_;
+  enum class login_state : std::uint8_t { stranger, asking, known };
+  login_state stands_ = login_state::stranger;
   std::shared_ptr<connection*> alive_;
   port_ptr port_;
   std::uint64_t next_call_ = 1;

@@ -1,16 +1,13 @@
 #include "net/rpc/rpc_server.hpp"
 
 #include "net/listening.hpp"
-#include "net/rpc/connection.hpp"
-#include "net/rpc/heedful_stream.hpp"
 #include "net/rpc/outbox.hpp"
-#include "net/rpc/services.hpp"
-#include "net/watch_for_silence.hpp"
+#include "net/rpc/served_client.hpp"
 
-#include <capnp/rpc-twoparty.h>
 #include <kj/async-io.h>
 #include <kj/debug.h>
 
+#include <filesystem>
 #include <future>
 #include <thread>
 
@@ -20,64 +17,34 @@ namespace waybill::rpc {
 
 namespace {
 
-/// A message beyond this is no call of ours: the connection ends. Above what any call may carry, so
-/// that an oversized batch gets an answer that says so.
-constexpr std::uint64_t slack_bytes = 48u << 20;
-/// As much as the client library reads: the state of all groups of a large topic.
-constexpr std::uint64_t answer_bytes_max = 128u << 20;
-/// What the RPC system keeps for a call until the peer says that it is done with the answer.
-constexpr std::uint64_t call_bytes = 4u << 10;
-constexpr std::uint64_t calls_least = 1'000; ///< a client at work has so many
+/// Connections without a login. Beyond so many the oldest goes, so that honest ones get through.
+constexpr std::size_t strangers_max = 1'024, strangers_of_address_max = 64;
+/// Who has just come is not pushed out: when all clients come back at once, the next ones wait.
+constexpr milliseconds stranger_spared{500}, stranger_of_address_spared{2'000};
+constexpr auto room_again = 5 * kj::MILLISECONDS;
+/// What has lost its grant ends within this, beside the way from the coordinator.
+constexpr auto look_every = 200 * kj::MILLISECONDS;
 
 } // namespace
 
 struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
-  /// A client, from its stream up.
-  struct client {
-    client(impl& server, kj::Own<kj::AsyncIoStream> s)
-        : socket{kj::mv(s)}, link{std::make_shared<connection>(server.options, server.out)},
-          stream{*socket, calls_max(server.options.limits),
-                 server.options.limits.batch_bytes_max + slack_bytes,
-                 [this] { return link->has_logged_in(); }},
-          network{stream, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
-          rpc{capnp::makeRpcServer(network, make_depot(link))} {
-      watch_for_silence(*socket);
-      rpc.setFlowLimit(server.options.limits.connection_bytes_max / sizeof(capnp::word));
-    }
-    ~client() { link->end(); }
-    kj::Own<kj::AsyncIoStream> socket;
-    std::shared_ptr<connection> link; ///< shared with the capabilities that the peer holds
-    heedful_stream stream;
-    capnp::TwoPartyVatNetwork network;
-    capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc;
-  };
-
   server_options options;
   std::shared_ptr<outbox> out = std::make_shared<outbox>();
   std::uint16_t bound = 0;
   std::thread loop;
 
   // On the loop.
-  std::uint64_t open = 0;
   bool deaf = false; ///< accepting fails at this moment
   bool full = false; ///< the last one to come found no room
-  kj::Own<kj::ConnectionReceiver> listener;
   kj::Own<kj::PromiseFulfiller<void>> end;
   kj::Timer* timer = nullptr;
-  kj::Own<kj::TaskSet> clients;
-  kj::Maybe<kj::Promise<void>> accepting;
-
-  static std::size_t calls_max(const net_limits& limits) {
-    return std::max(calls_least, limits.connection_bytes_max / call_bytes);
-  }
-
-  /// The RPC system sends nothing that is larger than what it would read. What is read has its
-  /// bound from the stream.
-  static capnp::ReaderOptions options_of_answers() {
-    capnp::ReaderOptions result;
-    result.traversalLimitInWords = answer_bytes_max / sizeof(capnp::word);
-    return result;
-  }
+  std::optional<gate> door;
+  kj::Own<kj::TaskSet> clients, accepting;
+  using by_arrival = std::map<std::uint64_t, served_client*>;
+  by_arrival open, strangers; ///< the second also has some that have logged in by now
+  std::uint64_t arrivals = 0;
+  table_ptr reviewed_users;
+  tls::keys_ptr reviewed_keys;
 
   void run(std::promise<result<void>>& started) {
     auto io = kj::setupAsyncIo();
@@ -85,71 +52,163 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     auto ended = kj::newPromiseAndFulfiller<void>();
     end = kj::mv(ended.fulfiller);
     timer = &io.provider->getTimer();
-    try {
-      auto address =
-          io.provider->getNetwork().parseAddress(options.listen.c_str(), 0).wait(io.waitScope);
-      listener = address->listen();
-      bound = static_cast<std::uint16_t>(listener->getPort());
-    } catch (const kj::Exception& e) {
-      started.set_value(cannot_listen("net.listen", options.listen, e));
-      return;
-    }
+    door.emplace(options, *timer);
     clients = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
+    accepting = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
     auto outgoing = out->run(*io.lowLevelProvider).eagerlyEvaluate([this](kj::Exception&& e) {
       options.log("the way from actors to connections broke: " + describe(e));
     });
-    accepting = accept().eagerlyEvaluate(
-        [this](kj::Exception&& e) { options.log("accepting connections ended: " + describe(e)); });
-    started.set_value({});
-    ended.promise.wait(io.waitScope);
+    const auto listening = listen(io);
+    started.set_value(listening);
+    if (listening)
+      ended.promise.exclusiveJoin(look_again()).wait(io.waitScope);
     accepting = nullptr;
     clients = nullptr; // ends every connection; their sessions are told
-    listener = nullptr;
-    outgoing = nullptr;
+    end = nullptr;
   }
 
-  kj::Promise<void> accept() {
+  result<void> listen(kj::AsyncIoContext& io) {
+    const auto listen_at = [&](const std::string& address) {
+      auto at =
+          io.provider->getNetwork().parseAddress(address.c_str(), 0).wait(io.waitScope)->listen();
+      auto& receiver = *at;
+      accepting->add(
+          kj::evalLater([this, &receiver] { return accept(receiver); }).attach(kj::mv(at)));
+      return &receiver;
+    };
+    try {
+      bound = static_cast<std::uint16_t>(listen_at(options.listen)->getPort());
+    } catch (const kj::Exception& e) {
+      return cannot_listen("net.listen", options.listen, e);
+    }
+    if (options.socket.empty())
+      return {};
+    try {
+      std::error_code ignored; // what is in the way shows when it is listened at
+      if (std::filesystem::is_socket(options.socket, ignored) &&
+          !is_listened_at(io, options.socket))
+        std::filesystem::remove(options.socket, ignored); // of a node that was killed
+      listen_at("unix:" + options.socket);
+      // Everybody may connect: the login decides.
+      std::filesystem::permissions(options.socket, std::filesystem::perms{0666}, ignored);
+    } catch (const kj::Exception& e) {
+      return cannot_listen("net.socket", options.socket, e);
+    }
+    return {};
+  }
+
+  static bool is_listened_at(kj::AsyncIoContext& io, const std::string& path) {
+    return kj::runCatchingExceptions([&] {
+             const auto address = "unix:" + path;
+             io.provider->getNetwork()
+                 .parseAddress(address.c_str())
+                 .wait(io.waitScope)
+                 ->connect()
+                 .wait(io.waitScope);
+           }) == nullptr;
+  }
+
+  kj::Promise<void> accept(kj::ConnectionReceiver& from) {
+    if (!make_room_for_stranger())
+      return timer->afterDelay(room_again).then([this, &from] { return accept(from); });
     // `evalNow`: an accept that fails throws, where it could not wait.
-    return kj::evalNow([this] { return listener->accept(); })
+    return kj::evalNow([&from] { return from.accept(); })
         .then(
-            [this](kj::Own<kj::AsyncIoStream> stream) {
+            [this, &from](kj::Own<kj::AsyncIoStream> stream) {
               deaf = false;
-              if (open < options.limits.connections_max) {
+              if (open.size() < options.limits.connections_max) {
                 full = false;
                 clients->add(serve(kj::mv(stream)));
               } else if (!std::exchange(full, true))
                 options.log("connections are refused: net.connections-max (" +
                             std::to_string(options.limits.connections_max) + ") are open");
-              return accept();
+              return accept(from);
             },
             // There are no file descriptors left, most likely. There will be: who waits, waits.
-            [this](kj::Exception&& e) {
+            [this, &from](kj::Exception&& e) {
               if (!std::exchange(deaf, true))
                 options.log("no connection can be accepted at this moment: " + describe(e) +
                             "; is the limit of open files (ulimit -n) too low?");
-              return timer->afterDelay(accept_again).then([this] { return accept(); });
+              return timer->afterDelay(accept_again).then([this, &from] { return accept(from); });
             });
   }
 
   kj::Promise<void> serve(kj::Own<kj::AsyncIoStream> stream) {
-    auto served = kj::heap<client>(*this, kj::mv(stream));
-    auto* c = served.get();
-    count_connections(+1);
-    const auto patience = options.limits.login_timeout.count() * kj::MILLISECONDS;
-    auto silent = timer->afterDelay(patience).then([c]() -> kj::Promise<void> {
-      if (c->link->has_logged_in())
-        return kj::NEVER_DONE;
-      return kj::READY_NOW; // it has not logged in: the connection ends
-    });
-    return c->network.onDisconnect()
-        .exclusiveJoin(kj::mv(silent))
-        .attach(kj::mv(served), kj::defer([this] { count_connections(-1); }));
+    auto served = kj::heap<served_client>(*door, out, kj::mv(stream));
+    const auto number = ++arrivals;
+    open[number] = strangers[number] = served.get();
+    count_connections();
+    auto serving = served->serve();
+    return serving.attach(kj::mv(served), kj::defer([this, number] {
+                            open.erase(number);
+                            strangers.erase(number);
+                            count_connections();
+                          }));
   }
 
-  void count_connections(int change) {
-    open += static_cast<std::uint64_t>(change);
+  void count_connections() const {
     if (options.connections)
-      options.connections(open);
+      options.connections(open.size());
+  }
+
+  // ---- Who has not logged in
+
+  void forget_known() {
+    std::erase_if(strangers, [](const auto& each) { return !each.second->is_stranger(); });
+  }
+
+  by_arrival::iterator push_out(by_arrival::iterator which) {
+    door->tell(which->second->address(), "too many connections have not logged in");
+    which->second->cut();
+    return strangers.erase(which);
+  }
+
+  [[nodiscard]] bool make_room_for_stranger() {
+    if (strangers.size() >= strangers_max)
+      forget_known();
+    if (strangers.size() < strangers_max)
+      return true;
+    if (door->now() - strangers.begin()->second->since() < stranger_spared)
+      return false;
+    push_out(strangers.begin());
+    return true;
+  }
+
+  void thin_out_strangers() {
+    forget_known();
+    if (strangers.size() <= strangers_of_address_max)
+      return;
+    std::map<ip_network, std::size_t> counts;
+    for (const auto& [number, each] : strangers)
+      ++counts[ip_network::of_client(each->address())];
+    for (auto each = strangers.begin();
+         each != strangers.end() &&
+         door->now() - each->second->since() >= stranger_of_address_spared;)
+      each = counts[ip_network::of_client(each->second->address())]-- > strangers_of_address_max
+                 ? push_out(each)
+                 : std::next(each);
+  }
+
+  // ---- Who has
+
+  void review() {
+    const auto now = tls::time_now();
+    const auto users = options.access.users->table();
+    const auto keys = options.access.keys->now();
+    if (!door->is_review_due(now) && users == reviewed_users && keys == reviewed_keys)
+      return;
+    reviewed_users = users;
+    reviewed_keys = keys;
+    for (const auto& [number, each] : open)
+      each->review(*users, *keys, now);
+  }
+
+  kj::Promise<void> look_again() {
+    return timer->afterDelay(look_every).then([this] {
+      thin_out_strangers();
+      review();
+      return look_again();
+    });
   }
 
   void taskFailed(kj::Exception&& e) override { options.log("a connection ended: " + describe(e)); }
@@ -190,6 +249,8 @@ result<void> rpc_server::probe(const std::string& listen) {
 rpc_server::~rpc_server() {
   impl_->out->push([i = impl_.get()] { i->end->fulfill(); });
   impl_->loop.join();
+  if (std::error_code gone; !impl_->options.socket.empty())
+    std::filesystem::remove(impl_->options.socket, gone);
 }
 
 std::uint16_t rpc_server::port() const noexcept { return impl_->bound; }
@@ -201,10 +262,7 @@ bool rpc_server::answers(std::chrono::milliseconds patience) const {
 }
 
 void rpc_server::stop_accepting() {
-  impl_->out->push([i = impl_.get()] {
-    i->accepting = nullptr;
-    i->listener = nullptr;
-  });
+  impl_->out->push([i = impl_.get()] { i->accepting = nullptr; });
 }
 
 } // namespace waybill::rpc

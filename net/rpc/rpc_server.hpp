@@ -10,7 +10,28 @@
 #include <memory>
 #include <string>
 
+namespace waybill {
+class access_log;
+class login_desk;
+class user_store;
+namespace tls {
+class key_ring;
+}
+} // namespace waybill
+
 namespace waybill::rpc {
+
+/// Who may come, and how. What is pointed to outlives the server.
+struct server_access {
+  const tls::key_ring* keys = nullptr;
+  std::string key_folder;   ///< where certificates are looked for, for the log
+  bool takes_plain = false; ///< from other machines too
+  user_store* users = nullptr;
+  login_desk* logins = nullptr;
+  access_log* log = nullptr;
+  /// False: the coordinator's records are open to the world.
+  std::function<bool()> may_make_users;
+};
 
 struct server_options {
   std::string listen;       ///< HOST:PORT; port 0: any free one
@@ -23,6 +44,9 @@ struct server_options {
   std::function<void(const std::string&)> log; ///< a line for people; any thread
   /// How many connections are open, whenever that has changed. Called on the server's thread.
   std::function<void(std::uint64_t)> connections{};
+  std::string socket{}; ///< the path of a Unix socket that is listened at besides; empty: none
+  waybill::user_limits user_limits{};
+  server_access access{};
 };
 
 /// One loop serves all connections. Bounds: `net.*`; beyond `connection_bytes_max` of unanswered

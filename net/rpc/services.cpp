@@ -1,6 +1,8 @@
 #include "net/rpc/services.hpp"
 
 #include "net/rpc/convert.hpp"
+#include "net/rpc/opened_services.hpp"
+#include "net/rpc/user_calls.hpp"
 
 #include <kj/debug.h>
 
@@ -9,7 +11,6 @@ namespace waybill::rpc {
 namespace {
 
 constexpr std::size_t names_bytes_max = 256; ///< of any name in a call; the sessions check further
-constexpr std::size_t ranges_max = 10'000;
 constexpr std::size_t letters_max = 1'000;
 constexpr std::uint64_t alarms_wait_ms_max = 60'000;
 constexpr std::size_t replicas_max = 100;  ///< of a partition
@@ -21,10 +22,6 @@ std::optional<failure> too_long(std::initializer_list<capnp::Text::Reader> names
       return failure{ec::bad_name,
                      "a name is longer than " + std::to_string(names_bytes_max) + " bytes"};
   return std::nullopt;
-}
-
-failure too_many(const char* what, std::size_t most) {
-  return {ec::bad_argument, "more than " + std::to_string(most) + " " + what + " in one call"};
 }
 
 /// What a producer finds in each partition, when it is opened.
@@ -47,150 +44,6 @@ void write_places(wire::OpenProducerOutcome::Ok::Builder to,
   }
 }
 
-// ---- Producers
-// ----------------------------------------------------------------------------------------
-
-class producer_service final : public wire::Producer::Server {
-public:
-  producer_service(std::shared_ptr<connection> over, producer_session_actor session)
-      : over_{std::move(over)}, session_{std::move(session)} {}
-  ~producer_service() { over_->vanished(session_.address()); }
-
-  kj::Promise<void> publish(PublishContext context) override {
-    const auto params = context.getParams();
-    if (closed_) {
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::unknown_producer, "this producer was closed: open it again"});
-      return kj::READY_NOW;
-    }
-    if (const auto* why = over_->ended(session_.address())) {
-      write(context.getResults().initOutcome().initError(), *why);
-      return kj::READY_NOW;
-    }
-    const auto batch = params.getBatch().asChars();
-    auto call = over_->begin(session_.address());
-    // Copied: the reader dies with the call, the batch may wait in a mailbox.
-    caf::anon_send(session_, atom::publish_v, call.id, params.getPartition(),
-                   batch_number{params.getNumber()}, batch_number{params.getPrevious()},
-                   shared_bytes{std::string{batch.begin(), batch.size()}});
-    context.releaseParams();
-    return call.answer.then([context](client_answer what) mutable {
-      write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), what);
-    });
-  }
-
-  kj::Promise<void> close(CloseContext) override {
-    if (std::exchange(closed_, true) || over_->ended(session_.address()))
-      return kj::READY_NOW;
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::close_v, call.id);
-    return call.answer.then([this](client_answer) { over_->closed(session_.address()); });
-  }
-
-private:
-  std::shared_ptr<connection> over_;
-  producer_session_actor session_;
-  bool closed_ = false; ///< its session answers no more
-};
-
-// ---- Consumers
-// ----------------------------------------------------------------------------------------
-
-class subscription_service final : public wire::Subscription::Server {
-public:
-  subscription_service(std::shared_ptr<connection> over, consumer_session_actor session,
-                       subscription_id id)
-      : over_{std::move(over)}, session_{std::move(session)}, id_{id} {}
-  ~subscription_service() {
-    over_->remove_receiver(id_);
-    over_->vanished(session_.address());
-  }
-
-  kj::Promise<void> ack(AckContext context) override {
-    const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::ack, {});
-  }
-  kj::Promise<void> extend(ExtendContext context) override {
-    const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::extend,
-                  milliseconds{static_cast<std::int64_t>(
-                      std::min<std::uint64_t>(params.getLeaseMs(), over_longest))});
-  }
-  kj::Promise<void> giveBack(GiveBackContext context) override {
-    const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::give_back, {});
-  }
-  kj::Promise<void> nack(NackContext context) override {
-    const auto params = context.getParams();
-    const message_offset offset{params.getOffset()};
-    const auto kind = params.getBury() ? settle_kind::bury : settle_kind::nack;
-    settle_request what{0, {}, kind, {just(offset)}};
-    if (params.getDelayMs() >= 0)
-      what.span = milliseconds{params.getDelayMs()};
-    what.reason = read(params.getReason());
-    return send(context, params.getPartition(), std::move(what));
-  }
-
-  kj::Promise<void> setCredit(SetCreditContext context) override {
-    const auto params = context.getParams();
-    if (closed_ || over_->ended(session_.address()))
-      return kj::READY_NOW;
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::credit_v, call.id, params.getMessages(), params.getBytes());
-    return call.answer.then([](client_answer answer) {
-      // Its results have no place for an error: a peer that asks for too much is a faulty one.
-      if (const auto* why = std::get_if<failure>(&answer))
-        kj::throwFatalException(KJ_EXCEPTION(FAILED, why->detail));
-    });
-  }
-
-  kj::Promise<void> close(CloseContext) override {
-    if (std::exchange(closed_, true) || over_->ended(session_.address()))
-      return kj::READY_NOW;
-    over_->remove_receiver(id_);
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::close_v, call.id);
-    return call.answer.then([this](client_answer) { over_->closed(session_.address()); });
-  }
-
-private:
-  static constexpr std::uint64_t over_longest = 1ull << 40; ///< beyond any span that is allowed
-
-  template <class Context>
-  kj::Promise<void> settle(Context& context, std::uint32_t partition,
-                           capnp::List<wire::Range>::Reader ranges, settle_kind kind,
-                           std::optional<milliseconds> span) {
-    if (ranges.size() > ranges_max) {
-      write(context.getResults().initOutcome().initError(), too_many("ranges", ranges_max));
-      return kj::READY_NOW;
-    }
-    return send(context, partition, settle_request{0, {}, kind, read(ranges), span, {}});
-  }
-
-  template <class Context>
-  kj::Promise<void> send(Context& context, std::uint32_t partition, settle_request what) {
-    if (closed_) {
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::bad_argument, "this subscription was closed: what it held is given back"});
-      return kj::READY_NOW;
-    }
-    if (const auto* why = over_->ended(session_.address())) {
-      write(context.getResults().initOutcome().initError(), *why);
-      return kj::READY_NOW;
-    }
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::settle_v, call.id, partition, std::move(what));
-    return call.answer.then([context](client_answer answer) mutable {
-      write(context.getResults().initOutcome(), answer);
-    });
-  }
-
-  std::shared_ptr<connection> over_;
-  consumer_session_actor session_;
-  subscription_id id_;
-  bool closed_ = false; ///< its session answers no more
-};
-
 // ---- Session
 // ------------------------------------------------------------------------------------------
 
@@ -205,15 +58,20 @@ public:
       write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
+    const need on{need::kind::publish, read(params.getTopic())};
+    if (!over_->guest().may({&on, 1}))
+      return refuse_unless(on, context, &session_service::openProducer);
     open_producer_call asked{read(params.getTopic()), read(params.getName()), params.getInstance(),
                              params.getTakeOver(), topic_id{params.getTopicId()}};
     for (const auto each : params.getPartitions())
       asked.partitions.push_back(each);
     asked.named = read(params.getNaming());
+    if (!over_->guest().administers())
+      asked.user = over_->guest().who().user;
     over_->opens();
     auto call = over_->begin();
     caf::anon_send(supervisor, atom::open_v, over_->port(), call.id, std::move(asked));
-    return call.answer.then([this, context](client_answer what) mutable {
+    return call.answer.then([this, context, on](client_answer what) mutable {
       auto outcome = context.getResults().initOutcome();
       const auto* opened = std::get_if<opened_producer>(&what);
       if (!opened) {
@@ -222,7 +80,7 @@ public:
       }
       over_->opened(caf::actor_cast<caf::actor>(opened->session));
       auto ok = outcome.initOk();
-      ok.setProducer(kj::heap<producer_service>(over_, opened->session));
+      ok.setProducer(serve_producer(over_, opened->session, on));
       write_places(ok, opened->partitions);
     });
   }
@@ -235,6 +93,9 @@ public:
       write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
+    const need on{need::kind::consume, read(params.getTopic()), read(params.getGroup())};
+    if (!over_->guest().may({&on, 1}))
+      return refuse_unless(on, context, &session_service::subscribe);
     over_->opens();
     const auto id = over_->add_receiver(params.getReceiver());
     auto call = over_->begin();
@@ -242,7 +103,7 @@ public:
                    subscribe_call{id, read(params.getTopic()), read(params.getGroup()),
                                   read(params.getConsumer()), params.getCreditMessages(),
                                   params.getCreditBytes(), params.getAcceptsCompressed()});
-    return call.answer.then([this, context, id](client_answer what) mutable {
+    return call.answer.then([this, context, id, on](client_answer what) mutable {
       auto outcome = context.getResults().initOutcome();
       const auto* found = std::get_if<subscribed>(&what);
       if (!found) {
@@ -253,7 +114,7 @@ public:
       over_->opened(caf::actor_cast<caf::actor>(found->session));
       over_->bind_receiver(id, found->session.address());
       auto ok = outcome.initOk();
-      ok.setSubscription(kj::heap<subscription_service>(over_, found->session, id));
+      ok.setSubscription(serve_subscription(over_, found->session, id, on));
       ok.setLeaseMs(static_cast<std::uint64_t>(found->lease.count()));
       ok.setPartitions(found->partitions);
     });
@@ -284,15 +145,10 @@ public:
     return ask(context, delete_topic_call{read(context.getParams().getName())});
   }
   kj::Promise<void> listTopics(ListTopicsContext context) override {
-    return over_->ask_admin(list_topics_call{}).then([context](client_answer what) mutable {
-      write(context.getResults().initOutcome(), what);
-    });
+    return ask(context, list_topics_call{});
   }
   kj::Promise<void> describeTopic(DescribeTopicContext context) override {
-    return over_->ask_admin(describe_topic_call{read(context.getParams().getName())})
-        .then([context](client_answer what) mutable {
-          write(context.getResults().initOutcome(), what);
-        });
+    return ask(context, describe_topic_call{read(context.getParams().getName())});
   }
   kj::Promise<void> listGroups(ListGroupsContext context) override {
     return ask(context, list_groups_call{read(context.getParams().getTopic())});
@@ -331,9 +187,12 @@ public:
     const auto params = context.getParams();
     const auto partition = params.getPartition();
     const bool with_bodies = params.getWithBodies();
-    return over_
-        ->ask_admin(list_letters_call{read(params.getTopic()), read(params.getGroup()), partition,
-                                      message_offset{params.getFrom()}, params.getMost()})
+    const need for_bodies{need::kind::consume, read(params.getTopic()), read(params.getGroup())};
+    if (with_bodies && !over_->guest().may({&for_bodies, 1}))
+      return refuse_unless(for_bodies, context, &session_service::listDeadLetters);
+    return over_->guest()
+        .ask(list_letters_call{read(params.getTopic()), read(params.getGroup()), partition,
+                               message_offset{params.getFrom()}, params.getMost()})
         .then([context, partition, with_bodies](client_answer what) mutable {
           write(context.getResults().initOutcome(), what, partition, with_bodies);
         });
@@ -425,6 +284,13 @@ public:
       wish.names.emplace(read(each.getTopic()), read(each.getName()));
     return ask(context, adopt_call{std::move(wish)});
   }
+  kj::Promise<void> listUsers(ListUsersContext context) override {
+    return list_users(*over_, context);
+  }
+  kj::Promise<void> changeUser(ChangeUserContext context) override {
+    return change_user(*over_, context);
+  }
+  kj::Promise<void> banNode(BanNodeContext context) override { return ban_node(*over_, context); }
   kj::Promise<void> ping(PingContext) override { return kj::READY_NOW; }
   kj::Promise<void> nodeStats(NodeStatsContext context) override {
     return ask(context, node_stats_call{context.getParams().getResetMemoryPeak()});
@@ -445,9 +311,22 @@ private:
     return too_long(names);
   }
 
+  /// For who may not: `again` is called if the coordinator knows of a grant for it by now.
+  template <class Context>
+  kj::Promise<void> refuse_unless(const need& what, Context context,
+                                  kj::Promise<void> (session_service::*again)(Context)) {
+    return over_->guest().refusal({what}).then(
+        [this, context, again](std::optional<failure>&& why) mutable -> kj::Promise<void> {
+          if (!why)
+            return (this->*again)(context);
+          write(context.getResults().initOutcome().initError(), *why);
+          return kj::READY_NOW;
+        });
+  }
+
   template <class Context>
   kj::Promise<void> ask(Context& context, admin_call what) {
-    return over_->ask_admin(std::move(what)).then([context](client_answer answer) mutable {
+    return over_->guest().ask(std::move(what)).then([context](client_answer answer) mutable {
       write(context.getResults().initOutcome(), answer);
     });
   }
@@ -482,12 +361,22 @@ public:
   explicit depot_service(std::shared_ptr<connection> over) : over_{std::move(over)} {}
 
   kj::Promise<void> login(LoginContext context) override {
+    if (over_->has_ended())
+      return KJ_EXCEPTION(DISCONNECTED, "the connection has ended");
     const auto params = context.getParams();
+    if (!over_->guest().is_private_enough()) {
+      auto outcome = context.getResults().initOutcome();
+      write(outcome.initError(), over_->guest().refuse_plain());
+      outcome.setTlsOnly(true);
+      return kj::READY_NOW;
+    }
     if (const auto why = refusal(params)) {
       write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
-    return over_->login().then([this, context](client_answer what) mutable {
+    const secret given{{params.getSecret().begin(), params.getSecret().size()}};
+    auto answer = over_->login(read(params.getUser()), given, read(params.getClient()));
+    return answer.then([this, context](client_answer what) mutable {
       auto outcome = context.getResults().initOutcome();
       if (!std::holds_alternative<logged_in>(what))
         return write(outcome.initError(), std::get<failure>(what));
@@ -495,6 +384,7 @@ public:
       auto ok = outcome.initOk();
       ok.setSession(kj::heap<session_service>(over_));
       ok.setNode(options.node.c_str());
+      ok.setUser(over_->guest().who().user);
       ok.setDevelopment(options.development);
       auto limits = ok.initLimits();
       limits.setMessageBytesMax(static_cast<std::uint32_t>(options.limits.message_bytes_max));
@@ -513,7 +403,7 @@ private:
                      "this node speaks version " + std::to_string(wire::PROTOCOL_VERSION) +
                          " of the contract, the client " + std::to_string(params.getVersion()) +
                          ": use a client of the same release"};
-    if (over_->has_logged_in() || over_->is_logging_in())
+    if (!over_->may_log_in())
       return failure{ec::bad_argument, "this connection has logged in already"};
     return too_long({params.getUser(), params.getSecret(), params.getClient()});
   }

@@ -32,20 +32,26 @@ NOUNS = {
 STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
 BOTH_ENDS = {"net/plain_words.hpp", "net/watch_for_silence.hpp"}
+# Of TLS, what needs no KJ.
+TLS = {f"net/tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
+ACCESS_RULES = {f"actors/rules/{name}.hpp" for name in ("grants", "logins", "paces")}
 
 # Part of the house: what it may include of ours besides itself. A name that ends in `/` is all of
 # that folder. The first part that a path lies in counts. None: everything.
 PARTS = {
     "apps/": None,
     "actors/rules/": STORE | {"config/limits.hpp"},
+    "actors/access/": STORE | TLS | {"actors/"},
+    "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp"},
     "actors/": STORE | {"actors/", "config/limits.hpp", "config/link_limits.hpp"},
     "config/": NOUNS | {"actors/messages.hpp", "actors/extensions.hpp", "actors/extension_board.hpp",
                         "actors/links/system_name.hpp", "actors/rules/placement.hpp"},
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp"},
-    "net/client/": NOUNS | SCHEMA | BOTH_ENDS,
+    "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"net/tls/"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "config/"},
-    "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "actors/messages.hpp",
-                                              "config/"},
+    "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
+                                              "actors/access/", "config/"} | ACCESS_RULES,
+    "net/tls/": NOUNS,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/error.hpp"},
     "net/plain_words.hpp": set(),
     "net/watch_for_silence.hpp": set(),
@@ -59,13 +65,14 @@ LIBRARIES = {
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|storage/.*\.cpp$|storage/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
+    "OpenSSL": (r"openssl/", r"net/tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
     "zstd": (r"zstd.*\.h$", r"storage/.*\.cpp$|tests/"),
 }
 
 # Who must not reach a library, over however many headers of ours.
 NEVER_REACH = {
-    "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
+    "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
     "storage/": ["CAF", "ZooKeeper"],
 }

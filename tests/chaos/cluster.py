@@ -17,7 +17,7 @@ START_PATIENCE = 60  # seconds
 CLASSES = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar"
 # Little of everything, so that generations are emptied and checkpoints written all the time, and a replica that
 # begins anew finds a log whose beginning is gone. Nodes audit their books by themselves meanwhile.
-SETTINGS = ["--net.allow-insecure=true", "--storage.disk-free-min=0", "--storage.generation-bytes=8MiB",
+SETTINGS = ["--storage.disk-free-min=0", "--storage.generation-bytes=8MiB",
             "--storage.history-bytes=8MiB", "--storage.write-buffer-bytes=1MiB", "--partitions.checkpoint-interval=1s",
             "--partitions.checkpoint-bytes=1MiB", "--partitions.audit-interval=10s"]
 HURT_AFTERWARDS = 30  # seconds in which what failed in a process may still end it
@@ -76,16 +76,36 @@ class Process:
             return None
 
 
-class Cluster:
-    """`findings`: where it puts down what a cluster must not do"""
+def zookeeper_at(work: pathlib.Path, address: str, inside: list[str]) -> Process:
+    """`inside`: the words before its command"""
+    directory = work / ZOOKEEPER
+    directory.mkdir()
+    host, port = address.split(":")
+    (directory / "zoo.cfg").write_text(
+        f"tickTime=200\nminSessionTimeout=400\nmaxSessionTimeout=60000\ndataDir=./data\nclientPortAddress={host}\n"
+        f"clientPort={port}\nmaxClientCnxns=0\nadmin.enableServer=false\n")
+    (directory / "log4j.properties").write_text(
+        "log4j.rootLogger=WARN, out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender\n"
+        "log4j.appender.out.layout=org.apache.log4j.PatternLayout\n"
+        "log4j.appender.out.layout.ConversionPattern=%d %p %c{1} %m%n\n")
+    return Process(ZOOKEEPER, [*inside, "java", "-Xmx64m", "-XX:+UseSerialGC",
+                               "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:log4j.properties", "-cp",
+                               CLASSES, "org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg"],
+                   work / "zookeeper.log", directory)
 
-    def __init__(self, programs, work, network, nodes, findings):
+
+class Cluster:
+    """`findings`: where it puts down what a cluster must not do. `closed`: with TLS everywhere, and a user for
+    all clients that this process starts"""
+
+    def __init__(self, programs, work, network, nodes, findings, closed=False):
+        self.closed = closed
         self.programs = programs
         self.work = work
         self.network = network
         self.findings = findings
         self.looking = threading.Lock()
-        self.processes = {ZOOKEEPER: self.zookeeper(work / ZOOKEEPER)}
+        self.processes = {ZOOKEEPER: zookeeper_at(work, self.at(ZOOKEEPER, 2181), network.inside(ZOOKEEPER))}
         self.nodes = nodes
         for name in nodes:
             self.processes[name] = self.node(name)
@@ -94,31 +114,37 @@ class Cluster:
     def at(self, name, usual):
         return f"{self.network.address[name]}:{self.network.port(name, usual)}"
 
-    def zookeeper(self, directory):
-        directory.mkdir()
-        host, port = self.at(ZOOKEEPER, 2181).split(":")
-        (directory / "zoo.cfg").write_text(
-            f"tickTime=200\nminSessionTimeout=400\nmaxSessionTimeout=60000\ndataDir=./data\nclientPortAddress={host}\n"
-            f"clientPort={port}\nmaxClientCnxns=0\nadmin.enableServer=false\n")
-        (directory / "log4j.properties").write_text(
-            "log4j.rootLogger=WARN, out\nlog4j.appender.out=org.apache.log4j.ConsoleAppender\n"
-            "log4j.appender.out.layout=org.apache.log4j.PatternLayout\n"
-            "log4j.appender.out.layout.ConversionPattern=%d %p %c{1} %m%n\n")
-        return Process(ZOOKEEPER, [*self.network.inside(ZOOKEEPER), "java", "-Xmx64m", "-XX:+UseSerialGC",
-                                   "-XX:TieredStopAtLevel=1", "-Dlog4j.configuration=file:log4j.properties", "-cp",
-                                   CLASSES, "org.apache.zookeeper.server.quorum.QuorumPeerMain", "./zoo.cfg"],
-                       self.work / "zookeeper.log", directory)
-
     def node(self, name):
         self.shift_clock(name, 0)
         return Process(name, [*self.network.inside(name), self.programs.waybilld, f"--node.id={name}",
                               f"--node.data-dir={self.data(name)}", f"--net.listen={self.at(name, 7411)}",
                               f"--node.actor-listen={self.at(name, 7412)}",
-                              f"--coordinator.servers={self.at(ZOOKEEPER, 2181)}", *SETTINGS],
+                              f"--coordinator.servers={self.at(ZOOKEEPER, 2181)}", *self.security_of(name), *SETTINGS],
                        self.work / f"node-{name}.log", self.work,
                        {"LD_PRELOAD": str(self.programs.machine_faults),
                         "WAYBILL_SYNC_FAULTS": str(self.sync_faults(name)),
                         "WAYBILL_CLOCK_SHIFT": str(self.clock_shift(name))})
+
+    def security_of(self, name: str) -> list[str]:
+        if not self.closed:
+            return ["--net.allow-insecure=true"]
+        return [f"--tls.directory={self.work / 'certs' / name}", f"--net.socket={self.work / f'{name}.sock'}"]
+
+    def make_certificates(self) -> None:
+        subprocess.run([self.programs.waybill, "certs", "new", self.work / "certs",
+                        *(f"{name}={self.network.address[name]}" for name in self.nodes)],
+                       stdout=subprocess.DEVNULL, check=True)
+
+    def make_user(self) -> None:
+        """Clients find it in their environment."""
+        for name in ("WAYBILL_CA", "WAYBILL_SECRET_FILE"):  # of the run before
+            os.environ.pop(name, None)
+        with open(self.work / "token", "wb") as token:
+            subprocess.run([self.programs.waybill, "--server", f"unix:{self.work / f'{self.nodes[0]}.sock'}",
+                            "--timeout", str(START_PATIENCE), "user", "add", "chaos", "--manage", "*", "--manage",
+                            "waybill.*", "--publish", "*", "--consume", "*/*", "--token"],
+                           stdout=token, stderr=subprocess.DEVNULL, check=True)
+        os.environ.update(WAYBILL_CA=str(self.work / "certs" / "ca.crt"), WAYBILL_SECRET_FILE=str(self.work / "token"))
 
     def data(self, name):
         return self.work / "data" / name
@@ -145,8 +171,12 @@ class Cluster:
     def start(self, topic, partitions):
         """Returns once the topic is there, with a replica on every node."""
         (self.work / "data").mkdir()
+        if self.closed:
+            self.make_certificates()
         for each in self.processes.values():
             each.start()
+        if self.closed:
+            self.make_user()
         deadline = time.monotonic() + START_PATIENCE
         while True:  # refused until enough nodes have met
             status, said = self.waybill("topic", "create", topic, "--partitions", str(partitions), "--replicas",

@@ -48,7 +48,7 @@ class Run:
         self.work = work
         self.programs = Programs(options.bin.resolve())
         self.findings = Findings()
-        self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings)
+        self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings, closed=not options.plain)
         self.scene = Scene(self.cluster, TOPIC)
         self.begun = self.healed = self.finished = None  # on the monotonic clock
         self.compared = "the replicas were not compared"

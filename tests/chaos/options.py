@@ -41,6 +41,7 @@ def parser_of(about):
     parser.add_argument("--rate", type=int, default=1700, help="messages a second (%(default)s)")
     parser.add_argument("--lines", type=int, default=1_000_000, help="of the real file (%(default)s)")
     parser.add_argument("--loopback", action="store_true", help="do without network namespaces")
+    parser.add_argument("--plain", action="store_true", help="without TLS and users: net.allow-insecure")
     parser.add_argument("--keep", action="store_true", help="keep data, logs and history whatever comes")
     return parser
 
@@ -51,7 +52,7 @@ def command(options, parser, *chosen):
     for name in ("faults", "nodes", "rate", "lines"):
         if getattr(options, name) != parser.get_default(name):
             words += [f"--{name}", getattr(options, name)]
-    return shlex.join(map(str, words + ["--loopback"] * options.loopback))
+    return shlex.join(map(str, words + ["--loopback"] * options.loopback + ["--plain"] * options.plain))
 
 
 def jobs_of(options, parser, nodes):

@@ -101,7 +101,7 @@ def the_libraries(package):
 
 def the_unit(root, work):
     unit = (root / "usr/lib/systemd/system/waybilld.service").read_text()
-    start = re.search(r"^ExecStart=(\S+) --config-file=(\S+)$", unit, re.MULTILINE)
+    start = re.search(r"^ExecStart=(\S+) --config-file=(\S+) --net.socket=/run/waybill/\S+$", unit, re.MULTILINE)
     must("the unit starts what is in the package, as it is configured there",
          all((root / path[1:]).is_file() for path in start.groups()), start.groups())
     for line in ("Type=notify", "User=waybill", "StateDirectory=waybill", "Restart=on-failure", "StartLimitIntervalSec=0",

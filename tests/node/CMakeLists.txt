@@ -20,7 +20,7 @@ waybill_test(transfer_test SOURCES transfer_test.cpp transfer_house.cpp
 waybill_test(limits_test
              SOURCES limits_test.cpp limits_delivery.cpp limits_flow.cpp limits_http.cpp limits_links.cpp limits_net.cpp
                      limits_partitions.cpp limits_policy.cpp limits_storage.cpp limits_support.cpp
-                     raw_peer.cpp reader_spy.cpp
+                     limits_users.cpp raw_peer.cpp reader_spy.cpp
              LIBRARIES waybill_hosted_node waybill_node waybill_wire waybill_format
                        CapnProto::capnp-rpc CapnProto::kj-async)
 waybill_test(extensions_test
@@ -31,6 +31,11 @@ waybill_test(extensions_test
 waybill_test(consumers_test
              SOURCES consumers_test.cpp limits_support.cpp raw_peer.cpp
              LIBRARIES waybill_hosted_node waybill_node waybill_wire waybill_format
+                       CapnProto::capnp-rpc CapnProto::kj-async
+             LABELS sanitize)
+set_target_properties(limits_test PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
+waybill_test(access_test SOURCES access_test.cpp certificates_test.cpp
+             LIBRARIES waybill_hosted_node waybill_node waybill_tls waybill_wire waybill_format
                        CapnProto::capnp-rpc CapnProto::kj-async
              LABELS sanitize)
 waybill_test(node_stats_test SOURCES node_stats_test.cpp

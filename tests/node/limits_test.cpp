@@ -20,6 +20,7 @@ limit_drivers all_drivers() {
   add_delivery_drivers(all);
   add_partition_drivers(all);
   add_link_drivers(all);
+  add_user_drivers(all);
   return all;
 }
 

@@ -72,6 +72,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
   metrics
   daily_use
   browse
+  closed_node closed_cluster upgrade
   files)
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
            --bin ${PROJECT_BINARY_DIR}/apps)

@@ -2,6 +2,8 @@
 #include "apps/waybill/cluster/directory.hpp"
 
 #include "apps/waybill/json.hpp"
+#include "net/tls/authority.hpp"
+#include "net/tls/private_file.hpp"
 
 #include <cerrno>
 #include <chrono>
@@ -89,6 +91,11 @@ result<void> remember(const plan& p) {
     return written;
   if (auto written = write_file(zookeeper / "log4j.properties", zookeeper_logging()); !written)
     return written;
+  if (!std::filesystem::exists(secret_file_of(p), error))
+    if (auto written =
+            tls::write_file(secret_file_of(p), tls::random_secret(), tls::readers::owner);
+        !written)
+      return written;
   return write_file(plan_file(p.directory),
                     json_line({{"version", 1}, {"nodes", p.nodes}, {"base_port", p.base_port}}));
 }

@@ -1,6 +1,8 @@
 // See plan.hpp.
 #include "apps/waybill/cluster/plan.hpp"
 
+#include <algorithm>
+
 namespace waybill::cli::cluster {
 
 namespace {
@@ -45,6 +47,10 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
                 "--net.listen=" + loopback(made.port),
                 "--http.listen=" + loopback(made.http_port),
                 "--coordinator.servers=" + loopback(p.base_port)};
+  if (std::ranges::none_of(with.settings, [](const std::string& each) {
+        return each.starts_with("coordinator.secret");
+      }))
+    made.words.push_back("--coordinator.secret-file=" + secret_file_of(p).string());
   for (const auto& setting : with.settings)
     made.words.push_back("--" + setting);
   return made;
@@ -53,6 +59,8 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
 std::uint16_t http_port_of(const plan& p, std::uint16_t node) {
   return static_cast<std::uint16_t>(p.base_port + 20 + node);
 }
+
+std::filesystem::path secret_file_of(const plan& p) { return p.directory / "zookeeper.secret"; }
 
 std::string title(const std::string& name) {
   return name == "zookeeper" ? "ZooKeeper" : "node " + name;

@@ -54,5 +54,7 @@ struct process_plan {
 /// The files that ZooKeeper reads: `zoo.cfg`, and `log4j.properties` beside it.
 [[nodiscard]] std::string zookeeper_configuration(const plan& p);
 [[nodiscard]] std::string zookeeper_logging();
+/// With which its nodes close their records to the machine's other users.
+[[nodiscard]] std::filesystem::path secret_file_of(const plan& p);
 
 } // namespace waybill::cli::cluster

@@ -40,11 +40,11 @@ struct findings {
   }
 };
 
-void add_alarms(const std::string& servers, findings& found) {
+void add_alarms(const context& c, findings& found) {
   std::vector<node_info> nodes;
   for (const auto& each : found.nodes)
     nodes.push_back(each.node);
-  for (auto& each : ask_for_alarms(nodes, servers))
+  for (auto& each : ask_for_alarms(nodes, c))
     if (!each.why.empty() && (!each.node.clients.empty() || nodes.size() == 1))
       found.unheard.push_back(each.node.name);
     else
@@ -52,7 +52,7 @@ void add_alarms(const std::string& servers, findings& found) {
         found.alarms.push_back({each.node.name, std::move(alarm)});
 }
 
-findings look(client& depot, const std::string& servers) {
+findings look(client& depot, const context& c) {
   findings found;
   const auto topics = depot.list_topics();
   found.nodes = loads_of(depot.list_nodes(), topics);
@@ -68,7 +68,7 @@ findings look(client& depot, const std::string& servers) {
       else if (p.in_sync.size() < std::max<std::size_t>(p.replicas.size(), topic.replicas))
         found.under_replicated.emplace_back(topic.name, p);
     }
-  add_alarms(servers, found);
+  add_alarms(c, found);
   return found;
 }
 
@@ -151,7 +151,7 @@ std::string findings_text(const findings& found) {
 
 status show(context& c) {
   client depot = c.connect();
-  const auto found = look(depot, c.servers);
+  const auto found = look(depot, c);
   answer(c, findings_json(found), findings_text(found));
   return found.is_well() ? status::done : status::failed;
 }

@@ -15,7 +15,7 @@ waybill_test(lost_lists_test
 waybill_test(alarm_desk_test SOURCES alarm_desk_test.cpp LIBRARIES waybill_actors LABELS sanitize)
 waybill_test(crossing_test SOURCES crossing_test.cpp LIBRARIES waybill_actors LABELS sanitize)
 waybill_test(links_test
-  SOURCES far_actors_test.cpp link_hub_test.cpp LIBRARIES waybill_actors LABELS sanitize)
+  SOURCES far_actors_test.cpp link_hub_test.cpp link_tls_test.cpp LIBRARIES waybill_actors waybill_tls LABELS sanitize)
 waybill_test(storage_reader_test
   SOURCES storage_reader_test.cpp LIBRARIES waybill_actors waybill_fault_env)
 waybill_test(story_reader_test

@@ -93,7 +93,7 @@ TEST_CASE("a batch of a `local` topic that comes again has its receipt, whatever
   publish_request batch{1, "till", {}, batch_number{1}, {}, hash128{1, 1}, 1, 0, {}};
   asker
       ->request(leader, patience, atom::open_v, batch.producer, std::uint64_t{1}, true,
-                naming::chosen)
+                naming::chosen, std::string{})
       .receive([&](const opened_here& how) { batch.opened = how.opened; },
                [](const caf::error& e) { FAIL(to_failure(e).detail); });
   publish_outcome first, again;

@@ -89,6 +89,10 @@ std::string another(const option& key) {
       {"coordinator.root", "/depots/north"},
       {"coordinator.user", "broker"},
       {"coordinator.secret", "secret"},
+      {"coordinator.secret-file", "/srv/secret"},
+      {"net.socket", "/run/w.sock"},
+      {"net.tls", "allowed"},
+      {"tls.directory", "/srv/tls"},
       {"net.listen", "[::1]:7413"},
       {"http.listen", "[::1]:7414"},
       {"http.probe-listen", "*:7415"},
@@ -282,26 +286,17 @@ TEST_CASE("limits that contradict each other are refused with where each was set
   CHECK(config.bounds().net.message_bytes_max == 8u << 20);
 }
 
-TEST_CASE("a node listens beyond loopback only when both keys allow it", "[config]") {
-  const std::string single = "node.allow-single = true";
-  const std::string insecure = "net.allow-insecure = true";
+TEST_CASE("a single node listens beyond loopback only when that is meant", "[config]") {
   for (const std::string host : {"0.0.0.0", "[::]", "*", "192.0.2.1", "broker.example.org"}) {
     const auto listen = "--net.listen=" + host + ":7411";
-    const auto neither = refusal({listen});
-    CHECK(neither.starts_with("net.listen = " + host + ":7411 (the flag " + listen +
-                              ") can be reached from other machines, and is refused."));
-    CHECK(neither.find(single) != std::string::npos);
-    CHECK(neither.find(insecure) != std::string::npos);
-
-    const auto not_single = refusal({listen, "--net.allow-insecure=true"});
-    CHECK(not_single.find(single) != std::string::npos);
-    CHECK(not_single.find(insecure) == std::string::npos);
-
-    const auto not_secure = refusal({listen, "--node.allow-single=true"});
-    CHECK(not_secure.find(single) == std::string::npos);
-    CHECK(not_secure.find(insecure) != std::string::npos);
-
+    for (const auto& why : {refusal({listen}), refusal({listen, "--net.allow-insecure=true"})}) {
+      CHECK(why.starts_with("net.listen = " + host + ":7411 (the flag " + listen +
+                            ") can be reached from other machines, and is refused."));
+      CHECK(why.find("node.allow-single = true") != std::string::npos);
+    }
     node_config config;
+    accept(config, {listen, "--node.allow-single=true"}); // it makes itself a certificate
+    CHECK_FALSE(config.values().net.allow_insecure);
     accept(config, {listen, "--net.allow-insecure=true", "--node.allow-single=true"});
     CHECK_FALSE(config.development());
   }
@@ -338,10 +333,7 @@ TEST_CASE("a node of a cluster must say where others find it", "[config]") {
   CHECK(refusal({servers, "--net.listen=127.0.0.1:0"}).find("needs a port") != std::string::npos);
   CHECK(refusal({servers, "--node.actor-listen=*:7412"}).find("name this machine's address") !=
         std::string::npos);
-  CHECK(
-      refusal({servers, "--node.actor-listen=192.0.2.1:7412"}).find("net.allow-insecure = true") !=
-      std::string::npos);
-  CHECK(refusal({servers, "--coordinator.user=broker"}).find("set both, or none") !=
+  CHECK(refusal({servers, "--coordinator.secret=canary"}).find("set both, or none") !=
         std::string::npos);
   for (const std::string wrong : {"nowhere", "127.0.0.1:0", "*:2181", "127.0.0.1:2181,"})
     CHECK(refusal({"--coordinator.servers=" + wrong}).find("is not valid") != std::string::npos);
@@ -405,7 +397,7 @@ TEST_CASE("the help begins with the keys that matter, and fits a screen", "[conf
 TEST_CASE("the configuration that is dumped reads back as itself", "[config]") {
   arguments all{"--dump-config"};
   for (const auto& each : options())
-    if (each.key != "net.message-bytes-max" && each.key != "net.in-flight-max")
+    if (!each.is_secret && each.key != "net.message-bytes-max" && each.key != "net.in-flight-max")
       all.push_back("--" + std::string{each.key} + "=" + another(each));
   all.push_back("--net.message-bytes-max=1000000");
   all.push_back("--net.in-flight-max=7");
@@ -476,4 +468,22 @@ TEST_CASE("by default work is shared, by two threads at the least", "[config]") 
   CHECK(caf::get_or(config, "scheduler.policy", caf::atom("stealing")) == caf::atom("handover"));
   CHECK(config.threads() >= 2);
   CHECK(caf::get_or(config, "scheduler.max-threads", std::size_t{0}) == config.threads());
+}
+
+TEST_CASE("a secret is shown nowhere, however its key is mistyped", "[config]") {
+  node_config config;
+  accept(config, {"--coordinator.user=broker", "--coordinator.secret=canary", "--dump-config"});
+  CHECK(config.values().coordinator.secret == "canary");
+  CHECK(config.text().find("canary") == std::string::npos);
+  CHECK(config.text().find("; secret is set, and not shown.") != std::string::npos);
+  for (const std::string flag : {"--coordinator.secert=canary", "--coordinator.password=canary",
+                                 "--secret=canary", "coordinator.secret=canary"})
+    CHECK_THAT(refusal({flag}), !Catch::Contains("canary"));
+  CHECK_THAT(refusal({"--coordinator.secret=canary", "--coordinator.secret=canary"}),
+             !Catch::Contains("canary"));
+  for (const std::string line : {"secert = canary", "secret canary", "secret: canary",
+                                 "secret = \"canary", "secret = canary #1"}) {
+    const config_file file{"[coordinator]\n" + line + "\n"};
+    CHECK_THAT(refusal({file.flag()}), !Catch::Contains("canary"));
+  }
 }

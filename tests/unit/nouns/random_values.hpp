@@ -109,7 +109,9 @@ public:
             list(5, [&] { return range(); })};
   }
   naming named() { return static_cast<naming>(below(3)); }
-  producer_record producer() { return {name(), producer_epoch{number()}, number(), named()}; }
+  producer_record producer() {
+    return {name(), producer_epoch{number()}, number(), named(), below(2) == 0 ? name() : ""};
+  }
   redrive_record redrive() {
     return {name(), list(9, [&] { return message_offset{number()}; }), bytes(300)};
   }
@@ -180,9 +182,9 @@ public:
             number32()};
   }
   producer_snapshot producer_state() {
-    return {name(), producer_epoch{number()}, number(),
-            time(), batch_number{number()},   list(6, [&] { return remembered(); }),
-            named()};
+    return {name(),  producer_epoch{number()},   number(),
+            time(),  batch_number{number()},     list(6, [&] { return remembered(); }),
+            named(), below(2) == 0 ? name() : ""};
   }
   tally tallied() { return {number(), number()}; }
   group_snapshot group_state() {

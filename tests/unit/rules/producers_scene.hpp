@@ -63,8 +63,8 @@ public:
     return verdict;
   }
   opening_verdict try_open(const std::string& producer, std::uint64_t instance, bool take_over,
-                           naming named = naming::untold) {
-    auto verdict = rules.judge_opening(producer, instance, take_over, named);
+                           naming named = naming::untold, const std::string& user = {}) {
+    auto verdict = rules.judge_opening(producer, instance, take_over, named, user);
     if (const auto* opening = std::get_if<append_opening>(&verdict)) {
       log.push_back({next_position(), now, opening->record, producer, {}, next_offset});
       rules.appended(opening->record);

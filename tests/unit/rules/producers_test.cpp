@@ -130,6 +130,21 @@ TEST_CASE("what is older than the remembered batches is never taken as new", "[p
 
 // ---- openings ----------------------------------------------------------------------------------
 
+TEST_CASE("a name is its first user's, from before the commit until after a snapshot",
+          "[producers]") {
+  const auto opened_by = [](scene& at, const std::string& user) {
+    return code_of(at.try_open("loader", 5, true, naming::chosen, user));
+  };
+  scene s;
+  CHECK(opened_by(s, "shop") == ec::none);
+  CHECK(opened_by(s, "mails") == ec::not_allowed);
+  CHECK(opened_by(s, "") == ec::none); // an administrator, who does not take it away
+  s.commit_all();
+  scene later{{}, snapshot_of(s.rules, s.committed_index()), s.committed_index().value + 1};
+  CHECK(opened_by(later, "mails") == ec::not_allowed);
+  CHECK(opened_by(later, "shop") == ec::none);
+}
+
 TEST_CASE("only the holder reconnects; whoever takes over becomes the holder", "[producers]") {
   scene s;
   CHECK(code_of(s.try_open("loader", 5, false)) == ec::unknown_producer);

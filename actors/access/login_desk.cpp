@@ -1,0 +1,191 @@
+// See login_desk.hpp.
+#include "actors/access/login_desk.hpp"
+
+#include "actors/rules/certificate_ends.hpp"
+#include "net/tls/certificate.hpp"
+
+namespace waybill {
+
+namespace {
+
+constexpr std::size_t refusals_alarming = 100; ///< within the next span
+constexpr milliseconds refusals_within{60'000};
+/// Each use of a token that is written is a change of its user in the whole cluster.
+constexpr std::chrono::hours seen_again{1};
+
+milliseconds steady_time() {
+  return std::chrono::duration_cast<milliseconds>(
+      std::chrono::steady_clock::now().time_since_epoch());
+}
+
+login_refused put_off(std::string why) { return {{ec::overloaded, why}, why, false}; }
+
+const std::string too_many_passwords = "too many passwords wait to be checked; repeat, and give "
+                                       "programs tokens";
+
+} // namespace
+
+login_verdict login_desk::judge(const attempt& what) const {
+  return judge_login(*users_.table(), users_.how(), what.claim, tls::time_now());
+}
+
+void login_desk::log_in(login_request what, std::function<void(login_outcome)> then) {
+  login_claim claim{.user = std::move(what.user), .from = std::move(what.from)};
+  if (is_token(what.given)) {
+    claim.shows = login_claim::kind::token;
+    claim.token_id = token_id(what.given);
+    claim.token_hash = token_hash(what.given);
+  } else if (!what.given.empty()) {
+    claim.shows = login_claim::kind::password;
+  }
+  const attempt one{claim,
+                    what.given,
+                    {ip_network::of_client(claim.from.address),
+                     claim.token_id.empty() ? claim.user : "/" + claim.token_id},
+                    claim.shows == login_claim::kind::password ? mark_of(what.given, {}) : "",
+                    std::move(then)};
+  milliseconds wait{};
+  {
+    const std::lock_guard lock{guard_};
+    wait = pace_.wait_of(one.guesser, steady_time());
+    if (wait == milliseconds{0} && !one.mark.empty())
+      pace_.trying(one.guesser, one.mark, steady_time());
+  }
+  if (wait > milliseconds{0})
+    return one.then(put_off("too many wrong logins have come from this address; repeat in " +
+                            std::to_string(std::chrono::ceil<std::chrono::seconds>(wait).count()) +
+                            " s"));
+  if (!admit_at_once(one, judge(one)))
+    users_.catch_up([this, one] { judge_again(one); });
+}
+
+bool login_desk::is_remembered(const attempt& what, const check_password& asked) {
+  const auto mark = mark_of(what.given, asked.hash);
+  const std::lock_guard lock{guard_};
+  const auto found = checked_.find(asked.then.user);
+  return found != checked_.end() && found->second == mark;
+}
+
+bool login_desk::admit_at_once(const attempt& what, const login_verdict& verdict) {
+  const auto* who = std::get_if<identity>(&verdict);
+  if (const auto* asked = std::get_if<check_password>(&verdict);
+      asked && is_remembered(what, *asked))
+    who = &asked->then;
+  if (who)
+    admit(what, *who);
+  return who != nullptr;
+}
+
+void login_desk::judge_again(const attempt& what) {
+  const auto verdict = judge(what);
+  if (admit_at_once(what, verdict))
+    return;
+  if (!users_.knows_users())
+    return what.then(put_off("this node has not heard of any users yet, for it cannot reach the "
+                             "coordinator; repeat"));
+  if (const auto* why = std::get_if<login_refused>(&verdict))
+    return refuse(what, *why);
+  if (!passwords_.add(
+          [this, what, asked = std::get<check_password>(verdict)] { check(what, asked); }))
+    what.then(put_off(too_many_passwords));
+}
+
+void login_desk::check(const attempt& what, const check_password& asked) {
+  if (admit_at_once(what, asked)) // another login has brought the same while this one waited
+    return;
+  if (!fits_password(what.given, asked.hash))
+    return refuse(what, wrong_password(asked));
+  {
+    const std::lock_guard lock{guard_};
+    checked_[asked.then.user] = mark_of(what.given, asked.hash);
+  }
+  admit(what, asked.then);
+}
+
+void login_desk::admit(const attempt& what, const identity& who) {
+  {
+    const std::lock_guard lock{guard_};
+    pace_.succeeded(what.guesser);
+  }
+  if (who.by == identity::kind::token)
+    note_use(who);
+  if (who.by == identity::kind::certificate)
+    look_at_certificate(who);
+  what.then(who);
+}
+
+void login_desk::refuse(const attempt& what, const login_refused& why) {
+  {
+    const std::lock_guard lock{guard_};
+    if (why.is_guess)
+      pace_.failed(what.guesser, steady_time(), what.mark);
+    refusals_.push_back(steady_time());
+    if (refusals_.size() > refusals_alarming)
+      refusals_.pop_front();
+  }
+  if (why.is_guess) // the others cost a client nothing, and are told once a minute
+    log_.note({.from = what.claim.from.address, .what = "log in", .refusal = why.reason});
+  what.then(why);
+}
+
+void login_desk::note_use(const identity& who) {
+  const auto now = tls::time_now();
+  {
+    const std::lock_guard lock{guard_};
+    if (auto& last = noted_[who.proof]; now - last >= seen_again)
+      last = now;
+    else
+      return;
+  }
+  users_.change({.name = who.user, .seen = who.proof}, [](const result<user>&) {});
+}
+
+void login_desk::look_at_certificate(const identity& who) {
+  const auto level = level_of_end(who.ends, tls::time_now());
+  alarm_report report{"certificate-expires", "user " + who.user, alarm_level::warning,
+                      "it has come with another certificate", false};
+  const std::lock_guard lock{guard_};
+  const auto told = ending_.find(who.user);
+  if (told == ending_.end() ? !level : level == told->second)
+    return;
+  if (told != ending_.end()) {
+    ending_.erase(told);
+    alarms_(report);
+  }
+  if (!level)
+    return;
+  ending_[who.user] = report.level = *level;
+  report.detail = "the certificate of user " + who.user + " ends on " + iso_time(who.ends);
+  report.raised = true;
+  alarms_(report);
+}
+
+void login_desk::hash(secret password, std::function<void(result<std::string>)> then) {
+  if (!passwords_.add([password, then] { then(hash_password(password)); }))
+    then(failure{ec::overloaded, too_many_passwords});
+}
+
+void login_desk::look() {
+  const auto now = steady_time();
+  const auto users = users_.table();
+  const std::lock_guard lock{guard_};
+  pace_.tidy(now);
+  std::erase_if(noted_,
+                [at = tls::time_now()](const auto& e) { return at - e.second >= seen_again; });
+  std::erase_if(ending_, [&](const auto& each) {
+    const auto* who = users->find(each.first);
+    if (who && !who->certificates.empty())
+      return false;
+    alarms_({"certificate-expires", "user " + each.first, each.second, "it has none now", false});
+    return true;
+  });
+  const bool is_often =
+      refusals_.size() == refusals_alarming && now - refusals_.front() < refusals_within;
+  if (std::exchange(refuses_often_, is_often) != is_often)
+    alarms_({"logins-refused", "net.listen", alarm_level::warning,
+             is_often ? "100 logins or more were refused within a minute"
+                      : "fewer logins are refused again",
+             is_often});
+}
+
+} // namespace waybill

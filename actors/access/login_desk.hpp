@@ -1,0 +1,74 @@
+// Where logins are decided, for every protocol: the rules judge, and this hashes what they ask for,
+// holds up whoever guesses, and tells the access log.
+#pragma once
+
+#include "actors/access/access_log.hpp"
+#include "actors/access/job_queue.hpp"
+#include "actors/access/secrets.hpp"
+#include "actors/access/user_store.hpp"
+#include "actors/rules/paces.hpp"
+
+#include <deque>
+
+namespace waybill {
+
+struct login_request {
+  std::string user;
+  secret given; ///< a password or a token
+  visitor_origin from;
+};
+using login_outcome = std::variant<identity, login_refused>;
+
+/// Any thread. Answers come at once or on another thread; after `stop` none does.
+class login_desk {
+public:
+  /// A guess is answered so long after it came; whoever serves the connection waits.
+  static constexpr milliseconds guess_takes{1'000};
+
+  /// All three outlive `stop`.
+  login_desk(user_store& users, access_log& log, std::function<void(alarm_report)> alarms)
+      : users_{users}, log_{log}, alarms_{std::move(alarms)} {}
+
+  /// A refusal is `not_allowed`; or `overloaded`, and then nothing was checked.
+  void log_in(login_request what, std::function<void(login_outcome)> then);
+  /// On the thread that checks passwords. @errors as `hash_password`
+  void hash(secret password, std::function<void(result<std::string>)> then);
+  /// Now and then: the alarm `logins-refused`.
+  void look();
+  void stop() { passwords_.stop(); }
+
+private:
+  struct attempt {
+    login_claim claim;
+    secret given;
+    login_pace::guesser guesser;
+    std::string mark; ///< of its password; empty: it has none
+    std::function<void(login_outcome)> then;
+  };
+  /// @returns whether it is let in without any wait; then it has been answered
+  bool admit_at_once(const attempt& what, const login_verdict& verdict);
+  void judge_again(const attempt& what);
+  void check(const attempt& what, const check_password& asked);
+  void admit(const attempt& what, const identity& who);
+  void refuse(const attempt& what, const login_refused& why);
+  void note_use(const identity& who);
+  void look_at_certificate(const identity& who);
+  [[nodiscard]] login_verdict judge(const attempt& what) const;
+  [[nodiscard]] bool is_remembered(const attempt& what, const check_password& asked);
+
+  user_store& users_;
+  access_log& log_;
+  const std::function<void(alarm_report)> alarms_;
+
+  std::mutex guard_; ///< of the next six
+  login_pace pace_;
+  std::map<std::string, std::string> checked_; ///< by user: the mark of the password that fitted
+  std::deque<milliseconds> refusals_;          ///< the latest ones
+  bool refuses_often_ = false;
+  std::map<std::string, wall_time> noted_;    ///< by token: when its use was last written
+  std::map<std::string, alarm_level> ending_; ///< by user: the alarm of its certificate
+
+  job_queue passwords_{32};
+};
+
+} // namespace waybill

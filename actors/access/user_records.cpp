@@ -1,0 +1,90 @@
+// See user_records.hpp.
+#include "actors/access/user_records.hpp"
+
+#include <nlohmann/json.hpp>
+
+namespace waybill {
+
+namespace {
+
+using nlohmann::json;
+using words = std::vector<std::string>;
+
+wall_time time_in(const json& from, const char* key) {
+  return wall_time{std::chrono::milliseconds{from.value(key, std::int64_t{0})}};
+}
+
+user user_from(std::string_view name, const json& from) {
+  user made{.name = std::string{name},
+            .serial = from.at("serial").get<std::uint64_t>(),
+            .logins_from = from.value("logins_from", std::uint64_t{0}),
+            .is_removed = from.value("removed", false),
+            .is_inherited = from.value("inherited", false),
+            .is_local = from.value("local", false),
+            .certificates = from.value("certificates", words{}),
+            .password = from.value("password", "")};
+  for (const auto& each : from.value("grants", words{}))
+    if (const auto known = parse_grant(each))
+      made.grants.push_back(*known);
+  for (const auto& each : from.value("tokens", json::array()))
+    made.tokens.push_back({each.at("id").get<std::string>(), each.at("name").get<std::string>(),
+                           each.at("sha256").get<std::string>(), time_in(each, "made"),
+                           time_in(each, "ends"), time_in(each, "seen"),
+                           each.value("from", words{})});
+  const auto limits = from.value("limits", json::object());
+  for (std::size_t i = 0; i < user_limit_names.size(); ++i)
+    if (const auto found = limits.find(std::string{user_limit_names[i]}); found != limits.end())
+      made.limits[i] = found->get<std::uint64_t>();
+  return made;
+}
+
+} // namespace
+
+std::string to_text(const user& who) {
+  if (who.is_removed)
+    return json{{"serial", who.serial}, {"removed", true}}.dump();
+  json made{{"serial", who.serial},          {"logins_from", who.logins_from},
+            {"inherited", who.is_inherited}, {"local", who.is_local},
+            {"password", who.password},      {"certificates", who.certificates}};
+  for (const auto& each : who.grants)
+    made["grants"].push_back(to_string(each));
+  for (const auto& each : who.tokens)
+    made["tokens"].push_back({{"id", each.id},
+                              {"name", each.name},
+                              {"sha256", each.hash},
+                              {"made", each.made.time_since_epoch().count()},
+                              {"ends", each.ends.time_since_epoch().count()},
+                              {"seen", each.seen.time_since_epoch().count()},
+                              {"from", each.from}});
+  for (std::size_t i = 0; i < user_limit_names.size(); ++i)
+    if (who.limits[i])
+      made["limits"][std::string{user_limit_names[i]}] = *who.limits[i];
+  return made.dump();
+}
+
+std::string to_text(const node_ban& what) {
+  return json{{"serial", what.serial}, {"banned", what.is_banned}}.dump();
+}
+
+std::uint64_t serial_of(std::string_view text) {
+  const auto from = json::parse(text, nullptr, false);
+  const auto found = from.find("serial");
+  return found != from.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+}
+
+bool read_record(std::string_view key, std::string_view text, user_table& into) {
+  try {
+    const auto from = json::parse(text);
+    if (key.starts_with(user_prefix))
+      into.put(user_from(key.substr(user_prefix.size()), from));
+    else if (key.starts_with(ban_prefix))
+      into.set_banned(std::string{key.substr(ban_prefix.size())}, from.at("banned").get<bool>());
+    else
+      return false;
+    return true;
+  } catch (const json::exception&) {
+    return false;
+  }
+}
+
+} // namespace waybill

@@ -1,0 +1,61 @@
+// A cluster that gets its login for ZooKeeper while it runs: the session shows it at once, and a
+// node that may close the records walks through all of them once, and closes those that are open.
+#include "actors/coordination/zookeeper_coordinator_state.hpp"
+
+namespace waybill {
+
+void zookeeper_coordinator_state::look_for_login() {
+  if (!options.user.empty() || !options.later_login)
+    return;
+  const auto login = options.later_login();
+  if (!login)
+    return;
+  std::tie(options.user, options.secret) = *login;
+  if (!session)
+    return;
+  if (session->log_in(options))
+    return begin_closing();
+  set_session(coordinator_session::down);
+  open_session();
+}
+
+void zookeeper_coordinator_state::begin_closing() {
+  const bool is_done = has_begun_closing && unclosed.empty() && closing == 0;
+  if (options.user.empty() || !options.closes_records || is_done)
+    return;
+  has_begun_closing = true;
+  unclosed = {options.root};
+  closing = 0; // what an earlier session has asked is never answered
+}
+
+bool zookeeper_coordinator_state::closing_goes_on(const std::string& at,
+                                                  const zookeeper_answer& told) {
+  --closing;
+  if (told.code == zookeeper_code::lost)
+    unclosed.push_back(at);
+  return told.code == zookeeper_code::done;
+}
+
+void zookeeper_coordinator_state::close_next() {
+  const auto at = std::move(unclosed.back());
+  unclosed.pop_back();
+  ++closing;
+  session->access_to(at, [this, at](const zookeeper_answer& found) {
+    if (!closing_goes_on(at, found))
+      return;
+    if (found.is_open) {
+      ++closing;
+      session->close_node(at, [this, at](const auto& told) { closing_goes_on(at, told); });
+    }
+    if (!found.has_children)
+      return;
+    ++closing; // behind the closing: nobody else adds one that is not listed
+    session->names(at, zookeeper_session::watch::no, [this, at](const zookeeper_answer& told) {
+      if (closing_goes_on(at, told))
+        for (const auto& each : told.names)
+          unclosed.push_back(at + "/" + each);
+    });
+  });
+}
+
+} // namespace waybill

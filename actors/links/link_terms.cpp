@@ -1,0 +1,47 @@
+// See link_terms.hpp.
+#include "actors/links/link_terms.hpp"
+
+#include "net/tls/keys.hpp"
+#include "net/tls/socket_peer.hpp"
+#include "net/tls/socket_session.hpp"
+
+#include <unistd.h>
+
+namespace waybill {
+
+std::shared_ptr<const tls::context> link_terms::context() const {
+  return keys ? keys->now()->for_nodes : nullptr;
+}
+
+std::optional<std::string> link_terms::why_unknown(const link_stream& line) const {
+  if (line.secured() || takes_plain || tls::system_user_at(line.socket()) == ::geteuid())
+    return std::nullopt;
+  const auto peer = tls::peer_of(line.socket());
+  if (peer.is_here)
+    return "it has no certificate, and is no process of this node's system user";
+  return peer.address + " has come without TLS: give that node certificates (`waybill certs new`)";
+}
+
+std::optional<std::string> link_terms::why_banned(const std::string& node) const {
+  if (!is_banned(node))
+    return std::nullopt;
+  return "node " + node + " is banned; `waybill node unban " + node + "` ends that";
+}
+
+std::optional<std::string> link_terms::why_not(const link_stream& line,
+                                               const std::string& node) const {
+  const auto* secured = line.secured();
+  if (!secured)
+    return why_banned(node);
+  const auto& shown = *secured->peer();
+  if (!shown.is_of_node(node))
+    return "node " + node + " has shown the certificate of " + shown.names_text();
+  if (const auto now = context(); !now || !now->trusts(secured->anchor()))
+    return "the CA of the certificate of node " + node + " has left ca.crt";
+  for (const auto& each : shown.hosts)
+    if (auto why = why_banned(each))
+      return why;
+  return why_banned(node);
+}
+
+} // namespace waybill

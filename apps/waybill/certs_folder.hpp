@@ -1,0 +1,47 @@
+// The folder that `waybill certs` keeps: a CA, a secret for ZooKeeper, and below them for each node
+// all that goes into its `tls.directory`.
+#pragma once
+
+#include "net/tls/authority.hpp"
+
+#include <filesystem>
+#include <map>
+
+namespace waybill::cli {
+
+/// All of it throws `client_error` with the file and what is wrong.
+class certs_folder {
+public:
+  explicit certs_folder(std::filesystem::path at) : at_{std::move(at)} {}
+
+  /// Makes the CA and the secret where they are missing. @returns whether the CA is new
+  bool begin();
+  /// Oldest first; two while one takes the other's place.
+  [[nodiscard]] std::vector<tls::certificate> authorities() const;
+  /// By node.
+  [[nodiscard]] std::map<std::string, tls::certificate> nodes() const;
+  /// A new key and certificate for the node, by the CA that signs now.
+  /// @param hosts names and addresses beside its own
+  void issue(const std::string& node, const std::vector<std::string>& hosts) const;
+  /// Likewise, with the names that it has.
+  void renew(const std::string& node) const;
+
+  // ---- Another CA, in three steps
+  enum class change : std::uint8_t { none, both_trusted, new_one_signs };
+  [[nodiscard]] change stage() const;
+  void trust_new_authority() const;
+  void sign_with_new_authority() const;
+  void drop_old_authority() const;
+  /// A certificate of the newest CA for an hour, to ask nodes with; and all CAs, as PEM.
+  [[nodiscard]] std::pair<tls::key_pair, std::string> visitor_by_newest() const;
+
+private:
+  [[nodiscard]] tls::key_pair authority(const char* key_file) const;
+  void issue_by(const tls::key_pair& signer, const std::string& node,
+                const std::vector<std::string>& hosts) const;
+  void write_authorities(const std::string& pem) const;
+
+  const std::filesystem::path at_;
+};
+
+} // namespace waybill::cli

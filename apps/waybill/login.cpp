@@ -1,0 +1,74 @@
+// `waybill login` and `logout`: a password once, and a token for the day.
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/text.hpp"
+#include "net/tls/authority.hpp"
+
+namespace waybill::cli {
+
+namespace {
+
+constexpr std::chrono::hours login_lasts{12};
+constexpr std::size_t token_id_begins = 3, token_id_letters = 8;
+
+status log_in(context& c, const std::string& servers) {
+  auto& given = c.as.given;
+  if (given.user.empty())
+    throw usage_error{"Say who you are: --user NAME."};
+  if (given.secret.empty() && given.secret_file.empty())
+    given.secret = read_password("Password of " + given.user);
+  if (!servers.empty())
+    c.servers = servers;
+  const auto ends = this_moment() + login_lasts;
+  const auto made = c.connect().set_user(
+      given.user, {.token = token_wish{"login-" + tls::random_text(6), login_lasts}});
+  keep_login({c.servers, given.user, made.token,
+              given.ca_file.empty() ? "" : std::filesystem::absolute(given.ca_file).string(),
+              ends});
+  answer(c, {{"user", given.user}, {"servers", c.servers}, {"ends", iso_time(ends)}},
+         "Logged in as " + given.user + " until " + iso_time(ends) + ".\nCommands go to " +
+             c.servers + " until `waybill logout`.\n");
+  return status::done;
+}
+
+status log_out(context& c) {
+  const auto kept = read_login();
+  auto outcome = status::done;
+  if (kept && kept->ends > this_moment())
+    try {
+      c.servers = kept->servers;
+      c.timeout = c.timeout.value_or(milliseconds{5'000});
+      c.connect().set_user(kept->user,
+                           {.revoke = kept->token.substr(token_id_begins, token_id_letters)});
+    } catch (const client_error& e) {
+      if (e.code() != ec::not_allowed) { // else the node does not take it any more
+        report_error(c, to_string(e.code()),
+                     "The token is forgotten here, and holds until " + iso_time(kept->ends) + ": " +
+                         e.what(),
+                     false);
+        outcome = status::failed;
+      }
+    }
+  std::filesystem::remove(login_file());
+  answer(c, {{"logged_out", kept.has_value()}},
+         kept ? "Logged out of " + kept->servers + ".\n" : "Nobody was logged in.\n");
+  return outcome;
+}
+
+} // namespace
+
+void add_login_commands(CLI::App& app, context& c) {
+  auto servers = std::make_shared<std::string>();
+  auto* in = app.add_subcommand("login", "Give your password once, for 12 hours");
+  in->add_option("HOST", *servers, "HOST:PORT, several with commas between");
+  in->footer(
+      "Asks for the password; in a script it is the first line of standard input. A token is "
+      "kept in ~/.config/waybill, and commands that name no server go there from then on.\n"
+      "Example: waybill login depot-1:7411 --user anna --ca certs/ca.crt");
+  in->callback([servers, &c] { c.run = [servers, &c] { return log_in(c, *servers); }; });
+
+  auto* out = app.add_subcommand("logout", "Revoke the token of `waybill login`, and forget it");
+  out->footer("Example: waybill logout");
+  out->callback([&c] { c.run = [&c] { return log_out(c); }; });
+}
+
+} // namespace waybill::cli

@@ -1,0 +1,206 @@
+// `waybill user list`, `show` and `may`.
+#include "apps/waybill/user_views.hpp"
+
+#include "actors/rules/grants.hpp"
+#include "apps/waybill/advice.hpp"
+#include "apps/waybill/node_alarms.hpp"
+#include "apps/waybill/output.hpp"
+#include "apps/waybill/table.hpp"
+#include "apps/waybill/text.hpp"
+#include "config/wrap.hpp"
+
+#include <algorithm>
+
+namespace waybill::cli {
+
+namespace {
+
+json time_or_null(wall_time at) { return at == wall_time{} ? json(nullptr) : json(iso_time(at)); }
+/// To the minute.
+std::string time_or(wall_time at, const char* never) {
+  return at == wall_time{} ? never : iso_time(at).substr(0, 16) + "Z";
+}
+
+std::string logins_text(const user_info& who) {
+  std::vector<std::string> ways;
+  if (who.has_password)
+    ways.emplace_back("password");
+  if (!who.tokens.empty())
+    ways.push_back(counted(who.tokens.size(), "token"));
+  for (const auto& each : who.certificates)
+    ways.push_back("certificate " + each);
+  if (who.is_local)
+    ways.emplace_back("system user");
+  if (who.name == "anonymous")
+    ways.emplace_back("nothing at all");
+  return ways.empty() ? "-" : joined(ways, ", ");
+}
+
+status list_users(context& c) {
+  const auto all = c.connect().list_users();
+  table t{{{"USER"}, {"LOGS IN BY"}, {"MAY"}}};
+  for (const auto& each : all.users) {
+    if (c.json_wanted)
+      print(json_line(user_json(each)));
+    t.add({each.name, logins_text(each), each.grants.empty() ? "-" : joined(each.grants, ", ")});
+  }
+  if (!c.json_wanted)
+    print(t.empty() ? "There are no users: the node's own system user alone gets in.\n" : t.text());
+  if (!all.banned_nodes.empty())
+    c.err.note("Banned nodes: " + joined(all.banned_nodes, ", ") + ".");
+  return status::done;
+}
+
+std::string tokens_text(const user_info& who) {
+  table t{{{"TOKEN"}, {"MADE"}, {"ENDS"}, {"SEEN"}, {"FROM"}}};
+  for (const auto& each : who.tokens)
+    t.add({each.name, time_or(each.made, "?"), time_or(each.ends, "never"),
+           time_or(each.seen, "never"), each.from.empty() ? "anywhere" : joined(each.from, ", ")});
+  return t.empty() ? "" : "\n" + t.text();
+}
+
+status show_user(context& c, const std::string& name) {
+  client depot = c.connect();
+  const auto who = user_called(depot.list_users(), name);
+  auto object = user_json(who);
+  object["visits"] = json::array();
+  table t{{{"NODE"},
+           {"FROM"},
+           {"CLIENT"},
+           {"BY"},
+           {"TLS"},
+           {"OPEN", align::right},
+           {"LAST"},
+           {"TOPICS"}}};
+  for (const auto& [node, v] : visits_of(c, depot, who)) {
+    const auto from = v.address.empty() ? "socket" : v.address;
+    object["visits"].push_back({{"node", node},
+                                {"from", from},
+                                {"client", v.client},
+                                {"by", v.by},
+                                {"tls", v.has_tls},
+                                {"open", v.open},
+                                {"last", iso_time(v.last)},
+                                {"topics", v.topics}});
+    t.add({node, from, printable(v.client, 40), v.by, v.has_tls ? "yes" : "no", grouped(v.open),
+           time_or(v.last, "?"), joined(v.topics, ", ")});
+  }
+  auto text = grants_sentence(who) + "Logs in by: " + logins_text(who) + "\n";
+  for (const auto& [limit, value] : who.limits)
+    text += "Limit " + limit + ": " + (value == 0 ? "none" : grouped(value)) + "\n";
+  answer(c, object,
+         text + tokens_text(who) +
+             (t.empty() ? "\nNobody has come as this user since the nodes began.\n"
+                        : "\n" + t.text()));
+  return status::done;
+}
+
+struct may_question {
+  std::string name, verb, what;
+};
+
+status may(context& c, const may_question& q) {
+  const auto wanted = parse_grant(q.what.empty() ? q.verb : q.verb + " " + q.what);
+  if (!wanted)
+    throw usage_error{wanted.error().detail};
+  using enum need::kind;
+  constexpr std::array by_verb{publish, consume, look, manage, administer};
+  const need asked{by_verb[static_cast<std::size_t>(wanted->what)], wanted->topic, wanted->group};
+  const auto who = user_called(c.connect().list_users(), q.name);
+  std::vector<std::string> fitting, alike;
+  for (const auto& each : who.grants)
+    if (const auto given = parse_grant(each); given && allows({&*given, 1}, asked))
+      fitting.push_back(each);
+    else if (given && given->what == wanted->what)
+      alike.push_back(each.substr(each.find(' ') + 1));
+  const auto text = !fitting.empty() ? "yes: it has the grant " + fitting.front()
+                    : alike.empty()  ? "no: it has no grant to " + q.verb
+                                     : "no: it may " + q.verb + " " + joined(alike, ", ");
+  answer(c, {{"user", q.name}, {"may", !fitting.empty()}, {"by", fitting}}, text + "\n");
+  return fitting.empty() ? status::failed : status::done;
+}
+
+} // namespace
+
+json user_json(const user_info& who) {
+  json tokens = json::array();
+  for (const auto& each : who.tokens)
+    tokens.push_back({{"id", each.id},
+                      {"name", each.name},
+                      {"made", iso_time(each.made)},
+                      {"ends", time_or_null(each.ends)},
+                      {"seen", time_or_null(each.seen)},
+                      {"from", each.from}});
+  return {{"user", who.name},
+          {"grants", who.grants},
+          {"local", who.is_local},
+          {"password", who.has_password},
+          {"certificates", who.certificates},
+          {"tokens", std::move(tokens)},
+          {"limits", who.limits}};
+}
+
+std::string grants_sentence(const user_info& who) {
+  return wrapped(who.name + " may " +
+                     (who.grants.empty() ? "nothing yet" : joined(who.grants, ", ")) + ".",
+                 0, 2) +
+         "\n";
+}
+
+user_info user_called(const user_list& all, const std::string& name) {
+  std::vector<std::string> names;
+  for (const auto& each : all.users)
+    if (names.emplace_back(each.name) == name)
+      return each;
+  const auto near = nearest_name(name, names);
+  throw client_error{{ec::not_found, "There is no user " + name + " that you may see" +
+                                         (near.empty() ? "." : "; did you mean " + near + "?")}};
+}
+
+std::vector<node_visit> visits_of(context& c, client& depot, const user_info& who) {
+  std::vector<node_info> nodes;
+  try {
+    nodes = depot.list_nodes();
+  } catch (const client_error& e) {
+    if (e.code() != ec::not_allowed) // else it sees those of the node that it has asked
+      throw;
+  }
+  std::vector<node_visit> all;
+  const auto add = [&all](const std::string& node, const user_info& there) {
+    for (const auto& each : there.visits)
+      all.push_back({node, each});
+  };
+  if (nodes.size() <= 1) {
+    add(nodes.empty() ? "?" : nodes.front().name, who);
+    return all;
+  }
+  for (const auto& each : nodes)
+    try {
+      if (!each.clients.empty())
+        add(each.name, user_called(impatient_client(c, each.clients).list_users(), who.name));
+    } catch (const client_error& e) {
+      c.err.note("Node " + each.name + " does not tell who comes to it: " + e.what());
+    }
+  return all;
+}
+
+void add_user_views(CLI::App& user, context& c) {
+  auto* list = user.add_subcommand("list", "Users: how they log in, and what they may");
+  list->footer("Example: waybill user list");
+  list->callback([&c] { c.run = [&c] { return list_users(c); }; });
+
+  auto q = std::make_shared<may_question>();
+  auto* show = user.add_subcommand("show", "One user: its tokens, and who has come as it");
+  show->add_option("USER", q->name, "The user")->required()->check(name_of_something());
+  show->footer("Example: waybill user show anonymous");
+  show->callback([q, &c] { c.run = [q, &c] { return show_user(c, q->name); }; });
+
+  auto* ask = user.add_subcommand("may", "Whether a user may do something; exit status 1: no");
+  ask->add_option("USER", q->name, "The user")->required()->check(name_of_something());
+  ask->add_option("VERB", q->verb, "publish, consume, look, manage or administer")->required();
+  ask->add_option("WHAT", q->what, "A topic; for consume TOPIC/GROUP");
+  ask->footer("Example: waybill user may shop publish refunds");
+  ask->callback([q, &c] { c.run = [q, &c] { return may(c, *q); }; });
+}
+
+} // namespace waybill::cli

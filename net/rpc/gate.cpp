@@ -1,0 +1,41 @@
+// See gate.hpp.
+#include "net/rpc/gate.hpp"
+
+namespace waybill::rpc {
+
+namespace {
+
+constexpr std::size_t past_visits_max = 10'000; ///< then those go that have no connection
+constexpr std::size_t told_max = 1'000;         ///< lines a minute: a scan fills no disk
+constexpr milliseconds told_for{60'000};
+
+} // namespace
+
+std::uint64_t gate::limit_of(const user& who, user_limit which) const {
+  const auto& node = options_.user_limits;
+  const std::array defaults{node.connections_max, node.partitions_max, node.publish_bytes_max,
+                            node.deliver_bytes_max};
+  const auto at = static_cast<std::size_t>(which);
+  return who.limits[at].value_or(defaults[at]);
+}
+
+visit& gate::visit_of(const visit_key& which) {
+  if (visits_.size() >= visits_tidied_ + past_visits_max) {
+    std::erase_if(visits_, [](const auto& each) { return each.second.open == 0; });
+    visits_tidied_ = visits_.size();
+  }
+  return visits_[which];
+}
+
+void gate::tell(const std::string& address, const std::string& words) {
+  if (now() - told_since_ >= told_for) {
+    told_.clear();
+    told_since_ = now();
+  }
+  const auto line = "a client " + (address.empty() ? "at the socket" : "from " + address) +
+                    " is refused: " + words;
+  if (told_.size() < told_max && told_.insert(line).second)
+    options_.log(line);
+}
+
+} // namespace waybill::rpc

@@ -1,0 +1,19 @@
+// What a session opens for its client: producers and subscriptions. Each stands on a grant that was
+// looked at before, and ends with it. On the loop.
+#pragma once
+
+#include "net/rpc/connection.hpp"
+
+namespace waybill::rpc {
+
+[[nodiscard]] wire::Producer::Client serve_producer(std::shared_ptr<connection> over,
+                                                    producer_session_actor session, const need& on);
+[[nodiscard]] wire::Subscription::Client serve_subscription(std::shared_ptr<connection> over,
+                                                            consumer_session_actor session,
+                                                            subscription_id id, const need& on);
+
+[[nodiscard]] inline failure too_many(const char* what, std::size_t most) {
+  return {ec::bad_argument, "more than " + std::to_string(most) + " " + what + " in one call"};
+}
+
+} // namespace waybill::rpc

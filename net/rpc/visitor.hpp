@@ -1,0 +1,118 @@
+// Who is at one connection, and what it may do. Grants are looked at when something is asked or
+// opened, and again when users have changed: a publish costs no check. On the loop.
+#pragma once
+
+#include "actors/access/login_desk.hpp"
+#include "net/rpc/gate.hpp"
+#include "net/tls/socket_peer.hpp"
+#include "net/tls/stream.hpp"
+
+namespace waybill::rpc {
+
+class connection;
+
+/// The access log's line for a call that is under way. It is written in any case, for a call may
+/// take effect after its client has left.
+class access_line {
+public:
+  access_line(access_log& log, access_event what) : log_{log}, what_{std::move(what)} {
+    what_.is_answered = false;
+  }
+  ~access_line() { write(); }
+  access_line(const access_line&) = delete;
+  access_line& operator=(const access_line&) = delete;
+
+  /// @param why null: it was done
+  void answered(const failure* why) {
+    what_.is_answered = true;
+    what_.refusal = why ? why->detail : "";
+    write();
+  }
+
+private:
+  void write() {
+    if (!std::exchange(is_written_, true))
+      log_.note(what_);
+  }
+
+  access_log& log_;
+  access_event what_;
+  bool is_written_ = false;
+};
+
+class visitor {
+public:
+  /// `line` is there until `leave`, and has done its handshake if it has one; the others outlive
+  /// it.
+  visitor(gate& at, connection& over, const tls::stream& line);
+
+  /// Whether it may do without TLS, or has it. Else nothing of its login is looked at.
+  [[nodiscard]] bool is_private_enough() const;
+  /// Why it is not, for the client; the node's log is told.
+  [[nodiscard]] failure refuse_plain() const;
+  [[nodiscard]] kj::Promise<result<void>> log_in(std::string user, const secret& given,
+                                                 std::string client);
+  /// Its login is over, or has come to nothing.
+  void leave();
+  /// @pre it has logged in
+  [[nodiscard]] const identity& who() const { return *who_; }
+
+  /// By the users as they are known now.
+  [[nodiscard]] bool may(std::span<const need> needs) const;
+  [[nodiscard]] bool administers() const { return may(std::array{need{}}); }
+  /// For who `may` not: asks the coordinator whether that is still so. None: now it may.
+  [[nodiscard]] kj::Promise<std::optional<failure>> refusal(std::vector<need> needs);
+  /// If it may. The answer has what it may see.
+  [[nodiscard]] kj::Promise<client_answer> ask(admin_call what);
+  /// @param what as the command line would say it
+  [[nodiscard]] kj::Own<access_line> begin_line(const std::string& what) const;
+
+  /// A producer or a subscription was opened; `end` is called once, if its grant goes.
+  /// @returns its number, for `let_go`
+  [[nodiscard]] std::uint64_t stand_on(const need& what, std::function<void(const failure&)> end);
+  void let_go(std::uint64_t number) { standing_.erase(number); }
+  /// Ends what has lost its grant. @returns false: the connection has to end
+  [[nodiscard]] bool review(const user_table& users, wall_time now);
+
+  /// These bytes were published. @returns how long their receipt has to wait
+  [[nodiscard]] milliseconds charge_published(std::uint64_t bytes) {
+    return publish_pace_ == 0 ? milliseconds{0}
+                              : account_->published.charge(bytes, publish_pace_, gate_.now());
+  }
+  void charge_delivered(std::uint64_t bytes) {
+    if (deliver_pace_ != 0)
+      account_->delivered.charge(bytes, deliver_pace_, gate_.now());
+  }
+  /// How long the next delivery has to wait.
+  [[nodiscard]] milliseconds delivery_wait() const {
+    return deliver_pace_ == 0 ? milliseconds{0} : account_->delivered.wait(gate_.now());
+  }
+
+private:
+  struct standing {
+    need on;
+    std::function<void(const failure&)> end;
+  };
+  [[nodiscard]] visitor_origin origin(bool has_token) const;
+  [[nodiscard]] result<void> enter(const identity& as, const std::string& client);
+  [[nodiscard]] bool has_name() const;
+  void take_limits(const user& from);
+  /// Its grants as they are now; none where its login is over.
+  [[nodiscard]] std::span<const grant> grants_in(const user_table& users) const;
+  [[nodiscard]] kj::Promise<client_answer> within_limits(admin_call what);
+  [[nodiscard]] user_store& users() const { return *gate_.options().access.users; }
+
+  gate& gate_;
+  connection& over_;
+  const tls::stream& line_;
+  const tls::socket_peer peer_;
+  std::optional<identity> who_;
+  user_account* account_ = nullptr;
+  visit* visit_ = nullptr;                            ///< null: it is not logged in
+  std::uint64_t publish_pace_ = 0, deliver_pace_ = 0; ///< bytes a second; 0: any
+  std::map<std::uint64_t, standing> standing_;
+  std::uint64_t last_standing_ = 0;
+  std::string browsed_; ///< the topic of the last look: its pages share a line in the access log
+};
+
+} // namespace waybill::rpc

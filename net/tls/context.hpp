@@ -1,0 +1,61 @@
+// What all TLS connections of one role share: whom they trust, and what they show. TLS 1.2 at
+// least, 1.3 between nodes; no renegotiation, compression or resumption, for a session that is
+// resumed is not checked again.
+#pragma once
+
+#include "net/tls/certificate.hpp"
+
+#include <memory>
+#include <optional>
+#include <set>
+
+struct ssl_ctx_st;
+
+namespace waybill::tls {
+
+/// Whom a client trusts; with neither, the system's list.
+struct trust {
+  std::string authorities{}; ///< PEM
+  std::string fingerprint{}; ///< of a CA that the node shows itself
+  friend bool operator==(const trust&, const trust&) = default;
+};
+
+class context;
+using context_ptr = std::shared_ptr<const context>;
+
+/// Constant; any thread. All that make one: @errors `bad_argument`, with what is wrong
+class context {
+public:
+  /// @param own none: it shows no certificate
+  [[nodiscard]] static result<context_ptr> of_client(const trust& trusted,
+                                                     const std::optional<key_pair>& own);
+  /// @param users PEM of who signs users' certificates; empty: none is asked for
+  [[nodiscard]] static result<context_ptr> of_server(const key_pair& own, const std::string& users);
+  /// For both ends of a link between nodes: each insists on the other's certificate.
+  /// @param grace for so long a certificate is taken after its end
+  [[nodiscard]] static result<context_ptr>
+  of_node(const key_pair& own, const std::string& authorities, std::chrono::milliseconds grace);
+  ~context();
+  context(const context&) = delete;
+  context& operator=(const context&) = delete;
+
+  /// Whether the CA with this fingerprint is among those that were named.
+  [[nodiscard]] bool trusts(const std::string& fingerprint) const {
+    return anchors_.contains(fingerprint);
+  }
+  /// Whether any certificate of a PEM text leads to one of them, whatever their dates say.
+  [[nodiscard]] bool vouches_for(const std::string& chain) const;
+
+private:
+  friend class session;
+  context();
+  [[nodiscard]] result<void> show(const key_pair& own);
+  [[nodiscard]] result<void> add_trust(const std::string& authorities);
+
+  ssl_ctx_st* const native_;
+  std::set<std::string> anchors_;
+  std::string pinned_; ///< as `trust::fingerprint`
+  std::chrono::milliseconds grace_{0};
+};
+
+} // namespace waybill::tls

@@ -1,0 +1,54 @@
+// A node's folder of certificates (`tls.directory`): read, checked as a whole, and handed to all
+// that make connections. The files are in docs/security.md.
+#pragma once
+
+#include "net/tls/context.hpp"
+
+#include <filesystem>
+#include <map>
+#include <mutex>
+
+namespace waybill::tls {
+
+/// What a folder holds, by the files' names; one that is not there is left out.
+using key_files = std::map<std::string, std::string, std::less<>>;
+/// A folder that is not there is empty.
+/// @errors `not_allowed`: a file cannot be read, or a key can be by everybody
+[[nodiscard]] result<key_files> read_key_files(const std::filesystem::path& folder);
+
+struct node_keys {
+  context_ptr for_clients; ///< null: there is no certificate
+  context_ptr for_nodes;   ///< likewise
+  /// By file: the node's own certificates, and the CA that ends last of each file of CAs.
+  std::map<std::string, certificate> dated;
+  std::string authority;        ///< the fingerprint of who has signed what clients are shown
+  std::string zookeeper_secret; ///< empty: there is none
+};
+using keys_ptr = std::shared_ptr<const node_keys>;
+
+/// Checks that keys belong to their certificates, that the node's leads to the CA and has its name,
+/// and that nodes and users have different CAs. Dates are not looked at.
+/// @param grace for so long other nodes' certificates are taken after their end
+/// @errors `bad_argument`: which file, and what is wrong with it
+[[nodiscard]] result<keys_ptr> make_keys(const key_files& files, const std::string& node,
+                                         std::chrono::milliseconds grace);
+
+/// The keys that new connections get. Any thread.
+class key_ring {
+public:
+  /// Never null.
+  [[nodiscard]] keys_ptr now() const {
+    const std::lock_guard lock{guard_};
+    return now_;
+  }
+  void put(keys_ptr next) {
+    const std::lock_guard lock{guard_};
+    now_.swap(next);
+  }
+
+private:
+  mutable std::mutex guard_;
+  keys_ptr now_ = std::make_shared<const node_keys>();
+};
+
+} // namespace waybill::tls

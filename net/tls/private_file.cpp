@@ -1,0 +1,100 @@
+// See private_file.hpp.
+#include "net/tls/private_file.hpp"
+
+#include "storage/text_encoding.hpp"
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace waybill::tls {
+
+namespace {
+
+constexpr std::size_t file_bytes_max = 1u << 20;
+
+struct open_file {
+  const int number;
+  ~open_file() {
+    if (number >= 0)
+      ::close(number);
+  }
+};
+
+failure cannot(std::string_view what, const std::filesystem::path& file) {
+  return {errno == ENOENT && what == "read" ? ec::not_found : ec::not_allowed,
+          file.string() + " cannot be " + std::string{what} + ": " + std::strerror(errno)};
+}
+
+/// @param forbidden bits of its mode
+result<std::string> read_file(const std::filesystem::path& file, mode_t forbidden) {
+  const open_file from{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
+  struct stat about {};
+  if (from.number < 0 || ::fstat(from.number, &about) != 0)
+    return cannot("read", file);
+  if (S_ISREG(about.st_mode) && (about.st_mode & forbidden) != 0)
+    return failure{ec::not_allowed, file.string() + " holds a secret, and is open to every user " +
+                                        "of this machine: chmod o-rw " + file.string()};
+  std::string text;
+  for (std::array<char, 4'096> piece{}; text.size() <= file_bytes_max;) {
+    const auto count = ::read(from.number, piece.data(), piece.size());
+    if (count == 0)
+      return text;
+    if (count > 0)
+      text.append(piece.data(), static_cast<std::size_t>(count));
+    else if (errno != EINTR)
+      return cannot("read", file);
+  }
+  return failure{ec::not_allowed, file.string() + " is larger than 1 MiB: is it the right file?"};
+}
+
+} // namespace
+
+result<std::string> read_public_file(const std::filesystem::path& file) {
+  return read_file(file, 0);
+}
+
+result<std::string> read_private_file(const std::filesystem::path& file) {
+  return read_file(file, S_IROTH | S_IWOTH);
+}
+
+result<std::string> read_secret_file(const std::filesystem::path& file) {
+  const auto text = read_private_file(file);
+  if (!text)
+    return text;
+  std::string_view line = *text;
+  if (line.starts_with(byte_order_mark))
+    line.remove_prefix(byte_order_mark.size());
+  if (line.find('\0') != std::string_view::npos)
+    return failure{ec::bad_argument, file.string() + " is UTF-16 or no text: save it as UTF-8"};
+  line = line.substr(0, line.find_last_not_of("\r\n") + 1);
+  if (line.empty() || line.find_first_of("\r\n") != std::string_view::npos)
+    return failure{ec::bad_argument, file.string() + " should hold a secret, in one line"};
+  return std::string{line};
+}
+
+result<void> write_file(const std::filesystem::path& file, std::string_view text, readers who) {
+  auto draft = file.string() + ".XXXXXX";
+  const open_file to{::mkostemp(draft.data(), O_CLOEXEC)};
+  if (to.number < 0)
+    return cannot("written", file);
+  errno = ENOSPC; // of a write that is short
+  if (::write(to.number, text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
+      ::fchmod(to.number, static_cast<mode_t>(who)) != 0 || ::fsync(to.number) != 0 ||
+      ::rename(draft.c_str(), file.c_str()) != 0) {
+    auto why = cannot("written", file);
+    ::unlink(draft.c_str());
+    return why;
+  }
+  const auto above = file.has_parent_path() ? file.parent_path() : ".";
+  const open_file folder{::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  if (folder.number < 0 || ::fsync(folder.number) != 0)
+    return cannot("written", file);
+  return {};
+}
+
+} // namespace waybill::tls

@@ -1,0 +1,249 @@
+// See session.hpp. OpenSSL's queue of errors belongs to the thread, which serves many connections:
+// it is emptied before each call, or one connection's error would end another.
+#include "net/tls/session.hpp"
+
+#include "net/tls/openssl.hpp"
+#include "net/tls/reasons.hpp"
+#include "storage/assert.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+
+namespace waybill::tls {
+
+namespace {
+
+/// A connection has the larger buffer only while much comes.
+constexpr std::size_t input_bytes_few = 2u << 10, input_bytes_many = 120u << 10;
+constexpr std::size_t record_bytes = 16u << 10;       ///< the most that TLS puts into one
+constexpr std::size_t record_overhead = 32;           ///< its head and its tag
+constexpr std::size_t slice_bytes = 7 * record_bytes; ///< of one write to the line
+/// Of alerts to a peer that provokes them and takes none.
+constexpr std::size_t output_bytes_max = 1u << 20;
+
+session& session_of(X509_STORE_CTX& check) {
+  const auto* native =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(&check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  return *static_cast<session*>(SSL_get_app_data(native));
+}
+
+bool has_name(X509& shown, const certificate& facts, const expected& whom) {
+  if (whom.what == expected::kind::node)
+    return facts.is_of_node(whom.name);
+  if (is_address(whom.name))
+    return X509_check_ip_asc(&shown, whom.name.c_str(), 0) == 1;
+  return X509_check_host(&shown, whom.name.data(), whom.name.size(),
+                         X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
+                         nullptr) == 1;
+}
+
+} // namespace
+
+void drop_front(std::vector<std::string_view>& parts, std::size_t bytes) {
+  auto first = parts.begin();
+  for (; first != parts.end() && first->size() <= bytes; ++first)
+    bytes -= first->size();
+  if (first != parts.end())
+    first->remove_prefix(bytes);
+  parts.erase(parts.begin(), first);
+}
+
+/// How OpenSSL reaches the session's two buffers.
+struct session::line {
+  static int read(BIO* from, char* into, std::size_t most, std::size_t* count) {
+    auto& s = *static_cast<session*>(BIO_get_data(from));
+    BIO_clear_retry_flags(from);
+    *count = std::min(most, s.input_end_ - s.input_begin_);
+    if (*count == 0) {
+      BIO_set_retry_read(from);
+      return 0;
+    }
+    std::memcpy(into, s.input_.get() + s.input_begin_, *count);
+    s.input_begin_ += *count;
+    return 1;
+  }
+
+  static int write(BIO* to, const char* bytes, std::size_t size, std::size_t* count) {
+    auto& s = *static_cast<session*>(BIO_get_data(to));
+    if (s.output_.size() > output_bytes_max)
+      return 0;
+    s.output_.append(bytes, size);
+    *count = size;
+    return 1;
+  }
+
+  static BIO* of(session& owner) {
+    static BIO_METHOD* const method = [] {
+      auto* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "waybill");
+      BIO_meth_set_read_ex(made, read);
+      BIO_meth_set_write_ex(made, write);
+      BIO_meth_set_ctrl(
+          made, [](BIO*, int what, long, void*) { return what == BIO_CTRL_FLUSH ? 1L : 0L; });
+      return made;
+    }();
+    auto* const made = BIO_new(method);
+    WAYBILL_ASSERT(made != nullptr);
+    BIO_set_data(made, &owner);
+    BIO_set_init(made, 1);
+    return made;
+  }
+};
+
+session::session(context_ptr role) : role_{std::move(role)}, native_{SSL_new(role_->native_)} {
+  WAYBILL_ASSERT(native_ != nullptr);
+  auto* const both_ways = line::of(*this);
+  SSL_set_bio(native_, both_ways, both_ways);
+  SSL_set_app_data(native_, this);
+  SSL_set_accept_state(native_);
+}
+
+session::session(context_ptr role, expected whom) : session{std::move(role)} {
+  whom_ = std::move(whom);
+  SSL_set_connect_state(native_);
+  if (whom_->what == expected::kind::host && !is_address(whom_->name))
+    SSL_set_tlsext_host_name(native_, whom_->name.c_str());
+}
+
+session::~session() { SSL_free(native_); }
+
+// ---- The other side's certificate
+
+int session::verify(x509_store_ctx_st* check, void*) { return session_of(*check).judge(*check); }
+
+int session::spare_ended(int is_good, x509_store_ctx_st* check) {
+  if (is_good || X509_STORE_CTX_get_error(check) != X509_V_ERR_CERT_HAS_EXPIRED)
+    return is_good;
+  const auto ended = facts_of(*X509_STORE_CTX_get_current_cert(check)).ends;
+  if (time_now() >= ended + session_of(*check).role_->grace_)
+    return 0;
+  X509_STORE_CTX_set_error(check, X509_V_OK);
+  return 1;
+}
+
+bool session::judge(x509_store_ctx_st& check) {
+  auto& own = *X509_STORE_CTX_get0_cert(&check);
+  auto shown = facts_of(own);
+  const std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)> pinned{
+      sk_X509_new_null(), [](STACK_OF(X509) * all) { sk_X509_free(all); }};
+  if (!role_->pinned_.empty()) {
+    const auto* chain = X509_STORE_CTX_get0_untrusted(&check);
+    for (int i = 0; i < sk_X509_num(chain); ++i)
+      if (facts_of(*sk_X509_value(chain, i)).fingerprint == role_->pinned_)
+        sk_X509_push(pinned.get(), sk_X509_value(chain, i));
+    X509_STORE_CTX_set0_trusted_stack(&check, pinned.get());
+    X509_STORE_CTX_set_flags(&check, X509_V_FLAG_PARTIAL_CHAIN);
+  }
+  X509_STORE_CTX_set_verify_cb(&check, spare_ended);
+  const bool is_signed = X509_verify_cert(&check) == 1;
+  const bool needs_name = whom_ && (role_->pinned_.empty() || whom_->what == expected::kind::node);
+  if (is_signed && (!needs_name || has_name(own, shown, *whom_))) {
+    const auto* chain = X509_STORE_CTX_get0_chain(&check);
+    anchor_ = facts_of(*sk_X509_value(chain, sk_X509_num(chain) - 1)).fingerprint;
+    peer_ = std::move(shown);
+    return true;
+  }
+  if (is_signed)
+    X509_STORE_CTX_set_error(&check, X509_V_ERR_HOSTNAME_MISMATCH);
+  auto* const faulty = X509_STORE_CTX_get_current_cert(&check);
+  ended_ = {trouble::kind::refused, why_refused(X509_STORE_CTX_get_error(&check), shown,
+                                                faulty ? facts_of(*faulty) : shown)};
+  return false;
+}
+
+// ---- The line
+
+std::span<char> session::room() {
+  WAYBILL_ASSERT(input_begin_ == input_end_);
+  const auto wanted = input_end_ >= input_bytes_few ? input_bytes_many : input_bytes_few;
+  if (wanted != input_size_) {
+    input_ = std::make_unique_for_overwrite<char[]>(wanted);
+    input_size_ = wanted;
+  }
+  return {input_.get(), input_size_};
+}
+
+void session::came(std::size_t bytes) {
+  input_begin_ = 0;
+  input_end_ = bytes;
+  if (bytes == 0 && !ended_)
+    ended_ = {trouble::kind::closed, "it has closed the connection"};
+}
+
+bool session::has_input() const {
+  return !ended_ && (input_begin_ < input_end_ || SSL_pending(native_) > 0);
+}
+
+// ---- What it carries
+
+void session::look_at(int outcome) {
+  const int error = SSL_get_error(native_, outcome);
+  if (error == SSL_ERROR_WANT_READ)
+    return;
+  auto why = error == SSL_ERROR_ZERO_RETURN
+                 ? trouble{trouble::kind::closed, "it has closed the connection"}
+                 : why_failed();
+  if (!ended_) // a refused certificate has its words already
+    ended_ = std::move(why);
+}
+
+bool session::shake_hands() {
+  if (ended_)
+    return false;
+  if (SSL_is_init_finished(native_) == 1)
+    return true;
+  ERR_clear_error();
+  const int outcome = SSL_do_handshake(native_);
+  if (outcome != 1)
+    look_at(outcome);
+  return outcome == 1;
+}
+
+std::size_t session::read(std::span<char> into) {
+  std::size_t all = 0;
+  while (all < into.size() && has_input()) {
+    std::size_t count = 0;
+    ERR_clear_error();
+    if (const int outcome = SSL_read_ex(native_, into.data() + all, into.size() - all, &count);
+        outcome != 1)
+      look_at(outcome);
+    all += count;
+  }
+  return all;
+}
+
+void session::seal(std::string_view bytes) {
+  if (bytes.empty() || ended_)
+    return;
+  std::size_t count = 0;
+  ERR_clear_error();
+  if (const int outcome = SSL_write_ex(native_, bytes.data(), bytes.size(), &count); outcome != 1)
+    look_at(outcome);
+}
+
+std::size_t session::write(std::span<const std::string_view> parts) {
+  std::size_t taken = 0;
+  for (auto each = parts.begin(); each != parts.end() && taken < slice_bytes; ++each)
+    taken = std::min(taken + each->size(), slice_bytes);
+  output_.reserve(output_.size() + taken + (taken / record_bytes + 2) * record_overhead);
+  std::array<char, record_bytes> gathered; // not filled: it is large
+  std::size_t there = 0, left = taken;
+  for (auto each = parts.begin(); left > 0; ++each)
+    for (auto part = each->substr(0, left); !part.empty();) {
+      const bool is_whole = there == 0 && part.size() >= record_bytes;
+      const auto count = is_whole ? part.size() - part.size() % record_bytes
+                                  : std::min(part.size(), record_bytes - there);
+      if (is_whole)
+        seal(part.substr(0, count));
+      else
+        there += part.copy(gathered.data() + there, count);
+      if (there == record_bytes)
+        seal({gathered.data(), std::exchange(there, 0)});
+      part.remove_prefix(count);
+      left -= count;
+    }
+  seal({gathered.data(), there});
+  return taken;
+}
+
+} // namespace waybill::tls

@@ -1,0 +1,106 @@
+// One TLS connection without its socket: bytes of the line go in and come out, and whoever owns it
+// carries them.
+#pragma once
+
+#include "net/tls/context.hpp"
+
+#include <cstdint>
+#include <span>
+#include <utility>
+
+struct ssl_st;
+struct x509_store_ctx_st;
+
+namespace waybill::tls {
+
+/// Whom the side that connects expects.
+struct expected {
+  enum class kind : std::uint8_t {
+    host, ///< a name or an address, as it was dialled
+    node  ///< a `node.id`, letter for letter
+  };
+  kind what = kind::host;
+  std::string name;
+};
+
+/// Why a session has ended.
+struct trouble {
+  enum class kind : std::uint8_t {
+    closed,  ///< as a connection ends
+    not_tls, ///< the other side speaks something else
+    refused, ///< a certificate, by either side; or they have nothing in common
+    broken   ///< what came was damaged
+  };
+  kind what = kind::closed;
+  std::string words; ///< of the other side as "it": `its certificate (depot-1) ended on …`
+};
+
+/// Whether a connection that begins with these two bytes speaks TLS. Neither Cap'n Proto nor a
+/// link between nodes begins so.
+[[nodiscard]] constexpr bool begins_handshake(char first, char second) {
+  return first == 0x16 && second == 0x03;
+}
+/// What a side without certificates answers to a handshake.
+inline constexpr std::string_view no_tls_here = "Waybill: no TLS is spoken here.\n";
+
+/// Takes so many bytes off the beginning of these parts, and those that are empty then.
+void drop_front(std::vector<std::string_view>& parts, std::size_t bytes);
+
+/// One thread at a time. After `ended` nothing is read or written any more, but `take_output` may
+/// have the alert that says why.
+class session {
+public:
+  /// The side that accepts.
+  explicit session(context_ptr role);
+  /// The side that connects. Where a CA is trusted by its fingerprint, any name will do.
+  session(context_ptr role, expected whom);
+  ~session();
+  session(const session&) = delete;
+  session& operator=(const session&) = delete;
+
+  // ---- The line
+  /// Where its next bytes go. @pre not `has_input`
+  [[nodiscard]] std::span<char> room();
+  /// So many were put there; 0: the line has ended.
+  void came(std::size_t bytes);
+  /// Whether `read` may have something without further bytes of the line.
+  [[nodiscard]] bool has_input() const;
+  [[nodiscard]] std::size_t output_bytes() const noexcept { return output_.size(); }
+  [[nodiscard]] std::string take_output() { return std::exchange(output_, {}); }
+
+  // ---- What it carries
+  /// Goes on with the handshake. @returns whether that is done
+  [[nodiscard]] bool shake_hands();
+  /// @returns how many bytes; 0: there is none now. @pre the handshake is done
+  [[nodiscard]] std::size_t read(std::span<char> into);
+  /// Small parts share a record. Stops when a line's write is worth it.
+  /// @returns how many bytes of them it has taken. @pre the handshake is done
+  std::size_t write(std::span<const std::string_view> parts);
+
+  [[nodiscard]] const std::optional<trouble>& ended() const noexcept { return ended_; }
+  /// The other side's, once it was checked; none: it has shown none.
+  [[nodiscard]] const std::optional<certificate>& peer() const noexcept { return peer_; }
+  /// The fingerprint of the CA that has vouched for it.
+  [[nodiscard]] const std::string& anchor() const noexcept { return anchor_; }
+
+private:
+  friend class context;
+  struct line;
+  static int verify(x509_store_ctx_st* check, void* unused);
+  static int spare_ended(int is_good, x509_store_ctx_st* check);
+  [[nodiscard]] bool judge(x509_store_ctx_st& check);
+  void seal(std::string_view bytes);
+  void look_at(int outcome);
+
+  const context_ptr role_;
+  ssl_st* const native_;
+  std::optional<expected> whom_;
+  std::unique_ptr<char[]> input_;
+  std::size_t input_size_ = 0, input_begin_ = 0, input_end_ = 0;
+  std::string output_;
+  std::optional<trouble> ended_;
+  std::optional<certificate> peer_;
+  std::string anchor_;
+};
+
+} // namespace waybill::tls

@@ -1,0 +1,24 @@
+// Who is at the other end of a socket, as far as the kernel knows. Source: sock_diag(7), unix(7).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <sys/types.h>
+
+namespace waybill::tls {
+
+struct socket_peer {
+  std::string address; ///< in digits; empty: a Unix socket, or it has gone
+  bool is_unix = false;
+  bool is_here = false; ///< nothing of the connection leaves this machine
+};
+[[nodiscard]] socket_peer peer_of(int socket);
+
+/// The system user that owns the other end. None: that end is on another machine or closed, or the
+/// kernel does not tell.
+[[nodiscard]] std::optional<uid_t> system_user_at(int socket);
+/// Empty: it has none.
+[[nodiscard]] std::string name_of_system_user(uid_t user);
+
+} // namespace waybill::tls
