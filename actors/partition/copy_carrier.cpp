@@ -10,7 +10,9 @@ namespace waybill {
 namespace {
 
 constexpr std::size_t copied_piece_bytes = 1u << 20;
+/// A piece may be one entry of 32 MiB, so its size adds to the time that its answer may take.
 constexpr std::chrono::seconds piece_patience{30};
+constexpr std::size_t slowest_bytes_per_ms = 100;
 
 } // namespace
 
@@ -63,7 +65,8 @@ struct copy_carrier_state {
 
   void send(install_piece piece) {
     const bool is_last = piece.what == install_piece::kind::finish;
-    self->request(args.to, piece_patience, atom::install_v, std::move(piece))
+    const auto patience = piece_patience + milliseconds{piece.bytes.size() / slowest_bytes_per_ms};
+    self->request(args.to, patience, atom::install_v, std::move(piece))
         .then(
             [this, is_last](done) {
               if (is_last)

@@ -66,13 +66,15 @@ waybill_program_test(extending
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/extending_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill example_own_node
   LABELS system)
+add_executable(waybill-bulk bulk.cpp) # slow_line's
+target_link_libraries(waybill-bulk PRIVATE waybill_client CLI11::CLI11)
 foreach(subject IN ITEMS command_line administration alarms bench service compressed
                          cluster_command cut_log cut_table rolling_restart partition_away operations ends
                          restored streams trace waiting adopt backlog
   metrics
   daily_use
   browse
-  closed_node closed_cluster upgrade
+  closed_node closed_cluster upgrade slow_line
   files)
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
            --bin ${PROJECT_BINARY_DIR}/apps)
