@@ -42,6 +42,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
   kj::Own<kj::TaskSet> clients, accepting;
   using by_arrival = std::map<std::uint64_t, served_client*>;
   by_arrival open, strangers; ///< the second also has some that have logged in by now
+  milliseconds last_login{};  ///< when the last of these was noticed
   std::uint64_t arrivals = 0;
   table_ptr reviewed_users;
   tls::keys_ptr reviewed_keys;
@@ -154,7 +155,14 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
   // ---- Who has not logged in
 
   void forget_known() {
-    std::erase_if(strangers, [](const auto& each) { return !each.second->is_stranger(); });
+    if (std::erase_if(strangers, [](const auto& each) { return !each.second->is_stranger(); }) > 0)
+      last_login = door->now();
+  }
+
+  /// A crowd that is getting in is slow for its size. Who was pushed out of it would come again,
+  /// and cost a second handshake.
+  [[nodiscard]] bool are_strangers_getting_in() const {
+    return door->now() - last_login < stranger_spared;
   }
 
   by_arrival::iterator push_out(by_arrival::iterator which) {
@@ -168,7 +176,8 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
       forget_known();
     if (strangers.size() < strangers_max)
       return true;
-    if (door->now() - strangers.begin()->second->since() < stranger_spared)
+    if (are_strangers_getting_in() ||
+        door->now() - strangers.begin()->second->since() < stranger_spared)
       return false;
     push_out(strangers.begin());
     return true;
@@ -176,7 +185,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
 
   void thin_out_strangers() {
     forget_known();
-    if (strangers.size() <= strangers_of_address_max)
+    if (strangers.size() <= strangers_of_address_max || are_strangers_getting_in())
       return;
     std::map<ip_network, std::size_t> counts;
     for (const auto& [number, each] : strangers)

@@ -15,6 +15,8 @@ context::context() : native_{SSL_CTX_new(TLS_method())} {
   SSL_CTX_set_cipher_list(native_, "ECDHE+AESGCM:ECDHE+CHACHA20");
   SSL_CTX_set_ciphersuites(
       native_, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+  // A machine's own list may begin with P-384, which makes a handshake several times as dear.
+  SSL_CTX_set1_groups_list(native_, "X25519:P-256:P-384");
   SSL_CTX_set_options(native_, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(native_, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(native_, 0);
