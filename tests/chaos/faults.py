@@ -110,7 +110,7 @@ def cut_table(scene, nodes, _line):
             os.truncate(longest, longest.stat().st_size - 100)
         scene.cluster.processes[node].start()
     if await_all_in_sync(scene, f"after a table of {' and '.join(nodes)} was cut"):
-        scene.cluster.waybill("audit", scene.topic, "--deep", patience="60s")  # reads all of it
+        scene.cluster.waybill("audit", "--deep", patience="60s")  # reads all of it, the access log too
         await_all_in_sync(scene, f"after an audit had found what was cut of {' and '.join(nodes)}")
     return ""
 
