@@ -231,6 +231,9 @@ TEST_CASE("who follows what another user's nodes hide hears of it when they are 
   const auto root = new_root();
   scene open{at(server->address(), root)};
   scene owner{{server->address(), 2s, root, "broker", "right"}};
+  // The owner closes what it finds at its start. That is over before its second answer.
+  for (int i = 0; i < 2; ++i)
+    REQUIRE(owner.get("topics/a") == versioned_record{});
   REQUIRE(open.put("topics/a", 0, "one").version == 1);
   REQUIRE(owner.put("partitions/9/0", 0, "hidden").version == 1);
   const auto heard = open.begin_to_follow("partitions/9/");
