@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A node behind a line of 1 MB/s gets a large entry, and a copy with a large checkpoint, over TLS; its links stay up.
-WAYBILL_SLOW_LINE=ENTRY,CHECKPOINT gives the sizes in MiB and MB. The long form takes some eight minutes.
+WAYBILL_SLOW_LINE=ENTRY,CHECKPOINT gives the sizes in MiB and MB. The long form takes some fifteen minutes.
 
 Example: sudo WAYBILL_SLOW_LINE=32,300 tests/system/slow_line_test.py --bin build/release/apps
 """
