@@ -201,13 +201,25 @@ def nothing_is_left(cluster):
     say("ended: nothing is left, and the next run goes on with the same ports and data")
 
 
+def ports_apart() -> int:
+    """The base of 30 free ports that no other test's cluster takes while this one is down.
+
+    Clusters that choose for themselves search from 7420 upwards, and the system gives out ports from 32768 on."""
+    for base in range(32_000, 20_000, -30):
+        with contextlib.suppress(OSError), contextlib.ExitStack() as probes:
+            for port in range(base, base + 30):
+                probes.enter_context(socket.create_server(("127.0.0.1", port)))
+            return base
+    sys.exit("no ports are free for a cluster")
+
+
 def main():
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-cluster-") as directory:
         work = pathlib.Path(directory)
         cluster = Cluster(binaries, work / "cluster")
         try:
-            cluster.up()
+            cluster.up("--base-port", str(ports_apart()))
             everybody_runs(cluster)
             what_is_killed_comes_again(cluster)
             who_is_paused_stands_still(cluster)
