@@ -1,16 +1,16 @@
 # What the actors decide by: no CAF, no KJ, no LevelDB, no clock.
 add_library(waybill_rules STATIC
-  rules/delivery.cpp rules/delivery_policy.cpp rules/delivery_view.cpp rules/dispatch.cpp rules/dispatch_deliver.cpp
-  rules/dispatch_ordered.cpp rules/dispatch_silence.cpp rules/dispatch_times.cpp rules/dispatch_view.cpp rules/key_order.cpp rules/gathering.cpp
-  rules/group.cpp rules/offset_set.cpp rules/producers.cpp rules/replication.cpp rules/in_sync_set.cpp rules/commit_wait.cpp rules/follower_stream.cpp rules/election.cpp rules/log_ends.cpp
-  rules/ledger.cpp rules/chain_walk.cpp rules/offset_ranges.cpp rules/retention.cpp
-  rules/credit_shares.cpp rules/alarms.cpp rules/alarm_book.cpp rules/placement.cpp
-  rules/transfers.cpp rules/replicated_state.cpp rules/spread.cpp rules/receipts.cpp
-  rules/leader_log.cpp rules/redriven_batch.cpp rules/books_marks.cpp rules/lost_list.cpp rules/history.cpp rules/story.cpp
-  rules/link_frames.cpp rules/link_gathering.cpp rules/link_greeting.cpp rules/link_lanes.cpp
-  rules/follower_log.cpp rules/damage.cpp rules/log_match.cpp rules/adoption.cpp rules/diagnosis.cpp rules/lost_record.cpp
-  rules/can_stop.cpp rules/grants.cpp rules/ip_network.cpp rules/logins.cpp rules/users.cpp
-  rules/message_filter.cpp)
+  rules/delivery/delivery.cpp rules/delivery/delivery_policy.cpp rules/delivery/delivery_view.cpp rules/delivery/dispatch.cpp rules/delivery/dispatch_deliver.cpp
+  rules/delivery/dispatch_ordered.cpp rules/delivery/dispatch_silence.cpp rules/delivery/dispatch_times.cpp rules/delivery/dispatch_view.cpp rules/delivery/key_order.cpp rules/delivery/gathering.cpp
+  rules/delivery/group.cpp rules/delivery/offset_set.cpp rules/delivery/producers.cpp rules/replication/replication.cpp rules/replication/in_sync_set.cpp rules/replication/commit_wait.cpp rules/replication/follower_stream.cpp rules/replication/election.cpp rules/replication/log_ends.cpp
+  rules/books/ledger.cpp rules/books/chain_walk.cpp rules/books/offset_ranges.cpp rules/delivery/retention.cpp
+  rules/delivery/credit_shares.cpp rules/alarms/alarms.cpp rules/alarms/alarm_book.cpp rules/delivery/placement.cpp
+  rules/delivery/transfers.cpp rules/replication/replicated_state.cpp rules/replication/spread.cpp rules/books/receipts.cpp
+  rules/replication/leader_log.cpp rules/delivery/redriven_batch.cpp rules/books/books_marks.cpp rules/books/lost_list.cpp rules/books/history.cpp rules/books/story.cpp
+  rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp rules/links/link_lanes.cpp
+  rules/replication/follower_log.cpp rules/books/damage.cpp rules/replication/log_match.cpp rules/replication/adoption.cpp rules/delivery/diagnosis.cpp rules/replication/lost_record.cpp
+  rules/replication/can_stop.cpp rules/access/grants.cpp rules/access/ip_network.cpp rules/access/logins.cpp rules/access/users.cpp
+  rules/books/message_filter.cpp)
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
@@ -28,7 +28,7 @@ add_library(waybill_actors STATIC
   coordination/record_mirror.cpp coordination/record_write.cpp coordination/zookeeper_coordinator.cpp
   coordination/zookeeper_closing.cpp coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
   coordination/zookeeper_session.cpp
-  node/alarm_desk.cpp node/alarm_log.cpp node/extension_supervisor.cpp node/node_supervisor.cpp node/process_figures.cpp node/storage_reader.cpp node/story_reader.cpp node/browse_reader.cpp
+  node/alarm_desk.cpp node/alarm_log.cpp node/extension_supervisor.cpp node/node_supervisor.cpp process_figures.cpp node/storage_reader.cpp node/story_reader.cpp node/browse_reader.cpp
   node/storage_writer.cpp node/audit_walks.cpp node/lost_lists.cpp node/lost_survey.cpp
   partition/courier.cpp partition/delivery_pump.cpp partition/leader_admin.cpp
   partition/leader_alarms.cpp partition/leader_commit.cpp partition/leader_retention.cpp

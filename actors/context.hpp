@@ -6,10 +6,10 @@
 #include "actors/extension_board.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "actors/messages.hpp"
-#include "actors/rules/near_limit.hpp"
+#include "actors/rules/alarms/near_limit.hpp"
 #include "config/limits.hpp"
-#include "storage/entry_cache.hpp"
-#include "storage/plain_batches.hpp"
+#include "storage/model/entry_cache.hpp"
+#include "storage/model/plain_batches.hpp"
 #include "storage/store.hpp"
 
 #include <caf/all.hpp>

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <caf/all.hpp>
 

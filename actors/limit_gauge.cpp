@@ -1,6 +1,6 @@
 #include "actors/limit_gauge.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill {
 

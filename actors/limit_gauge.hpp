@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/context.hpp"
-#include "actors/rules/near_limit.hpp"
+#include "actors/rules/alarms/near_limit.hpp"
 
 #include <functional>
 #include <string>

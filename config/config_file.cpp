@@ -1,7 +1,7 @@
 // Reads configuration files line by line; every error names the file, the line and what is on it.
 #include "config/config_file.hpp"
 
-#include "storage/text_encoding.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "config/options.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <filesystem>
 #include <string>

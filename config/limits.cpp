@@ -3,8 +3,8 @@
 #include "config/limits.hpp"
 
 #include "config/amounts.hpp"
-#include "storage/assert.hpp"
-#include "storage/compression.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
 
 #include <array>
 #include <charconv>

@@ -134,7 +134,8 @@ using limit_member =
 
 /// Whether people are told before a limit bites.
 enum class limit_alarm : std::uint8_t {
-  near,     ///< something of the node fills: `limit-near`, at four fifths (actors/rules/near_limit)
+  near,     ///< something of the node fills: `limit-near`, at four fifths
+            ///< (actors/rules/alarms/near_limit)
   each,     ///< every step towards it raises an alarm of its own
   answered, ///< it concerns what one peer asks: that peer is answered, by error code
   none,     ///< nothing is refused at its end: it says how the work is done

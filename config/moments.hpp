@@ -1,7 +1,7 @@
 // Points in time as people write them, and as they are told to people.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <optional>
 #include <string>

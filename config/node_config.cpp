@@ -4,7 +4,7 @@
 #include "actors/extension_board.hpp"
 #include "actors/links/system_name.hpp"
 #include "config/hand_over.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <caf/all.hpp>
 #include <caf/policy/work_sharing.hpp>

@@ -7,7 +7,7 @@
 #include "actors/extensions.hpp"
 #include "config/command_line.hpp"
 #include "config/options.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <caf/actor_system_config.hpp>
 

@@ -1,10 +1,10 @@
 // The table of keys, and how values of each type are read and written.
 #include "config/options.hpp"
 
-#include "actors/rules/placement.hpp"
+#include "actors/rules/delivery/placement.hpp"
 #include "config/amounts.hpp"
 #include "config/nearest.hpp"
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 #include "config/options.hpp"
 
 #include "config/amounts.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <arpa/inet.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/plain_words.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <kj/exception.h>
 #include <kj/time.h>

@@ -1,5 +1,5 @@
 # The headers that programs may include, and all of ours that these include. In this tree an
-# include is given from the root ("storage/types.hpp"); in a program whose own tree has such a file,
+# include is given from the root ("storage/store.hpp"); in a program whose own tree has such a file,
 # that one would be found. So the copies that others get include each other by the way from one to
 # the other.
 
@@ -36,4 +36,49 @@ function(waybill_write_public_header source_directory header place)
     endif()
   endif()
   file(WRITE "${place}" "${text}")
+endfunction()
+
+# Headers that were released under another path: RELEASED=TODAY.
+set(waybill_moved_headers
+    actors/node/process_figures.hpp=actors/process_figures.hpp
+    actors/rules/alarm_book.hpp=actors/rules/alarms/alarm_book.hpp
+    actors/rules/alarms.hpp=actors/rules/alarms/alarms.hpp
+    actors/rules/books_marks.hpp=actors/rules/books/books_marks.hpp
+    actors/rules/delivery.hpp=actors/rules/delivery/delivery.hpp
+    actors/rules/election.hpp=actors/rules/replication/election.hpp
+    actors/rules/ledger.hpp=actors/rules/books/ledger.hpp
+    actors/rules/near_limit.hpp=actors/rules/alarms/near_limit.hpp
+    actors/rules/placement.hpp=actors/rules/delivery/placement.hpp
+    actors/rules/receipts.hpp=actors/rules/books/receipts.hpp
+    actors/rules/replication.hpp=actors/rules/replication/replication.hpp
+    actors/rules/restart_watch.hpp=actors/rules/alarms/restart_watch.hpp
+    actors/rules/story.hpp=actors/rules/books/story.hpp
+    actors/rules/transfers.hpp=actors/rules/delivery/transfers.hpp
+    storage/entry.hpp=storage/model/entry.hpp
+    storage/entry_cache.hpp=storage/model/entry_cache.hpp
+    storage/error.hpp=storage/model/error.hpp
+    storage/plain_batches.hpp=storage/model/plain_batches.hpp
+    storage/records.hpp=storage/model/records.hpp
+    storage/records_codec.hpp=storage/model/records_codec.hpp
+    storage/tally.hpp=storage/model/tally.hpp
+    storage/types.hpp=storage/model/types.hpp)
+
+# waybill_write_forwarding_headers(RESULT DIRECTORY HEADER…): for each of these that was released
+# under another path, a header at that path which includes it. RESULT: the files.
+function(waybill_write_forwarding_headers result directory)
+  set(written)
+  foreach(move ${waybill_moved_headers})
+    string(REGEX MATCH "(.+)=(.+)" move ${move})
+    set(released ${CMAKE_MATCH_1})
+    set(today ${CMAKE_MATCH_2})
+    if(NOT today IN_LIST ARGN)
+      continue()
+    endif()
+    get_filename_component(folder ${released} DIRECTORY)
+    string(REGEX REPLACE "[^/]+" ".." to_root ${folder})
+    file(CONFIGURE OUTPUT "${directory}/${released}" @ONLY CONTENT
+         "// The released path of ${today}.\n#include \"${to_root}/${today}\"\n")
+    list(APPEND written "${directory}/${released}")
+  endforeach()
+  set(${result} ${written} PARENT_SCOPE)
 endfunction()

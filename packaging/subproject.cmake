@@ -34,6 +34,7 @@ set(include_directory ${PROJECT_BINARY_DIR}/include)
 foreach(header ${public_headers})
   waybill_write_public_header(${PROJECT_SOURCE_DIR} ${header} ${include_directory}/waybill/${header})
 endforeach()
+waybill_write_forwarding_headers(forwarding ${include_directory}/waybill ${public_headers})
 list(TRANSFORM public_headers PREPEND ${PROJECT_SOURCE_DIR}/)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${public_headers})
 

@@ -3,10 +3,12 @@ add_library(waybill_format STATIC ${FORMAT_SOURCES})
 target_include_directories(waybill_format SYSTEM PUBLIC $<BUILD_INTERFACE:${CAPNPC_OUTPUT_DIR}>)
 target_link_libraries(waybill_format PUBLIC CapnProto::capnp)
 
-# The nouns alone: what the client library needs.
-add_library(waybill_nouns STATIC types.cpp error.cpp assert.cpp entry.cpp entries_codec.cpp
-  records_codec.cpp transfer_codec.cpp history_codec.cpp batch_codec.cpp compression.cpp entry_cache.cpp plain_batches.cpp
-  text_encoding.cpp)
+# The shared words alone (model/): what the client library needs.
+add_library(waybill_nouns STATIC
+  model/types.cpp model/error.cpp model/assert.cpp model/entry.cpp model/entries_codec.cpp
+  model/records_codec.cpp model/transfer_codec.cpp model/history_codec.cpp model/batch_codec.cpp
+  model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
+  model/bytes.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
 
@@ -15,7 +17,7 @@ if(NOT WAYBILL_NODE)
 endif()
 
 # All that touches LevelDB.
-add_library(waybill_storage STATIC bytes.cpp checkpoint_codec.cpp data_directory.cpp
+add_library(waybill_storage STATIC checkpoint_codec.cpp data_directory.cpp
   disk_reads.cpp early_writeback.cpp filling.cpp filling_plan.cpp generation.cpp level.cpp lost.cpp old_directory.cpp page_cache.cpp
   partition_index.cpp recovery.cpp recovery_chain.cpp seal.cpp state_codec.cpp state_db.cpp store.cpp
   store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp worker.cpp)

@@ -1,8 +1,8 @@
 // The same bytes as in the small store, each in a frame that names what it holds.
 #include "storage/checkpoint_codec.hpp"
 
-#include "storage/bytes.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/bytes.hpp"
+#include "storage/model/records_codec.hpp"
 #include "storage/state_codec.hpp"
 
 namespace waybill {

@@ -3,7 +3,7 @@
 // far behind").
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 #include "storage/store.hpp"
 
 #include <span>

@@ -3,8 +3,8 @@
 // written last when a directory is begun, says that what belongs there is there.
 #pragma once
 
-#include "storage/error.hpp"
 #include "storage/level.hpp"
+#include "storage/model/error.hpp"
 
 #include <memory>
 #include <string>

@@ -4,8 +4,8 @@
 // name in its place. Source: docs/design.md, section 4 ("A replica too far behind").
 #include "storage/store_impl.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 namespace waybill {
 

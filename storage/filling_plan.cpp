@@ -1,7 +1,7 @@
 // Holding what comes for a new copy against its checkpoint.
 #include "storage/filling_plan.hpp"
 
-#include "storage/bytes.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -5,8 +5,8 @@
 // bytes a page, 0xff 'T' the table of contents.
 #include "storage/generation.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <leveldb/db.h>
 #include <leveldb/env.h>

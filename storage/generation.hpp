@@ -3,8 +3,8 @@
 // Source: docs/design.md, section 5 ("Journal", "Index").
 #pragma once
 
-#include "storage/error.hpp"
 #include "storage/level.hpp"
+#include "storage/model/error.hpp"
 #include "storage/table.hpp"
 
 #include <atomic>

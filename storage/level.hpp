@@ -2,7 +2,7 @@
 // and how a Status becomes a failure. Only .cpp files see LevelDB's own headers.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 #include "storage/sync_counter.hpp"
 
 #include <cstdint>

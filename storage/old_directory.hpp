@@ -2,7 +2,7 @@
 // what can be read, and leaves the directory as it is. Bytes: docs/format.md.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 #include "storage/store.hpp"
 
 #include <filesystem>

@@ -1,7 +1,7 @@
 // Finding entries of one partition over all generations.
 #include "storage/partition_index.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,8 +1,8 @@
 // Opening: directory, small store, generations.
 #include "storage/recovery.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <leveldb/env.h>
 #include <leveldb/status.h>

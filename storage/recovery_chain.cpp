@@ -2,8 +2,8 @@
 // against it.
 #include "storage/recovery.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 

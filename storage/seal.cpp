@@ -2,7 +2,7 @@
 // entries.
 #include "storage/store_impl.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 

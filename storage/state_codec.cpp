@@ -1,8 +1,8 @@
 // The bytes of the small store's keys and values.
 #include "storage/state_codec.hpp"
 
-#include "storage/bytes.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/bytes.hpp"
+#include "storage/model/records_codec.hpp"
 
 namespace waybill::state_key {
 

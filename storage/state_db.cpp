@@ -1,9 +1,9 @@
 // The small store over one LevelDB database.
 #include "storage/state_db.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
+#include "storage/model/records_codec.hpp"
 #include "storage/state_codec.hpp"
 
 #include <leveldb/db.h>

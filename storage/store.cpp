@@ -1,8 +1,8 @@
 // Writing: group commits, copies, dead letters, checkpoints.
 #include "storage/store_impl.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -9,10 +9,10 @@
 // every later [writer] call answers `storage_failed` too, and nothing is ever retried.
 #pragma once
 
-#include "storage/entry.hpp"
-#include "storage/error.hpp"
-#include "storage/records.hpp"
-#include "storage/types.hpp"
+#include "storage/model/entry.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/records.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <filesystem>

@@ -1,8 +1,8 @@
 // Reading, from any thread: what is asked is found under the index's lock, and read without it.
 #include "storage/store_impl.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 #include <filesystem>

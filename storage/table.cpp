@@ -1,8 +1,8 @@
 // Pages and tables as bytes, and the table of the active generation.
 #include "storage/table.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 #include <iterator>

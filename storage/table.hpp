@@ -3,9 +3,9 @@
 // Source: docs/design.md, section 5 ("Index").
 #pragma once
 
-#include "storage/entry.hpp"
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/entry.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <map>

@@ -3,8 +3,8 @@
 // docs/design.md, section 5 ("Dropping").
 #include "storage/store_impl.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 

@@ -4,8 +4,8 @@
 // shorter one, or the new one. Source: docs/design.md, section 5 ("Truncation deletes").
 #include "storage/store_impl.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/bytes.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/bytes.hpp"
 
 #include <algorithm>
 

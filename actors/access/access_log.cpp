@@ -4,7 +4,7 @@
 #include "actors/access/job_queue.hpp"
 #include "actors/context.hpp"
 #include "net/tls/authority.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -3,7 +3,7 @@
 // message, so `waybill audit` shows that none was changed.
 #pragma once
 
-#include "actors/rules/alarms.hpp"
+#include "actors/rules/alarms/alarms.hpp"
 
 #include <functional>
 #include <memory>

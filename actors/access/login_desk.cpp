@@ -1,7 +1,7 @@
 // See login_desk.hpp.
 #include "actors/access/login_desk.hpp"
 
-#include "actors/rules/certificate_ends.hpp"
+#include "actors/rules/alarms/certificate_ends.hpp"
 #include "net/tls/certificate.hpp"
 
 namespace waybill {

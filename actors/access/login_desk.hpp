@@ -6,7 +6,7 @@
 #include "actors/access/job_queue.hpp"
 #include "actors/access/secrets.hpp"
 #include "actors/access/user_store.hpp"
-#include "actors/rules/paces.hpp"
+#include "actors/rules/access/paces.hpp"
 
 #include <deque>
 

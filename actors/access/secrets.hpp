@@ -2,7 +2,7 @@
 // RFC 7914.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <string>
 #include <string_view>

@@ -2,7 +2,7 @@
 // Source: docs/format.md.
 #pragma once
 
-#include "actors/rules/users.hpp"
+#include "actors/rules/access/users.hpp"
 
 namespace waybill {
 

@@ -3,7 +3,7 @@
 // counts.
 #pragma once
 
-#include "actors/rules/logins.hpp"
+#include "actors/rules/access/logins.hpp"
 
 #include <functional>
 #include <memory>

@@ -3,9 +3,9 @@
 // Source: docs/design.md, section 4.
 #pragma once
 
-#include "storage/error.hpp"
-#include "storage/records.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/records.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <string>

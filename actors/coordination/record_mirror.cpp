@@ -1,6 +1,6 @@
 #include "actors/coordination/record_mirror.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <utility>
 

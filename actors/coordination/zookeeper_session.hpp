@@ -2,7 +2,7 @@
 // told everything in one place. Source: zookeeper/zookeeper.h of ZooKeeper 3.8.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -8,8 +8,8 @@
 #pragma once
 
 #include "actors/figures/partition_figures.hpp"
-#include "actors/rules/alarms.hpp"
-#include "storage/error.hpp"
+#include "actors/rules/alarms/alarms.hpp"
+#include "storage/model/error.hpp"
 #include "storage/store.hpp"
 
 #include <atomic>

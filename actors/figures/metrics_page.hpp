@@ -4,7 +4,7 @@
 
 #include "actors/figures/figures_board.hpp"
 #include "actors/figures/metrics_text.hpp"
-#include "actors/node/process_figures.hpp"
+#include "actors/process_figures.hpp"
 #include "config/limits.hpp"
 
 #include <string>

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "actors/figures/histogram.hpp"
-#include "storage/records.hpp"
-#include "storage/types.hpp"
+#include "storage/model/records.hpp"
+#include "storage/model/types.hpp"
 
 #include <array>
 #include <cstdint>

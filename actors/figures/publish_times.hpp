@@ -2,7 +2,7 @@
 // to an eighth of its age, in a few hundred marks. Pure.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,7 +1,7 @@
 // See stop_survey.hpp.
 #include "actors/figures/stop_survey.hpp"
 
-#include "actors/rules/can_stop.hpp"
+#include "actors/rules/replication/can_stop.hpp"
 
 namespace waybill {
 

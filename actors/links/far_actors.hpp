@@ -3,7 +3,7 @@
 // Source: docs/design.md, section 4 ("Links between nodes").
 #pragma once
 
-#include "actors/rules/link_frames.hpp"
+#include "actors/rules/links/link_frames.hpp"
 
 #include <caf/all.hpp>
 #include <caf/proxy_registry.hpp>

@@ -4,9 +4,9 @@
 
 #include "actors/links/far_actors.hpp"
 #include "actors/links/link_hub.hpp"
-#include "actors/rules/link_gathering.hpp"
-#include "actors/rules/link_lanes.hpp"
-#include "actors/rules/link_silence.hpp"
+#include "actors/rules/links/link_gathering.hpp"
+#include "actors/rules/links/link_lanes.hpp"
+#include "actors/rules/links/link_silence.hpp"
 
 #include <atomic>
 #include <future>

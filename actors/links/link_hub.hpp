@@ -6,7 +6,7 @@
 #include "actors/limit_gauge.hpp"
 #include "actors/links/far_actors.hpp"
 #include "actors/links/link_terms.hpp"
-#include "actors/rules/link_greeting.hpp"
+#include "actors/rules/links/link_greeting.hpp"
 #include "config/link_limits.hpp"
 
 #include <memory>

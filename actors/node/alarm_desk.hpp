@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/context.hpp"
-#include "actors/rules/alarm_book.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 
 #include <functional>
 #include <memory>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/context.hpp"
-#include "actors/rules/ledger.hpp"
+#include "actors/rules/books/ledger.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #include "actors/node/browse_reader.hpp"
 
-#include "actors/rules/offset_ranges.hpp"
-#include "storage/compression.hpp"
-#include "storage/entry_cache.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/books/offset_ranges.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/entry_cache.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <numeric>

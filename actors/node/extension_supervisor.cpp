@@ -2,8 +2,8 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/node/not_taken.hpp"
-#include "actors/node/restart_intensity.hpp"
 #include "actors/node/teller.hpp"
+#include "actors/restart_intensity.hpp"
 
 namespace waybill {
 

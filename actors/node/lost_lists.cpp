@@ -1,6 +1,6 @@
 #include "actors/node/lost_lists.hpp"
 
-#include "actors/rules/lost_list.hpp"
+#include "actors/rules/books/lost_list.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "actors/node/lost_survey.hpp"
 
-#include "actors/rules/receipts.hpp"
+#include "actors/rules/books/receipts.hpp"
 
 #include <algorithm>
 #include <limits>

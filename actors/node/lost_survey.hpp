@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/context.hpp"
-#include "actors/rules/lost_list.hpp"
+#include "actors/rules/books/lost_list.hpp"
 #include "storage/store.hpp"
 
 #include <cstddef>

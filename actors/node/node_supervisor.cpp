@@ -5,10 +5,10 @@
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/extension_supervisor.hpp"
 #include "actors/node/link_supervisor.hpp"
-#include "actors/node/restart_intensity.hpp"
 #include "actors/node/storage_reader.hpp"
 #include "actors/node/storage_writer.hpp"
 #include "actors/partition/partition_supervisor.hpp"
+#include "actors/restart_intensity.hpp"
 #include "actors/session/session_supervisor.hpp"
 
 #include <algorithm>

@@ -2,9 +2,9 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/node/lost_survey.hpp"
-#include "storage/assert.hpp"
 #include "storage/checkpoint_codec.hpp"
-#include "storage/entries_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/entries_codec.hpp"
 
 #include <random>
 

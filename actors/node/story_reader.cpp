@@ -1,8 +1,8 @@
 #include "actors/node/story_reader.hpp"
 
-#include "storage/compression.hpp"
-#include "storage/entry_cache.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/entry_cache.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <ranges>

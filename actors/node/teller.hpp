@@ -2,7 +2,7 @@
 // fit into the queue, and what the listener does not take in time, is counted and not told.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <cstdint>
 #include <deque>

@@ -1,7 +1,7 @@
 #include "actors/partition/copy_carrier.hpp"
 
 #include "storage/checkpoint_codec.hpp"
-#include "storage/entries_codec.hpp"
+#include "storage/model/entries_codec.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
 // See courier.hpp.
 #include "actors/partition/courier.hpp"
 
-#include "actors/rules/redriven_batch.hpp"
-#include "actors/session/topic_leaders.hpp"
-#include "storage/entry.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
+#include "actors/topic_leaders.hpp"
+#include "storage/model/entry.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <limits>
 

@@ -1,6 +1,6 @@
 // Carries one transfer's batch to its target: looks the leader there up, sends, and sends again the
 // same bytes under the same opening and number until the answer is final. What an answer means is
-// decided in actors/rules/transfers.
+// decided in actors/rules/delivery/transfers.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,8 +1,8 @@
 #include "actors/partition/delivery_pump.hpp"
 
-#include "storage/assert.hpp"
-#include "storage/compression.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 

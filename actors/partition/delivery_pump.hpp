@@ -4,8 +4,8 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "storage/entry_cache.hpp"
-#include "storage/plain_batches.hpp"
+#include "storage/model/entry_cache.hpp"
+#include "storage/model/plain_batches.hpp"
 
 #include <deque>
 #include <map>

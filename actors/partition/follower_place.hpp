@@ -6,8 +6,8 @@
 #include "actors/limit_gauge.hpp"
 #include "actors/partition/copy_carrier.hpp"
 #include "actors/pass_on.hpp"
-#include "actors/rules/follower_stream.hpp"
-#include "actors/rules/in_sync_set.hpp"
+#include "actors/rules/replication/follower_stream.hpp"
+#include "actors/rules/replication/in_sync_set.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 // What a leader answers to people: how it stands, dead letters sent back or purged.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/alarms.hpp"
-#include "actors/rules/group.hpp"
-#include "actors/rules/redriven_batch.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/alarms/alarms.hpp"
+#include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -2,7 +2,7 @@
 // marks that must agree.
 #include "actors/partition/partition_leader_state.hpp"
 #include "actors/partition/receipt_survey.hpp"
-#include "actors/rules/damage.hpp"
+#include "actors/rules/books/damage.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // A leader's log: what is appended, what is committed, what that changes, and the checkpoints of
 // it.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/gathering.hpp"
-#include "storage/assert.hpp"
+#include "actors/rules/delivery/gathering.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill {
 

@@ -1,7 +1,7 @@
 // What a leader does for groups and consumers: joining, settling, proposals, deliveries.
 #include "actors/partition/partition_leader_state.hpp"
-#include "storage/assert.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 

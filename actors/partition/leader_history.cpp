@@ -1,8 +1,8 @@
 // What a leader has seen of its messages' lives, written into the log for `waybill trace`; and
 // traces.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/offset_set.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/delivery/offset_set.hpp"
+#include "storage/model/records_codec.hpp"
 
 namespace waybill {
 

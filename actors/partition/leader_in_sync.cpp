@@ -1,9 +1,9 @@
 // Who belongs into the in-sync set, as its leader sees it, and how the coordinator's record of it
 // is changed.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/alarms.hpp"
-#include "actors/rules/spread.hpp"
-#include "storage/assert.hpp"
+#include "actors/rules/alarms/alarms.hpp"
+#include "actors/rules/replication/spread.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill {
 

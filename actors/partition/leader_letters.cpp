@@ -1,7 +1,7 @@
 // Dead letters in a leader's hands: one that is redriven, purged or sent elsewhere is taken for
 // that alone, and read once all that was buried before is in the store.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/transfers.hpp"
+#include "actors/rules/delivery/transfers.hpp"
 
 #include <algorithm>
 

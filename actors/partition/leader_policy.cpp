@@ -1,7 +1,7 @@
 // What a leader asks a redelivery policy: what becomes of a message that its consumer could not
 // process. The rules decide the rest, and whatever is decided is in the record that is committed.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/group.hpp"
+#include "actors/rules/delivery/group.hpp"
 
 namespace waybill {
 

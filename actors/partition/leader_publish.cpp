@@ -1,7 +1,7 @@
 // What a leader does for producers: openings, batches, and their answers once committed.
 #include "actors/partition/partition_leader_state.hpp"
-#include "storage/compression.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 
 namespace waybill {
 

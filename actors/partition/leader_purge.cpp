@@ -1,7 +1,7 @@
 // A leader that empties its partition for a person: one group after the other, what nobody has in
 // hand.
 #include "actors/partition/partition_leader_state.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 // Source: docs/design.md, section 4 ("When the coordinator has lost its records").
 #include "actors/coordination/known_topics.hpp"
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/lost_record.hpp"
+#include "actors/rules/replication/lost_record.hpp"
 
 namespace waybill {
 

@@ -2,9 +2,9 @@
 // disks.
 #include "actors/links/far_actors.hpp"
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/log_match.hpp"
-#include "storage/assert.hpp"
-#include "storage/entries_codec.hpp"
+#include "actors/rules/replication/log_match.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/entries_codec.hpp"
 
 namespace waybill {
 

@@ -1,8 +1,8 @@
 // A leader's looks at what its topic's retention lets go, or keeps: people are told first, then an
 // entry says so.
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/gathering.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/delivery/gathering.hpp"
+#include "storage/model/records_codec.hpp"
 
 namespace waybill {
 

@@ -1,11 +1,12 @@
 // Redrives to another topic or partition, as a leader of the dead letters sees them: the producer
 // at the target is opened, an entry begins the transfer, a courier carries the batch, and an entry
-// ends it. The argument that nothing is lost or doubled stands in actors/rules/transfers.hpp.
+// ends it. The argument that nothing is lost or doubled stands in
+// actors/rules/delivery/transfers.hpp.
 #include "actors/partition/courier.hpp"
 #include "actors/partition/partition_leader_state.hpp"
-#include "actors/rules/redriven_batch.hpp"
-#include "actors/session/topic_leaders.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
+#include "actors/topic_leaders.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 #include "actors/partition/partition_leader.hpp"
 
 #include "actors/partition/partition_leader_state.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill {
 

@@ -9,12 +9,12 @@
 #include "actors/partition/follower_place.hpp"
 #include "actors/partition/partition_leader.hpp"
 #include "actors/pass_on.hpp"
-#include "actors/rules/commit_wait.hpp"
-#include "actors/rules/group_watch.hpp"
-#include "actors/rules/history.hpp"
-#include "actors/rules/leader_log.hpp"
-#include "actors/rules/replicated_state.hpp"
-#include "actors/rules/silence_watch.hpp"
+#include "actors/rules/alarms/group_watch.hpp"
+#include "actors/rules/alarms/silence_watch.hpp"
+#include "actors/rules/books/history.hpp"
+#include "actors/rules/replication/commit_wait.hpp"
+#include "actors/rules/replication/leader_log.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
 
 #include <deque>
 #include <functional>

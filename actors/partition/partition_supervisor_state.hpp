@@ -3,14 +3,14 @@
 #pragma once
 
 #include "actors/limit_gauge.hpp"
-#include "actors/node/restart_intensity.hpp"
 #include "actors/partition/follower_place.hpp"
 #include "actors/partition/led_partitions.hpp"
 #include "actors/partition/partition_supervisor.hpp"
-#include "actors/rules/audit_rota.hpp"
-#include "actors/rules/election.hpp"
-#include "actors/rules/log_ends.hpp"
-#include "actors/rules/sure_copy.hpp"
+#include "actors/restart_intensity.hpp"
+#include "actors/rules/books/audit_rota.hpp"
+#include "actors/rules/replication/election.hpp"
+#include "actors/rules/replication/log_ends.hpp"
+#include "actors/rules/replication/sure_copy.hpp"
 
 #include <functional>
 #include <map>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/pass_on.hpp"
-#include "actors/rules/receipts.hpp"
+#include "actors/rules/books/receipts.hpp"
 
 #include <cstddef>
 #include <functional>

@@ -1,14 +1,14 @@
 #include "actors/partition/replica_follower.hpp"
 
 #include "actors/pass_on.hpp"
-#include "actors/rules/damage.hpp"
-#include "actors/rules/follower_log.hpp"
-#include "actors/rules/replicated_state.hpp"
-#include "actors/rules/stored_log.hpp"
-#include "actors/rules/sure_copy.hpp"
-#include "storage/assert.hpp"
+#include "actors/rules/books/damage.hpp"
+#include "actors/rules/replication/follower_log.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
+#include "actors/rules/replication/stored_log.hpp"
+#include "actors/rules/replication/sure_copy.hpp"
 #include "storage/checkpoint_codec.hpp"
-#include "storage/entries_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/entries_codec.hpp"
 
 namespace waybill {
 

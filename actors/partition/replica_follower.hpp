@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/context.hpp"
-#include "actors/rules/replication.hpp"
+#include "actors/rules/replication/replication.hpp"
 
 namespace waybill {
 

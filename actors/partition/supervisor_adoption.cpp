@@ -1,10 +1,10 @@
 // Copies that nobody serves, since the coordinator has no record of them: all nodes are asked for
 // theirs, and records are written so that the safest ones lead. What that is is decided by
-// actors/rules/adoption. Source: docs/design.md, section 4 ("When the coordinator has lost its
-// records").
+// actors/rules/replication/adoption. Source: docs/design.md, section 4 ("When the coordinator has
+// lost its records").
 #include "actors/coordination/known_topics.hpp"
 #include "actors/partition/partition_supervisor_state.hpp"
-#include "actors/rules/lost_record.hpp"
+#include "actors/rules/replication/lost_record.hpp"
 
 #include <algorithm>
 

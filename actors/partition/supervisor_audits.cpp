@@ -1,5 +1,5 @@
 // The books of what this node leads, checked although nobody asks, on each node that has a replica.
-// Who is next, and when, is decided by actors/rules/audit_rota; a difference is told by the
+// Who is next, and when, is decided by actors/rules/books/audit_rota; a difference is told by the
 // auditor, as after any audit.
 #include "actors/partition/partition_supervisor_state.hpp"
 

@@ -1,10 +1,10 @@
 // This node's copies of partitions: each follows a leader, claims when there is none, or leads.
-// When to claim is decided by actors/rules/election. Source: docs/design.md, section 4
+// When to claim is decided by actors/rules/replication/election. Source: docs/design.md, section 4
 // ("Election").
 #include "actors/partition/partition_leader.hpp"
 #include "actors/partition/partition_supervisor_state.hpp"
 #include "actors/partition/replica_follower.hpp"
-#include "actors/rules/lost_record.hpp"
+#include "actors/rules/replication/lost_record.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,7 +1,8 @@
 // Before a copy claims of which nobody knows whether its disk still has all that it answered for,
 // or whether it is a member still: where the logs of the other members end. What follows from that
-// is decided by actors/rules/election, and who is sure by actors/rules/sure_copy. Source:
-// docs/design.md, section 4 ("Who asks before it claims").
+// is decided by actors/rules/replication/election, and who is sure by
+// actors/rules/replication/sure_copy. Source: docs/design.md, section 4 ("Who asks before it
+// claims").
 #include "actors/partition/partition_supervisor_state.hpp"
 
 #include <algorithm>

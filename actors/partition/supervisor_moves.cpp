@@ -1,8 +1,8 @@
 // Who shall have a partition's replicas, as people change it: copies begin and end by the record;
 // and leaders that are made by force. Source: docs/design.md, section 4 ("Moving", "Election").
 #include "actors/partition/partition_supervisor_state.hpp"
-#include "actors/rules/lost_list.hpp"
-#include "actors/rules/lost_record.hpp"
+#include "actors/rules/books/lost_list.hpp"
+#include "actors/rules/replication/lost_record.hpp"
 
 #include <algorithm>
 #include <set>

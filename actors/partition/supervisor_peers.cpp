@@ -3,7 +3,7 @@
 #include "actors/links/far_actors.hpp"
 #include "actors/partition/partition_supervisor_state.hpp"
 #include "actors/partition/receipt_survey.hpp"
-#include "actors/rules/follow_call.hpp"
+#include "actors/rules/replication/follow_call.hpp"
 
 #include <algorithm>
 #include <utility>

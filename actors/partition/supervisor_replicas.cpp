@@ -1,8 +1,8 @@
 // What people change of a topic that is there: how long messages stay, and how many replicas each
 // partition should have. Source: docs/design.md, section 4 ("As many as were asked for").
 #include "actors/partition/partition_supervisor_state.hpp"
-#include "actors/rules/retention.hpp"
-#include "actors/rules/spread.hpp"
+#include "actors/rules/delivery/retention.hpp"
+#include "actors/rules/replication/spread.hpp"
 
 #include <algorithm>
 #include <set>

@@ -4,7 +4,7 @@
 // ("When the coordinator has lost its records").
 #include "actors/coordination/known_topics.hpp"
 #include "actors/partition/partition_supervisor_state.hpp"
-#include "actors/rules/lost_record.hpp"
+#include "actors/rules/replication/lost_record.hpp"
 
 #include <algorithm>
 

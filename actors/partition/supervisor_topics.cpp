@@ -1,8 +1,8 @@
 // Topics: created, changed and deleted through the coordinator's records, which every node follows.
 #include "actors/coordination/known_topics.hpp"
 #include "actors/partition/partition_supervisor_state.hpp"
-#include "actors/rules/retention.hpp"
-#include "actors/rules/spread.hpp"
+#include "actors/rules/delivery/retention.hpp"
+#include "actors/rules/replication/spread.hpp"
 
 #include <algorithm>
 #include <random>

@@ -1,7 +1,7 @@
 #include "actors/session/admin_session.hpp"
 
-#include "actors/node/process_figures.hpp"
-#include "actors/session/topic_leaders.hpp"
+#include "actors/process_figures.hpp"
+#include "actors/topic_leaders.hpp"
 
 #include <algorithm>
 #include <map>

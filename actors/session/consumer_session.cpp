@@ -1,10 +1,10 @@
 #include "actors/session/consumer_session.hpp"
 
-#include "actors/rules/credit_shares.hpp"
-#include "actors/rules/offset_set.hpp"
-#include "actors/session/topic_leaders.hpp"
-#include "storage/assert.hpp"
-#include "storage/compression.hpp"
+#include "actors/rules/delivery/credit_shares.hpp"
+#include "actors/rules/delivery/offset_set.hpp"
+#include "actors/topic_leaders.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,10 +1,10 @@
 #include "actors/session/producer_session.hpp"
 
-#include "actors/rules/group.hpp"
-#include "actors/session/topic_leaders.hpp"
-#include "storage/assert.hpp"
-#include "storage/compression.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/delivery/group.hpp"
+#include "actors/topic_leaders.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <deque>

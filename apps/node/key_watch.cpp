@@ -1,7 +1,7 @@
 // See key_watch.hpp.
 #include "apps/node/key_watch.hpp"
 
-#include "actors/rules/certificate_ends.hpp"
+#include "actors/rules/alarms/certificate_ends.hpp"
 #include "net/tls/authority.hpp"
 #include "net/tls/private_file.hpp"
 

@@ -1,7 +1,7 @@
 // See batch_cutter.hpp.
 #include "apps/waybill/batch_cutter.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // See batch_numbers.hpp.
 #include "apps/waybill/batch_numbers.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 

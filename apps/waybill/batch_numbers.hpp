@@ -4,7 +4,7 @@
 // stands: what comes again must have the same bytes, and a key must lead to the same partition.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <optional>

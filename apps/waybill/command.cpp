@@ -5,7 +5,7 @@
 #include "apps/waybill/text.hpp"
 #include "config/amounts.hpp"
 #include "net/client/core.hpp"
-#include "storage/compression.hpp"
+#include "storage/model/compression.hpp"
 
 #include <array>
 #include <charconv>

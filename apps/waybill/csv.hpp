@@ -2,7 +2,7 @@
 // field may stand in quotes, with separators, line breaks and doubled quotes in it.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <span>
 #include <string>

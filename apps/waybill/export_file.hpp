@@ -1,8 +1,8 @@
 // A file of exported messages that an earlier run has begun: how far it goes.
 #pragma once
 
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <map>

@@ -1,7 +1,7 @@
 // Puts what becomes known in any order back into the order of its numbers.
 #pragma once
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <cstdint>

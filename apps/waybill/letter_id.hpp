@@ -1,7 +1,7 @@
 // Which dead letters, or which message, a command speaks of.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <compare>
 #include <cstdint>

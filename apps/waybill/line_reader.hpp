@@ -2,7 +2,7 @@
 // empty, and the last one may lack its newline. Waits no longer than told, and not past a stop.
 #pragma once
 
-#include "storage/text_encoding.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // See line_sender.hpp.
 #include "apps/waybill/line_sender.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <condition_variable>

@@ -1,5 +1,5 @@
 // `waybill lost`: which messages does an old data directory have, and the cluster has not?
-#include "actors/rules/lost_list.hpp"
+#include "actors/rules/books/lost_list.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/text.hpp"

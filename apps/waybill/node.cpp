@@ -1,5 +1,5 @@
 // `waybill node`: list, drain.
-#include "actors/rules/spread.hpp"
+#include "actors/rules/replication/spread.hpp"
 #include "apps/waybill/backlog.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/placement.hpp"

@@ -1,7 +1,7 @@
 // What lies on which node, as the commands for a cluster's nodes see it.
 #pragma once
 
-#include "actors/rules/spread.hpp"
+#include "actors/rules/replication/spread.hpp"
 #include "apps/waybill/partition_moves.hpp"
 
 namespace waybill::cli {

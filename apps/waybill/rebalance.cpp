@@ -1,5 +1,5 @@
 // `waybill rebalance`: replicas and leaders evenly over the nodes.
-#include "actors/rules/spread.hpp"
+#include "actors/rules/replication/spread.hpp"
 #include "apps/waybill/placement.hpp"
 #include "apps/waybill/text.hpp"
 

@@ -2,8 +2,8 @@
 #include "apps/waybill/receipts_file.hpp"
 
 #include "apps/waybill/outcomes.hpp"
-#include "storage/text_encoding.hpp"
-#include "storage/types.hpp"
+#include "storage/model/text_encoding.hpp"
+#include "storage/model/types.hpp"
 
 #include <cerrno>
 #include <cstring>

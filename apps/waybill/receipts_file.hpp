@@ -2,7 +2,7 @@
 // continued.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,7 @@
 // See signals.hpp.
 #include "apps/waybill/signals.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <cerrno>
 #include <csignal>

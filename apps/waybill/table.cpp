@@ -2,7 +2,7 @@
 #include "apps/waybill/table.hpp"
 
 #include "config/wrap.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <string_view>

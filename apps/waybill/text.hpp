@@ -1,8 +1,8 @@
 // Small pieces of text for people and for programs: numbers, times, UTF-8, base64.
 #pragma once
 
-#include "storage/text_encoding.hpp"
-#include "storage/types.hpp"
+#include "storage/model/text_encoding.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <string>

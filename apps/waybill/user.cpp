@@ -1,5 +1,5 @@
 // `waybill user`: the commands that change users.
-#include "actors/rules/users.hpp"
+#include "actors/rules/access/users.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/text.hpp"
 #include "apps/waybill/user_views.hpp"

@@ -1,7 +1,7 @@
 // `waybill user list`, `show` and `may`.
 #include "apps/waybill/user_views.hpp"
 
-#include "actors/rules/grants.hpp"
+#include "actors/rules/access/grants.hpp"
 #include "apps/waybill/advice.hpp"
 #include "apps/waybill/node_alarms.hpp"
 #include "apps/waybill/output.hpp"

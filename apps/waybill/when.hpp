@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/moments.hpp"
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <chrono>
 #include <optional>

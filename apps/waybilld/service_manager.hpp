@@ -4,7 +4,7 @@
 // libsystemd: it would be the daemon's only use of that library, on machines without systemd too.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <chrono>
 #include <optional>

@@ -2,7 +2,7 @@
 // answered. Whoever listens (the service manager) ends a process that it hears nothing of.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -2,8 +2,8 @@
 // (net/waybill.capnp). Included by client.hpp, which has the calls.
 #pragma once
 
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -187,7 +187,7 @@ struct transferred {
   std::vector<letter_left> left;
 };
 /// Which messages a term of the books counts: sums of hashes of their offsets, modulo 2^64
-/// (storage/tally.hpp). They add up as the counts do.
+/// (storage/model/tally.hpp). They add up as the counts do.
 struct group_sums {
   std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
                 purged = 0, for_others = 0, skipped = 0, reopened = 0, dropped_unread = 0;

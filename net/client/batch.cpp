@@ -2,8 +2,8 @@
 // checked.
 #include "net/client/batch.hpp"
 
-#include "storage/assert.hpp"
 #include "storage/format.capnp.h"
+#include "storage/model/assert.hpp"
 
 #include <capnp/serialize.h>
 #include <kj/exception.h>

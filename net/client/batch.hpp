@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/client/core.hpp"
-#include "storage/compression.hpp"
+#include "storage/model/compression.hpp"
 
 #include <capnp/message.h>
 #include <kj/array.h>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/client/administration.hpp"
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <functional>

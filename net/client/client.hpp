@@ -7,8 +7,8 @@
 #include "net/client/administration.hpp"
 #include "net/client/browsing.hpp"
 #include "net/client/users.hpp"
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <chrono>
 #include <concepts>

@@ -3,7 +3,7 @@
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "net/client/local_queue.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill::client_parts {
 

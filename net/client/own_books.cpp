@@ -2,7 +2,7 @@
 #include "net/client/own_books.hpp"
 
 #include "net/client/replace_file.hpp"
-#include "storage/text_encoding.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <sys/file.h>
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/client/client.hpp"
-#include "storage/tally.hpp"
+#include "storage/model/tally.hpp"
 
 #include <condition_variable>
 #include <cstdint>

@@ -2,8 +2,8 @@
 #include "net/client/producer_impl.hpp"
 
 #include "net/client/waiting.hpp"
-#include "storage/assert.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <random>

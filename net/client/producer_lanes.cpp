@@ -4,7 +4,7 @@
 #include "net/client/producer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <utility>

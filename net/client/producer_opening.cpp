@@ -4,7 +4,7 @@
 
 #include "net/client/node_links.hpp"
 #include "net/client/wire_values.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <tuple>

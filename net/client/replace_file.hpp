@@ -2,7 +2,7 @@
 // one.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

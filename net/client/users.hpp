@@ -1,7 +1,7 @@
 // Users, as the library lists and changes them. What the words mean: docs/security.md.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <chrono>
 #include <cstdint>

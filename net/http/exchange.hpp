@@ -1,7 +1,7 @@
 // A request over HTTP and its answer, as plain values: whoever serves a path knows nothing of KJ.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <functional>
 #include <string>

@@ -5,7 +5,7 @@
 
 #include "config/limits.hpp"
 #include "net/http/exchange.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "net/rpc/convert.hpp"
 
 #include "net/rpc/convert_parts.hpp"
-#include "storage/assert.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <map>
 

@@ -2,8 +2,8 @@
 // who has been here. On the loop.
 #pragma once
 
-#include "actors/rules/logins.hpp"
-#include "actors/rules/paces.hpp"
+#include "actors/rules/access/logins.hpp"
+#include "actors/rules/access/paces.hpp"
 #include "net/rpc/rpc_server.hpp"
 
 #include <kj/timer.h>

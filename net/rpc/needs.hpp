@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "actors/rules/grants.hpp"
+#include "actors/rules/access/grants.hpp"
 
 namespace waybill::rpc {
 

@@ -2,7 +2,7 @@
 #include "net/tls/authority.hpp"
 
 #include "net/tls/openssl.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <openssl/rand.h>
 

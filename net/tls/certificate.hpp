@@ -1,8 +1,8 @@
 // What a certificate says, as plain values.
 #pragma once
 
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <string>
 #include <string_view>

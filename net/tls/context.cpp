@@ -3,7 +3,7 @@
 
 #include "net/tls/openssl.hpp"
 #include "net/tls/session.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // See private_file.hpp.
 #include "net/tls/private_file.hpp"
 
-#include "storage/text_encoding.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <array>
 #include <cerrno>

@@ -1,7 +1,7 @@
 // Small files that hold certificates, keys and secrets.
 #pragma once
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <cstdint>
 #include <filesystem>

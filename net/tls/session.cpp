@@ -4,7 +4,7 @@
 
 #include "net/tls/openssl.hpp"
 #include "net/tls/reasons.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <array>

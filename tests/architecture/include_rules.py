@@ -15,26 +15,12 @@ from pathlib import Path
 FOLDERS = ["apps", "actors", "config", "examples", "net", "storage", "tests"]
 
 # What everybody shares: plain values, no I/O.
-NOUNS = {
-    "storage/assert.hpp",
-    "storage/compression.hpp",
-    "storage/entries_codec.hpp",
-    "storage/entry.hpp",
-    "storage/entry_cache.hpp",
-    "storage/error.hpp",
-    "storage/plain_batches.hpp",
-    "storage/records.hpp",
-    "storage/records_codec.hpp",
-    "storage/tally.hpp",
-    "storage/text_encoding.hpp",
-    "storage/types.hpp",
-}
+NOUNS = {"storage/model/"}
 STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
 BOTH_ENDS = {"net/plain_words.hpp", "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
 TLS = {f"net/tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
-ACCESS_RULES = {f"actors/rules/{name}.hpp" for name in ("grants", "logins", "paces")}
 
 # Part of the house: what it may include of ours besides itself. A name that ends in `/` is all of
 # that folder. The first part that a path lies in counts. None: everything.
@@ -45,16 +31,17 @@ PARTS = {
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp"},
     "actors/": STORE | {"actors/", "config/limits.hpp", "config/link_limits.hpp"},
     "config/": NOUNS | {"actors/messages.hpp", "actors/extensions.hpp", "actors/extension_board.hpp",
-                        "actors/links/system_name.hpp", "actors/rules/placement.hpp"},
+                        "actors/links/system_name.hpp", "actors/rules/delivery/placement.hpp"},
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp"},
     "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"net/tls/"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "config/"},
     "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
-                                              "actors/access/", "config/"} | ACCESS_RULES,
+                                              "actors/access/", "actors/rules/access/", "config/"},
     "net/tls/": NOUNS,
-    "net/listening.hpp": {"net/plain_words.hpp", "storage/error.hpp"},
+    "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
     "net/plain_words.hpp": set(),
     "net/watch_for_silence.hpp": set(),
+    "storage/model/": {"storage/format.capnp.h"},
     "storage/": {"storage/"},
     "tests/": None,
 }
@@ -63,7 +50,7 @@ PARTS = {
 LIBRARIES = {
     "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http)/|tests/"),
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
-                    r"net/|storage/.*\.cpp$|storage/flat_message\.hpp$|tests/"),
+                    r"net/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
     "OpenSSL": (r"openssl/", r"net/tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
@@ -74,6 +61,7 @@ LIBRARIES = {
 NEVER_REACH = {
     "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
+    "storage/model/": ["CAF", "LevelDB", "ZooKeeper"],
     "storage/": ["CAF", "ZooKeeper"],
 }
 

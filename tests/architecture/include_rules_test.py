@@ -10,12 +10,12 @@ from include_rules import breaches
 CLEAN = {
     "actors/messages.hpp": '#include "actors/rules/a.hpp"\n#include <caf/all.hpp>\n',
     "actors/rules/a.hpp": '#include "storage/store.hpp"\n#include <chrono>\n',
-    "config/limits.hpp": '#include "storage/types.hpp"\n',
+    "config/limits.hpp": '#include "storage/model/types.hpp"\n',
     "net/rpc/server.cpp": '#include "actors/messages.hpp"\n#include <kj/async.h>\n',
-    "storage/store.hpp": '#include "storage/types.hpp"\n',
+    "storage/store.hpp": '#include "storage/model/types.hpp"\n',
     "storage/store.cpp": '#include "storage/store.hpp"\n#include <leveldb/db.h>\n',
-    "storage/types.hpp": "#include <string>\n",
-    "storage/flat_message.hpp": "#include <capnp/message.h>\n",
+    "storage/model/types.hpp": "#include <string>\n",
+    "storage/model/flat_message.hpp": "#include <capnp/message.h>\n",
 }
 
 
@@ -72,7 +72,7 @@ class IncludeRules(unittest.TestCase):
 
     def test_rules_reach_no_library_through_headers_of_ours(self):
         found = breaches_with(
-            storage__store_dot_hpp='#include "storage/flat_message.hpp"\n')
+            storage__store_dot_hpp='#include "storage/model/flat_message.hpp"\n')
         self.assertTrue(any(line.startswith("actors/rules/a.hpp:1:") and "reaches Cap'n Proto" in line
                             for line in found), found)
 

@@ -1,7 +1,7 @@
 """What nodes say of themselves: alarms of messages that are lost or differ, and assertions that failed."""
 import re
 
-# Those of actors/rules/alarms.cpp that say: something is lost, or differs. That a copy is begun anew (copy-renewed) is
+# Those of actors/rules/alarms/alarms.cpp that say: something is lost, or differs. That a copy is begun anew (copy-renewed) is
 # none of them: a run takes disks away while the others have everything.
 GRAVE_ALARMS = ("books-differ", "books-unbalanced", "coordinator-damaged", "message-missing", "messages-lost",
                 "replica-differs", "unknown-copy", "unread-dropped")

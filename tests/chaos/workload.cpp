@@ -1,7 +1,7 @@
 // Producers and their messages; see workload.hpp.
 #include "tests/chaos/workload.hpp"
 
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <charconv>
 #include <iostream>

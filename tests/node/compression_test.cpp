@@ -3,8 +3,8 @@
 #include "tests/node/limits_support.hpp"
 
 #include "actors/context.hpp"
-#include "storage/compression.hpp"
 #include "storage/format.capnp.h"
+#include "storage/model/compression.hpp"
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>

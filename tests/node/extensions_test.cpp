@@ -1,7 +1,7 @@
 // Extensions in a node: each kind works, and one that is slow, ends, or talks nonsense takes
 // nothing down with it: what it was to judge is refused, what it was to hear is counted.
-#include "storage/compression.hpp"
 #include "storage/format.capnp.h"
+#include "storage/model/compression.hpp"
 #include "tests/node/extension_desk.hpp"
 
 #include <capnp/serialize.h>

@@ -1,5 +1,5 @@
 // What connections between nodes may cost, driven to its end: hubs without nodes around them.
-#include "actors/rules/link_frames.hpp"
+#include "actors/rules/links/link_frames.hpp"
 #include "tests/node/limits_support.hpp"
 #include "tests/unit/actors/hosted_hub.hpp"
 

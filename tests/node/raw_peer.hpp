@@ -2,7 +2,7 @@
 // can be as rude as it likes: half a message, calls whose answers nobody reads, bytes of nonsense.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <capnp/message.h>
 #include <capnp/rpc.capnp.h>

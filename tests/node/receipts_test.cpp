@@ -2,7 +2,7 @@
 // each opening of a producer, a sync of the journal came before that made the whole entry durable.
 // The fault Env's trace shows it; a kill cannot, for the page cache survives one.
 #include "net/client/client.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 #include "storage/store.hpp"
 #include "tests/node/hosted_node.hpp"
 

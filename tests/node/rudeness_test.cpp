@@ -1,7 +1,7 @@
 // Peers that do not behave: each ends in one clear error or a closed connection, costs bounded
 // memory, and another client that works at the same time notices nothing.
 #include "net/waybill.capnp.h"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 #include "tests/node/hosted_node.hpp"
 #include "tests/node/raw_peer.hpp"
 #include "tests/node/traffic.hpp"

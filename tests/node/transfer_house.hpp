@@ -5,7 +5,7 @@
 #include "net/client/client.hpp"
 #include "tests/node/hosted_node.hpp"
 
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 #include "storage/store.hpp"
 
 #include <cstdint>

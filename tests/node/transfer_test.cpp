@@ -4,7 +4,7 @@
 #include "tests/node/transfer_house.hpp"
 
 #include "actors/context.hpp"
-#include "actors/rules/transfers.hpp"
+#include "actors/rules/delivery/transfers.hpp"
 
 #include <catch2/catch.hpp>
 

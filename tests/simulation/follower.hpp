@@ -2,10 +2,10 @@
 // rules.
 #pragma once
 
-#include "actors/rules/follower_log.hpp"
-#include "actors/rules/replicated_state.hpp"
-#include "actors/rules/stored_log.hpp"
-#include "actors/rules/sure_copy.hpp"
+#include "actors/rules/replication/follower_log.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
+#include "actors/rules/replication/stored_log.hpp"
+#include "actors/rules/replication/sure_copy.hpp"
 #include "lifetime.hpp"
 #include "messages.hpp"
 

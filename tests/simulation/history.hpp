@@ -2,7 +2,7 @@
 // must be what was promised. Also what a script does by hand.
 #pragma once
 
-#include "actors/rules/ledger.hpp"
+#include "actors/rules/books/ledger.hpp"
 #include "clients.hpp"
 #include "node.hpp"
 #include "scene.hpp"

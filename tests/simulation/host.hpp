@@ -1,7 +1,7 @@
 // A machine: its disk, which survives, and the process that runs on it, which does not.
 #pragma once
 
-#include "actors/rules/delivery.hpp"
+#include "actors/rules/delivery/delivery.hpp"
 #include "model_store.hpp"
 
 #include <deque>

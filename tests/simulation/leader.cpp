@@ -2,7 +2,7 @@
 #include "leader.hpp"
 
 #include "node.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <array>

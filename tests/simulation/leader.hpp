@@ -2,11 +2,11 @@
 // same rules. Whoever asks it something brings along how it is answered.
 #pragma once
 
-#include "actors/rules/follower_stream.hpp"
-#include "actors/rules/history.hpp"
-#include "actors/rules/in_sync_set.hpp"
-#include "actors/rules/leader_log.hpp"
-#include "actors/rules/replicated_state.hpp"
+#include "actors/rules/books/history.hpp"
+#include "actors/rules/replication/follower_stream.hpp"
+#include "actors/rules/replication/in_sync_set.hpp"
+#include "actors/rules/replication/leader_log.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
 #include "lifetime.hpp"
 #include "messages.hpp"
 #include "scene.hpp"

@@ -1,10 +1,10 @@
 // What clients and people ask of a leader: producers, groups, consumers, dead letters.
-#include "actors/rules/group.hpp"
-#include "actors/rules/redriven_batch.hpp"
+#include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
 #include "leader.hpp"
-#include "storage/compression.hpp"
-#include "storage/entry_cache.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/entry_cache.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <array>

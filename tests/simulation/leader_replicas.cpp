@@ -1,5 +1,5 @@
 // A leader's followers, and its in-sync set.
-#include "actors/rules/log_match.hpp"
+#include "actors/rules/replication/log_match.hpp"
 #include "leader.hpp"
 #include "node.hpp"
 

@@ -1,7 +1,7 @@
 // What the replicas of a partition say to each other, as in actors/messages.hpp.
 #pragma once
 
-#include "actors/rules/replication.hpp"
+#include "actors/rules/replication/replication.hpp"
 #include "storage/store.hpp"
 
 #include <variant>

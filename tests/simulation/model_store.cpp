@@ -1,6 +1,6 @@
 #include "model_store.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "node.hpp"
 
-#include "actors/rules/follow_call.hpp"
+#include "actors/rules/replication/follow_call.hpp"
 
 #include <algorithm>
 

@@ -2,9 +2,9 @@
 // actors/partition/supervisor_copies.cpp, around the same rules.
 #pragma once
 
-#include "actors/rules/election.hpp"
-#include "actors/rules/log_ends.hpp"
-#include "actors/rules/sure_copy.hpp"
+#include "actors/rules/replication/election.hpp"
+#include "actors/rules/replication/log_ends.hpp"
+#include "actors/rules/replication/sure_copy.hpp"
 #include "follower.hpp"
 #include "leader.hpp"
 #include "scene.hpp"

@@ -2,7 +2,7 @@
 // record, the machines, and the witness who holds all of it against the promises.
 #pragma once
 
-#include "actors/rules/replication.hpp"
+#include "actors/rules/replication/replication.hpp"
 #include "config/limits.hpp"
 #include "host.hpp"
 #include "plan.hpp"

@@ -1,8 +1,8 @@
 #include "witness.hpp"
 
 #include "scene.hpp"
-#include "storage/entry_cache.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/entry_cache.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 

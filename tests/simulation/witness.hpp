@@ -2,11 +2,11 @@
 // committed it knows from the first leader that applied it, and from then on nobody may differ.
 #pragma once
 
-#include "actors/rules/delivery.hpp"
-#include "actors/rules/offset_set.hpp"
-#include "actors/rules/replicated_state.hpp"
-#include "actors/rules/replication.hpp"
-#include "storage/entry.hpp"
+#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/offset_set.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
+#include "actors/rules/replication/replication.hpp"
+#include "storage/model/entry.hpp"
 
 #include <map>
 #include <set>

@@ -2,7 +2,7 @@
 // of. The same seed gives the same history, bit for bit.
 #pragma once
 
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 
 #include <cstdint>
 #include <functional>

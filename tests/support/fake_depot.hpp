@@ -3,8 +3,8 @@
 // outlives its connections, as a node's disk does.
 #pragma once
 
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // The names and bytes of the disk in memory, and what a power cut leaves of them.
 #include "tests/support/fault_disk.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <algorithm>
 #include <cctype>

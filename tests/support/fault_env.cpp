@@ -2,7 +2,7 @@
 // it is in fault_env_files.cpp.
 #include "tests/support/fault_env.hpp"
 
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <fnmatch.h>
 

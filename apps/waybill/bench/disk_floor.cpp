@@ -5,7 +5,7 @@
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
-#include "storage/assert.hpp"
+#include "storage/model/assert.hpp"
 
 #include <cerrno>
 #include <cmath>

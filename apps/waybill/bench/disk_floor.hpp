@@ -3,7 +3,7 @@
 #pragma once
 
 #include "apps/waybill/json.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <filesystem>
 #include <optional>

@@ -5,7 +5,7 @@
 #include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/duration.hpp"
 #include "apps/waybill/json.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <filesystem>
 #include <optional>

@@ -3,7 +3,7 @@
 
 #include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/cluster/plan.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 namespace waybill::cli::cluster {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/waybill/cluster/plan.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 namespace waybill::cli::cluster {
 

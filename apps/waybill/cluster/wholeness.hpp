@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
-#include "storage/error.hpp"
+#include "storage/model/error.hpp"
 
 #include <condition_variable>
 #include <mutex>

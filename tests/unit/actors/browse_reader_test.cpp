@@ -2,8 +2,8 @@
 #include "actors/node/browse_reader.hpp"
 
 #include "replica_scene.hpp"
-#include "storage/compression.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 #include "tests/support/keyed_batch.hpp"
 
 using namespace waybill;

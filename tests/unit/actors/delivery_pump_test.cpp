@@ -1,9 +1,9 @@
 // What a pump makes of orders: whole batches as they came, parts of them plain, and what it keeps
 // of what was read within its bound.
 #include "actors/partition/delivery_pump.hpp"
-#include "storage/compression.hpp"
 #include "storage/format.capnp.h"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Alarms of the lists of lost messages, over a data directory in memory.
 #include "actors/node/lost_lists.hpp"
 
-#include "actors/rules/lost_list.hpp"
+#include "actors/rules/books/lost_list.hpp"
 #include "tests/support/fault_env.hpp"
 
 #include <catch2/catch.hpp>

@@ -4,9 +4,9 @@
 
 #include "actors/links/far_actors.hpp"
 #include "actors/partition/follower_place.hpp"
-#include "actors/rules/replicated_state.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
 #include "replica_scene.hpp"
-#include "storage/entries_codec.hpp"
+#include "storage/model/entries_codec.hpp"
 #include "tests/unit/storage/raw_database.hpp"
 #include "tests/unit/storage/store_fixture.hpp"
 

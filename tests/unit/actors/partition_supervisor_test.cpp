@@ -9,8 +9,8 @@
 #include "actors/node/storage_writer.hpp"
 #include "actors/partition/follower_place.hpp"
 #include "actors/partition/led_partitions.hpp"
-#include "actors/rules/leader_log.hpp"
-#include "storage/entries_codec.hpp"
+#include "actors/rules/replication/leader_log.hpp"
+#include "storage/model/entries_codec.hpp"
 #include "tests/support/fault_env.hpp"
 
 #include <catch2/catch.hpp>

@@ -3,7 +3,7 @@
 
 #include "replica_scene.hpp"
 #include "storage/checkpoint_codec.hpp"
-#include "storage/entries_codec.hpp"
+#include "storage/model/entries_codec.hpp"
 #include "tests/unit/storage/store_fixture.hpp"
 
 #include <leveldb/env.h>

@@ -2,7 +2,7 @@
 // in memory.
 #include "actors/node/storage_reader.hpp"
 
-#include "actors/rules/replicated_state.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
 #include "replica_scene.hpp"
 
 using namespace waybill;

@@ -2,7 +2,7 @@
 #include "actors/node/story_reader.hpp"
 
 #include "replica_scene.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 #include "tests/support/keyed_batch.hpp"
 
 using namespace waybill;

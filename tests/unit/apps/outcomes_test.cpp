@@ -2,7 +2,7 @@
 // answers.
 #include "apps/waybill/outcomes.hpp"
 #include "apps/waybill/receipts_file.hpp"
-#include "storage/types.hpp"
+#include "storage/model/types.hpp"
 #include "tests/unit/apps/support.hpp"
 
 #include <algorithm>

@@ -1,9 +1,9 @@
 // Compressed batches: made, checked as a node checks what comes in, and taken apart.
 #include "random_values.hpp"
-#include "storage/compression.hpp"
 #include "storage/format.capnp.h"
-#include "storage/plain_batches.hpp"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/plain_batches.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // The bytes of entries, the chain of hashes, and the body of a producer's batch.
 #include "random_values.hpp"
-#include "storage/entry.hpp"
+#include "storage/model/entry.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Values drawn at random for the nouns' tests. A seed gives the same values again.
 #pragma once
 
-#include "storage/records.hpp"
+#include "storage/model/records.hpp"
 
 #include <algorithm>
 #include <cstdint>

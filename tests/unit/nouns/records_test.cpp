@@ -1,7 +1,7 @@
 // The bytes of records and of checkpoints.
 #include "random_values.hpp"
 #include "storage/format.capnp.h"
-#include "storage/records_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <catch2/catch.hpp>
 

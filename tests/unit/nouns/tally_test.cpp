@@ -1,6 +1,6 @@
 // Sets of messages as two numbers: the same set comes to the same ones however it is cut, and
 // another set does not.
-#include "storage/tally.hpp"
+#include "storage/model/tally.hpp"
 #include "tests/unit/nouns/random_values.hpp"
 
 #include <catch2/catch.hpp>

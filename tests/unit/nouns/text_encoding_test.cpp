@@ -1,5 +1,5 @@
 // Texts as programs save them: what they say, whatever bytes they are made of.
-#include "storage/text_encoding.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 // Names, receipts, keys and error codes.
 #include "net/waybill.capnp.h"
 #include "random_values.hpp"
-#include "storage/error.hpp"
-#include "storage/types.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/types.hpp"
 
 #include <catch2/catch.hpp>
 

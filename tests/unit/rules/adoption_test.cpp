@@ -1,5 +1,5 @@
 // Which copies lead when all records of them are lost.
-#include "actors/rules/adoption.hpp"
+#include "actors/rules/replication/adoption.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // Audits that nobody asks for: every partition has its turn, one at a time, and a node spends at
 // most a tenth of its time on them.
-#include "actors/rules/audit_rota.hpp"
+#include "actors/rules/books/audit_rota.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -3,7 +3,7 @@
 // found.
 #pragma once
 
-#include "actors/rules/ledger.hpp"
+#include "actors/rules/books/ledger.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 // Whether a node can be stopped without a partition having to wait for it.
-#include "actors/rules/can_stop.hpp"
+#include "actors/rules/replication/can_stop.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Whom a partition waits for, and how people are told.
-#include "actors/rules/commit_wait.hpp"
+#include "actors/rules/replication/commit_wait.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // A consumer's credit among the partitions it reads: all of them get some, never more than the
 // whole.
-#include "actors/rules/credit_shares.hpp"
+#include "actors/rules/delivery/credit_shares.hpp"
 
 #include "net/client/credit_pace.hpp"
 

@@ -1,7 +1,7 @@
 // A partition's delivery rules on a bench: a log that commits when told, and a clock that is moved.
 #pragma once
 
-#include "actors/rules/delivery.hpp"
+#include "actors/rules/delivery/delivery.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // The rules of delivery against the plain reference, over random histories: what is compared.
 // `--rng-seed N` begins with that seed.
-#include "actors/rules/dispatch.hpp"
+#include "actors/rules/delivery/dispatch.hpp"
 #include "delivery_history.hpp"
 
 namespace waybill::bench {

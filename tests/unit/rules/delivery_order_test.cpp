@@ -1,5 +1,5 @@
 // Ordered groups: one message of a key at a time, a key's messages to one consumer.
-#include "actors/rules/key_order.hpp"
+#include "actors/rules/delivery/key_order.hpp"
 #include "delivery_bench.hpp"
 
 namespace waybill::bench {

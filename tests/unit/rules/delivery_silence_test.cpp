@@ -1,6 +1,6 @@
 // Consumers that say nothing after a lease of theirs ran out: they get nothing until they do, and
 // others get what they would have had. And which of them people are told of.
-#include "actors/rules/silence_watch.hpp"
+#include "actors/rules/alarms/silence_watch.hpp"
 #include "delivery_bench.hpp"
 
 namespace waybill::bench {

@@ -1,5 +1,5 @@
 // Why a group is stuck: the first reason that fits, with whom, since when and what to type.
-#include "actors/rules/diagnosis.hpp"
+#include "actors/rules/delivery/diagnosis.hpp"
 #include "delivery_bench.hpp"
 
 namespace waybill::bench {

@@ -1,5 +1,5 @@
 // Who claims the leadership when, and with which in-sync set.
-#include "actors/rules/election.hpp"
+#include "actors/rules/replication/election.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // What a node makes of a leader that calls its copy to follow.
-#include "actors/rules/follow_call.hpp"
+#include "actors/rules/replication/follow_call.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // What a follower takes of its leaders' messages, what it answers, and what it applies.
-#include "actors/rules/follower_log.hpp"
+#include "actors/rules/replication/follower_log.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // What goes to a follower when, and what its answers mean.
-#include "actors/rules/follower_stream.hpp"
+#include "actors/rules/replication/follower_stream.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 // What grants allow, and how fast users may go.
-#include "actors/rules/grants.hpp"
+#include "actors/rules/access/grants.hpp"
 
-#include "actors/rules/certificate_ends.hpp"
-#include "actors/rules/paces.hpp"
+#include "actors/rules/access/paces.hpp"
+#include "actors/rules/alarms/certificate_ends.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // What a leader writes down of its messages' lives: small, bounded, and never about itself.
-#include "actors/rules/history.hpp"
+#include "actors/rules/books/history.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Who belongs into an in-sync set, and when a change of its record is settled.
-#include "actors/rules/in_sync_set.hpp"
+#include "actors/rules/replication/in_sync_set.hpp"
 #include "ends_the_process.hpp"
 
 #include <algorithm>

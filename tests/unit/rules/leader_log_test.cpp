@@ -1,5 +1,5 @@
 // The end of a leader's log: what of it is kept, and what is to be read.
-#include "actors/rules/leader_log.hpp"
+#include "actors/rules/replication/leader_log.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Messages between two nodes, cut into frames and put together again: over cut, random and hostile
 // bytes, and a line that takes what it likes.
-#include "actors/rules/link_gathering.hpp"
-#include "actors/rules/link_lanes.hpp"
+#include "actors/rules/links/link_gathering.hpp"
+#include "actors/rules/links/link_lanes.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // What nodes say when they meet, and when one of them counts as silent.
-#include "actors/rules/link_greeting.hpp"
-#include "actors/rules/link_silence.hpp"
+#include "actors/rules/links/link_greeting.hpp"
+#include "actors/rules/links/link_silence.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Whom a replica asks before it claims, when again, and which answers count.
-#include "actors/rules/log_ends.hpp"
+#include "actors/rules/replication/log_ends.hpp"
 
 #include <catch2/catch.hpp>
 

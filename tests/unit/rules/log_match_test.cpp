@@ -1,5 +1,5 @@
 // Where a replica's log and its leader's match, and what follows if they do not.
-#include "actors/rules/log_match.hpp"
+#include "actors/rules/replication/log_match.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Users, their changes, and who a login is.
-#include "actors/rules/logins.hpp"
+#include "actors/rules/access/logins.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Lists of lost messages: what is written says the same when it is read, and counts nothing twice.
-#include "actors/rules/lost_list.hpp"
+#include "actors/rules/books/lost_list.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // What a leader makes of a record that the coordinator has lost, or has in an older form.
-#include "actors/rules/lost_record.hpp"
+#include "actors/rules/replication/lost_record.hpp"
 
 #include <catch2/catch.hpp>
 

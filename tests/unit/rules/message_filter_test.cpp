@@ -1,5 +1,5 @@
 // What one look at a log shows, and where it ends.
-#include "actors/rules/message_filter.hpp"
+#include "actors/rules/books/message_filter.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // When people are told that a limit is near.
-#include "actors/rules/near_limit.hpp"
+#include "actors/rules/alarms/near_limit.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Sets of offsets as ranges, against a set of single offsets.
-#include "actors/rules/offset_set.hpp"
+#include "actors/rules/delivery/offset_set.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Where extensions serve, as a configuration says it.
-#include "actors/rules/placement.hpp"
+#include "actors/rules/delivery/placement.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -2,7 +2,7 @@
 // and replicas that only apply. For tests of the rules of producers.
 #pragma once
 
-#include "actors/rules/producers.hpp"
+#include "actors/rules/delivery/producers.hpp"
 
 #include <catch2/catch.hpp>
 #include <deque>

@@ -1,6 +1,6 @@
 // Receipts of places that were dropped: an epoch and an index name one entry, and no other is
 // proved by its place.
-#include "actors/rules/receipts.hpp"
+#include "actors/rules/books/receipts.hpp"
 
 #include <catch2/catch.hpp>
 

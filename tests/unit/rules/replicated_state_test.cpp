@@ -1,9 +1,9 @@
 // What committed entries amount to, on a leader that has appended them and knows them, and on a
 // follower that reads them. `--rng-seed N` begins with that seed.
-#include "actors/rules/replicated_state.hpp"
-#include "storage/compression.hpp"
+#include "actors/rules/replication/replicated_state.hpp"
 #include "storage/format.capnp.h"
-#include "storage/records_codec.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <catch2/catch.hpp>
 

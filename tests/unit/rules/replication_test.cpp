@@ -1,6 +1,6 @@
 // The rules of replication: nothing is committed that a counted member lacks, and a follower never
 // drops what is committed or what already matches.
-#include "actors/rules/replication.hpp"
+#include "actors/rules/replication/replication.hpp"
 #include "ends_the_process.hpp"
 
 #include <optional>

@@ -1,5 +1,5 @@
 // What a topic's retention comes to in one partition: told first, never too early, few marks.
-#include "actors/rules/retention.hpp"
+#include "actors/rules/delivery/retention.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // Where replicas lie: of new topics, when a node leaves, when load is to be even again; and who
 // should lead.
-#include "actors/rules/spread.hpp"
+#include "actors/rules/replication/spread.hpp"
 
 #include <catch2/catch.hpp>
 

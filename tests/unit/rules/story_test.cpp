@@ -1,7 +1,7 @@
 // The life of one message as its partition's log tells it.
-#include "actors/rules/story.hpp"
-#include "storage/compression.hpp"
-#include "storage/records_codec.hpp"
+#include "actors/rules/books/story.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
 #include "tests/support/keyed_batch.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,6 +1,6 @@
 // Who may claim without asking the other members first.
-#include "actors/rules/stored_log.hpp"
-#include "actors/rules/sure_copy.hpp"
+#include "actors/rules/replication/stored_log.hpp"
+#include "actors/rules/replication/sure_copy.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // The longest wait, against what a look at all messages finds.
-#include "actors/rules/timed_waits.hpp"
+#include "actors/rules/delivery/timed_waits.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -3,7 +3,7 @@
 // and a target that remembers very few producers. Whatever happens, no dead letter's message is in
 // the target twice, none has left the source without being there, and a doubt is said only where
 // there is one. `--rng-seed N` begins with that seed.
-#include "actors/rules/transfers.hpp"
+#include "actors/rules/delivery/transfers.hpp"
 #include "delivery_bench.hpp"
 #include "producers_scene.hpp"
 

@@ -1,5 +1,5 @@
 // Transfers of dead letters: what an answer of the target means, and what they lock.
-#include "actors/rules/transfers.hpp"
+#include "actors/rules/delivery/transfers.hpp"
 #include "delivery_bench.hpp"
 
 #include <set>

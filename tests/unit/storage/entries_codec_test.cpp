@@ -1,6 +1,6 @@
 // What a follower is sent: entries, and what a new copy is begun from, as bytes.
 #include "storage/checkpoint_codec.hpp"
-#include "storage/entries_codec.hpp"
+#include "storage/model/entries_codec.hpp"
 #include "tests/unit/storage/store_fixture.hpp"
 
 namespace waybill {

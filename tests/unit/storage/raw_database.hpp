@@ -1,7 +1,7 @@
 // A closed store's databases, as they lie on the disk: for tests that damage them by hand.
 #pragma once
 
-#include "storage/entry.hpp"
+#include "storage/model/entry.hpp"
 
 #include <catch2/catch.hpp>
 #include <leveldb/db.h>

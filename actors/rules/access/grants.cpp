@@ -1,0 +1,154 @@
+// See grants.hpp.
+#include "actors/rules/access/grants.hpp"
+
+#include "actors/rules/delivery/placement.hpp"
+#include "storage/model/types.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::array<std::string_view, 5> verb_names{"publish", "consume", "look", "manage",
+                                                     "administer"};
+
+bool is_name_pattern(std::string text) {
+  std::ranges::replace(text, '*', 'x');
+  return is_valid_name(text);
+}
+
+bool is_over(const grant& given, std::string_view topic) {
+  return matches(given.topic, topic) &&
+         (!topic.starts_with(own_topics) || given.topic.starts_with(own_topics));
+}
+
+bool covers(const grant& given, const need& what) {
+  using enum need::kind;
+  if (given.what == verb::administer)
+    return true;
+  const bool looks = given.what == verb::look || given.what == verb::manage;
+  if (what.what == oversee)
+    return looks && given.topic == "*";
+  if (!is_over(given, what.topic))
+    return false;
+  const bool is_in_group = given.what == verb::consume && matches(given.group, what.group);
+  switch (what.what) {
+  case know:
+    return true;
+  case publish:
+    return given.what == verb::publish;
+  case consume:
+    return is_in_group;
+  case read:
+    return given.what == verb::consume;
+  case see_group:
+    return looks || is_in_group;
+  case look:
+    return looks;
+  case manage:
+    return given.what == verb::manage;
+  case oversee:
+  case administer:
+    break;
+  }
+  return false;
+}
+
+/// A client chooses these words, and they go into a log and a command.
+std::string name_or(const std::string& name, const char* otherwise) {
+  return is_valid_name(name) ? name : otherwise;
+}
+
+std::string deed_of(const need& what) {
+  using enum need::kind;
+  const auto topic = name_or(what.topic, "that topic"), group = name_or(what.group, "that group");
+  switch (what.what) {
+  case publish:
+    return "publish to " + topic;
+  case consume:
+    return "consume " + topic + " as group " + group;
+  case read:
+    return "read the messages of " + topic;
+  case see_group:
+    return "look at group " + group + " of " + topic;
+  case know:
+  case look:
+    return "look at " + topic;
+  case manage:
+    return "manage " + topic;
+  case oversee:
+    return "look at nodes and alarms";
+  case administer:
+    break;
+  }
+  return "administer the cluster";
+}
+
+} // namespace
+
+result<grant> parse_grant(std::string_view text) {
+  const auto space = std::min(text.find(' '), text.size());
+  const auto* const known = std::ranges::find(verb_names, text.substr(0, space));
+  if (known == verb_names.end())
+    return failure{ec::bad_argument,
+                   "a grant begins with publish, consume, look, manage or administer"};
+  grant made{static_cast<verb>(known - verb_names.begin())};
+  const auto rest = text.substr(std::min(space + 1, text.size()));
+  if (made.what == verb::administer)
+    return rest.empty() ? result<grant>{made}
+                        : failure{ec::bad_argument, "administer holds for all, and names no topic"};
+  const auto slash = made.what == verb::consume ? rest.find('/') : std::string_view::npos;
+  made.topic = rest.substr(0, slash);
+  if (slash != std::string_view::npos)
+    made.group = rest.substr(slash + 1);
+  if (made.what == verb::consume && !(is_name_pattern(made.topic) && is_name_pattern(made.group)))
+    return failure{ec::bad_argument, "consume wants TOPIC/GROUP, such as invoices/billing or "
+                                     "invoices/*, where * stands for any letters"};
+  if (!is_name_pattern(made.topic))
+    return failure{ec::bad_argument, std::string{*known} + " wants one topic, such as orders or " +
+                                         "orders*, where * stands for any letters"};
+  return made;
+}
+
+std::string to_string(const grant& what) {
+  return std::string{verb_names[static_cast<std::size_t>(what.what)]} +
+         (what.topic.empty() ? "" : " " + what.topic) +
+         (what.group.empty() ? "" : "/" + what.group);
+}
+
+bool allows(std::span<const grant> grants, const need& what) {
+  return std::ranges::any_of(grants, [&what](const grant& each) { return covers(each, what); });
+}
+
+grant least_grant(const need& what) {
+  using enum need::kind;
+  const auto topic = name_or(what.topic, "TOPIC");
+  switch (what.what) {
+  case publish:
+    return {verb::publish, topic};
+  case consume:
+  case read:
+    return {verb::consume, topic, name_or(what.group, "GROUP")};
+  case know:
+  case see_group:
+  case look:
+    return {verb::look, topic};
+  case manage:
+    return {verb::manage, topic};
+  case oversee:
+    return {verb::look, "'*'"};
+  case administer:
+    break;
+  }
+  return {};
+}
+
+failure not_granted(const std::string& user, const need& what) {
+  return {ec::not_allowed, user + " may not " + deed_of(what) +
+                               "; an administrator can change that: waybill user set " + user +
+                               " --" + to_string(least_grant(what))};
+}
+
+} // namespace waybill

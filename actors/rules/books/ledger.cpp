@@ -1,0 +1,244 @@
+// The audit of one partition: first the walk along its log (chain_walk.hpp), then the groups'
+// books, in which every message has exactly one place.
+#include "actors/rules/books/ledger.hpp"
+
+#include "actors/rules/books/chain_walk.hpp"
+#include "actors/rules/books/damage.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace waybill {
+
+namespace {
+
+offset_ranges dead_of(const group_snapshot& group) {
+  offset_ranges dead;
+  for (const auto& each : group.dead_letters)
+    add_behind(dead, just(each.first));
+  return dead;
+}
+/// What the group has not settled of the messages before `end`.
+offset_ranges needed_by(const group_snapshot& group, message_offset end) {
+  return without(to_set({{std::max(group.start, group.floor), end}}), to_set(group.settled));
+}
+
+} // namespace
+
+struct auditor::impl {
+  /// A group when all dead letters had been told.
+  struct later_group {
+    offset_ranges dead;
+    offset_ranges needed;
+  };
+  std::optional<std::map<std::string, later_group>> later;
+  audit_basis basis;
+  fault_list faults;
+  chain_walk walk;
+  std::map<std::string, std::vector<message_offset>> dead_letters;
+
+  impl(audit_basis b, dropped_books dropped)
+      : basis{std::move(b)}, faults{partition_text(basis.topic, basis.partition.number)},
+        walk{basis.partition, basis.state.at, basis.state.next_offset, std::move(dropped), faults} {
+  }
+
+  /// Without its sum where the partition is older than sums are.
+  [[nodiscard]] tally counted(tally what) const {
+    return basis.state.has_sums ? what : tally{what.count, 0};
+  }
+  audited_group draw_up(const group_snapshot& group);
+  void check_dead_letters(const group_snapshot& group, const offset_ranges& needed,
+                          audited_group& books);
+  void check_held(const std::string& group, const offset_ranges& needed, audited_group& books);
+  void fault(const std::string& group, const offset_ranges& ranges, const std::string& what);
+};
+
+void auditor::impl::fault(const std::string& group, const offset_ranges& ranges,
+                          const std::string& what) {
+  for (const auto& each : ranges)
+    faults.add("group '" + group + "': " + to_text(each) + ": " + what,
+               fault_names::group_and_messages);
+}
+
+/// Compares what the store holds for a group with what the state says it holds.
+void auditor::impl::check_dead_letters(const group_snapshot& group, const offset_ranges& needed,
+                                       audited_group& books) {
+  std::vector<offset_range> stored;
+  if (const auto found = dead_letters.find(group.group); found != dead_letters.end())
+    for (const auto each : found->second)
+      stored.push_back(just(each));
+  const auto stored_set = to_set(stored), expected = dead_of(group);
+  auto missing = without(expected, stored_set), extra = without(stored_set, expected);
+  if (later) {
+    const auto now = later->find(group.group);
+    const auto held = now == later->end() ? offset_ranges{} : now->second.dead;
+    const auto still_needed = now == later->end() ? offset_ranges{} : now->second.needed;
+    auto unsettled = needed; // at the basis; what came after it was as well
+    add_behind(unsettled, {basis.state.next_offset,
+                           message_offset{std::numeric_limits<std::uint64_t>::max()}});
+    const auto died = without(common(extra, unsettled), still_needed);
+    const auto left = without(missing, held);
+    extra = without(without(extra, died), held);
+    missing = without(missing, left);
+    books.dead += counted(tally_of(left)); // they were there at the basis
+  }
+  fault(group.group, missing, "the dead letter is missing in the store");
+  fault(group.group, extra, "the store has a dead letter that the group does not know");
+  if (tally_of(stored_set) != tally_of(stored))
+    faults.add("group '" + group.group + "': the store told a dead letter twice");
+  books.dead += counted(tally_of(common(stored_set, expected)) + tally_of(extra));
+  const auto became = counted(group.counts.dead);
+  const auto became_of = books.dead + books.redriven + books.purged;
+  if (became.count != became_of.count)
+    faults.add("group '" + group.group + "': " + std::to_string(became.count) +
+               " messages became dead letters, but " + std::to_string(books.dead.count) +
+               " are held, " + std::to_string(books.redriven.count) + " were redriven and " +
+               std::to_string(books.purged.count) + " purged");
+  else if (became != became_of)
+    faults.add("group '" + group.group +
+               "': as many messages became dead letters as are held, were redriven or purged, but "
+               "not the same ones");
+}
+
+/// Counts what is out and what waits, and what of the needed messages is left: that is ready.
+void auditor::impl::check_held(const std::string& group, const offset_ranges& needed,
+                               audited_group& books) {
+  offset_ranges out;
+  for (const auto& held : basis.out) {
+    if (held.group != group)
+      continue;
+    for (const auto* each : {&held.leased, &held.delayed}) {
+      const auto ranges = to_set(*each);
+      if (tally_of(ranges) != tally_of(*each))
+        faults.add("group '" + group + "': a message is held twice");
+      fault(group, common(out, ranges), "both out with a consumer and waiting");
+      fault(group, without(ranges, needed), "held although it is settled");
+      (each == &held.leased ? books.leased : books.delayed) += counted(tally_of(ranges));
+      auto all = out;
+      all.insert(all.end(), ranges.begin(), ranges.end());
+      out = to_set(std::move(all));
+    }
+  }
+  books.ready = counted(tally_of(without(common(needed, walk.present), out)));
+}
+
+audited_group auditor::impl::draw_up(const group_snapshot& group) {
+  const auto faults_before = faults.count();
+  audited_group books;
+  books.group = group.group;
+  books.arrived = counted(group.counts.arrived);
+  books.acked = counted(group.counts.acked);
+  books.redriven = counted(group.counts.redriven);
+  books.purged = counted(group.counts.purged);
+  books.for_others = counted(group.counts.for_others);
+  books.expired = group.counts.expired;
+  books.skipped = counted(group.counts.skipped);
+  books.reopened = counted(group.counts.reopened);
+  books.dropped_unread = counted(group.counts.dropped_unread);
+  const auto needed = needed_by(group, basis.state.next_offset);
+  fault(group.group, without(needed, walk.present), "not settled, and no longer in the log");
+  for (const auto& [until, skipped] : group.skipped)
+    fault(group.group, without(to_set(skipped), walk.present),
+          "skipped by a seek, to come back, and no longer in the log");
+  check_held(group.group, needed, books);
+  check_dead_letters(group, needed, books);
+  const auto came = books.arrived + books.reopened;
+  const auto have_their_place = books.acked + books.ready + books.leased + books.delayed +
+                                books.dead + books.redriven + books.purged + books.for_others +
+                                books.skipped + books.dropped_unread;
+  if (came.count == have_their_place.count && came != have_their_place)
+    faults.add("group '" + group.group +
+               "': as many messages are settled or held as arrived, but not the same ones");
+  books.balances = faults.count() == faults_before && came == have_their_place;
+  return books;
+}
+
+auditor::auditor(audit_basis basis, dropped_books dropped)
+    : impl_{std::make_unique<impl>(std::move(basis), std::move(dropped))} {}
+auditor::~auditor() = default;
+auditor::auditor(auditor&&) noexcept = default;
+
+void auditor::entry(const struct entry& e) { impl_->walk.entry(e); }
+
+void auditor::unreadable(const std::string& what) {
+  impl_->faults.add(std::string{unread_fault} + what);
+}
+
+const std::string& auditor::most_telling_fault() const { return impl_->faults.most_telling(); }
+
+void auditor::dead_letter(const std::string& group, message_offset offset) {
+  impl_->dead_letters[group].push_back(offset);
+}
+
+void auditor::meanwhile(const partition_snapshot& later) {
+  auto& groups = impl_->later.emplace();
+  for (const auto& each : later.groups)
+    groups[each.group] = {dead_of(each), needed_by(each, later.next_offset)};
+}
+
+audited_partition auditor::close() {
+  auto& state = impl_->basis.state;
+  auto& walk = impl_->walk;
+  walk.finish();
+  audited_partition books;
+  books.partition = impl_->basis.partition;
+  books.confirmed = impl_->counted(state.confirmed);
+  books.live = impl_->counted(walk.live);
+  books.dropped = impl_->counted(walk.dropped);
+  books.entries = walk.entries;
+  books.at = state.at;
+  books.next_offset = state.next_offset;
+  books.epochs = state.epochs;
+  bool groups_balance = true;
+  for (const auto& group : state.groups) {
+    impl_->dead_letters.try_emplace(group.group);
+    books.groups.push_back(impl_->draw_up(group));
+    groups_balance = groups_balance && books.groups.back().balances;
+    impl_->dead_letters.erase(group.group);
+  }
+  for (const auto& [group, offsets] : impl_->dead_letters)
+    impl_->faults.add("the store has " + std::to_string(offsets.size()) +
+                      " dead letters of group '" + group + "', which does not exist");
+  for (const auto& held : impl_->basis.out)
+    if (std::ranges::find(state.groups, held.group, &group_snapshot::group) == state.groups.end())
+      impl_->faults.add("messages are held by group '" + held.group + "', which does not exist");
+  books.balances =
+      impl_->faults.count() == 0 && groups_balance && books.confirmed == books.live + books.dropped;
+  books.faults = impl_->faults.take();
+  return books;
+}
+
+std::vector<std::string> differences(const partition_snapshot& leader,
+                                     const audited_partition& replica) {
+  std::vector<std::string> found;
+  if (replica.at != leader.at)
+    return found;
+  if (replica.confirmed.count != leader.confirmed.count)
+    found.push_back("its leader has " + std::to_string(leader.confirmed.count) +
+                    " messages confirmed, this replica " + std::to_string(replica.confirmed.count));
+  const auto same = [&](const tally& a, const tally& b) {
+    return leader.has_sums ? a == b : a.count == b.count;
+  };
+  for (const auto& ours : leader.groups) {
+    const auto theirs = std::ranges::find(replica.groups, ours.group, &audited_group::group);
+    const auto& c = ours.counts;
+    if (theirs == replica.groups.end())
+      found.push_back("group '" + ours.group + "' is missing");
+    else if (!same(c.arrived, theirs->arrived) || !same(c.acked, theirs->acked) ||
+             !same(c.redriven, theirs->redriven) || !same(c.purged, theirs->purged) ||
+             !same(c.for_others, theirs->for_others) || !same(c.skipped, theirs->skipped) ||
+             !same(c.reopened, theirs->reopened) ||
+             !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired)
+      found.push_back("group '" + ours.group + "': its books are others than its leader's");
+  }
+  for (const auto& theirs : replica.groups)
+    if (std::ranges::find(leader.groups, theirs.group, &group_snapshot::group) ==
+        leader.groups.end())
+      found.push_back("group '" + theirs.group + "' is unknown to its leader");
+  return found;
+}
+
+} // namespace waybill

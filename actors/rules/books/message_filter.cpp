@@ -1,0 +1,61 @@
+#include "actors/rules/books/message_filter.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+/// What a message costs besides its bytes, so that empty ones have an end as well.
+constexpr std::uint64_t bytes_of_framing = 32;
+
+std::uint64_t bytes_of(const message_view& m) {
+  auto bytes = bytes_of_framing + m.key.size() + m.body.size();
+  for (const auto& [name, value] : m.headers)
+    bytes += name.size() + value.size();
+  return bytes;
+}
+
+} // namespace
+
+message_filter::message_filter(const browse_wish& what)
+    : key_{what.key}, goes_back_{what.from == browse_wish::start::before},
+      messages_left_{std::clamp(what.messages_max, 1u, browsed_messages_max)},
+      bytes_left_{std::clamp<std::uint64_t>(what.bytes_max, 1, browsed_bytes_max)} {}
+
+message_filter::choice message_filter::choose(const std::vector<message_view>& batch,
+                                              message_offset first, offset_range within) {
+  choice made;
+  auto left = within;
+  while (left.first < left.end && !is_full()) {
+    const auto next = goes_back_ ? left.end.value - 1 : left.first.value;
+    const auto position = static_cast<std::uint32_t>(next - first.value);
+    const auto bytes = bytes_of(batch[position]);
+    if (has_seen_any_ && bytes > bytes_left_) {
+      bytes_left_ = 0;
+      break;
+    }
+    has_seen_any_ = true;
+    bytes_left_ -= std::min(bytes, bytes_left_);
+    if (is_wanted(batch[position])) {
+      made.positions.push_back(position);
+      --messages_left_;
+    }
+    (goes_back_ ? left.end : left.first) = message_offset{goes_back_ ? next : next + 1};
+  }
+  made.seen =
+      goes_back_ ? offset_range{left.end, within.end} : offset_range{within.first, left.first};
+  std::ranges::sort(made.positions);
+  return made;
+}
+
+bool message_filter::takes_whole(std::uint32_t messages, std::uint64_t bytes) {
+  if (key_ || messages > messages_left_ || bytes > bytes_left_)
+    return false;
+  has_seen_any_ = true;
+  messages_left_ -= messages;
+  bytes_left_ -= bytes;
+  return true;
+}
+
+} // namespace waybill

@@ -1,0 +1,286 @@
+// Each reason looks for itself whether it fits; the first one counts.
+#include "actors/rules/delivery/diagnosis.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+namespace waybill {
+
+namespace {
+
+using cause = finding::cause;
+using found = std::optional<finding>;
+
+/// A consumer that has settled nothing for so long, or for its group's lease if that is shorter.
+constexpr milliseconds holds_after{10'000};
+/// What is younger is on its way.
+constexpr milliseconds fresh{5'000};
+
+std::string counted(std::uint64_t number, const std::string& noun) {
+  return std::to_string(number) + " " + noun + (number == 1 ? "" : "s");
+}
+
+/// `1 message waits`, `2 messages wait`.
+std::string waits(std::uint64_t messages) {
+  return counted(messages, "message") + (messages == 1 ? " waits" : " wait");
+}
+
+std::string id_of(const group_facts& f, message_offset offset) {
+  return message_id(f.topic, f.partition, offset);
+}
+
+std::string command(const group_facts& f, const std::string& words, const std::string& more = {}) {
+  return "waybill " + words + " " + f.topic + more;
+}
+
+std::string trace(const group_facts& f, message_offset offset) {
+  return "waybill trace " + id_of(f, offset);
+}
+
+/// `, the oldest since TIME`, where that is known.
+std::string oldest(const group_facts& f) {
+  return f.state.oldest == wall_time{} ? "" : ", the oldest since " + iso_time(f.state.oldest);
+}
+
+found no_replicas(const group_facts& f) {
+  if (f.waits_for.empty())
+    return std::nullopt;
+  return finding{cause::waits_for_replicas,
+                 "What is acknowledged cannot be committed: " + f.waits_for + ".",
+                 "waybill cluster status"};
+}
+
+found no_consumer(const group_facts& f) {
+  const auto& g = f.state;
+  const auto messages = g.ready + g.delayed + g.leased;
+  if (g.consumers > 0 || messages == 0)
+    return std::nullopt;
+  return finding{cause::no_consumer,
+                 waits(messages) + oldest(f) + ", and group " + g.group +
+                     " has no consumer: start its consumers.",
+                 command(f, "browse"), // `consume` would take them from whoever is to work on them
+                 messages,
+                 f.first,
+                 g.oldest};
+}
+
+/// It has had messages for a while, and has settled none since it got the oldest of them; or it
+/// says nothing at all.
+bool holds_on(const consumer_view& c, const group_facts& f) {
+  return c.is_silent || (c.held > 0 && c.settled <= c.since &&
+                         f.now - c.since >= std::min(holds_after, f.state.policy.lease));
+}
+
+std::string about(const consumer_view& c) {
+  if (c.held == 0)
+    return c.name + " answers nothing since a lease of it ran out";
+  return c.name + " holds " + counted(c.held, "message") + " since " + iso_time(c.since) +
+         " and has settled none since" + (c.is_silent ? "; it answers nothing" : "");
+}
+
+found consumers_hold(const group_facts& f) {
+  finding what{cause::consumers_hold, {}};
+  auto until = wall_time::max();
+  std::uint64_t more = 0;
+  for (const auto& each : f.consumers) {
+    if (!holds_on(each, f))
+      continue;
+    what.messages += each.held;
+    if (each.held > 0) {
+      what.first = std::min(what.first.value_or(each.first), each.first);
+      what.since = what.since == wall_time{} ? each.since : std::min(what.since, each.since);
+      until = std::min(until, each.until);
+    }
+    if (what.consumers.size() == consumers_told) {
+      ++more;
+      continue;
+    }
+    what.says += (what.says.empty() ? "" : " ") + about(each) + ".";
+    what.consumers.push_back(each);
+  }
+  if (what.consumers.empty())
+    return std::nullopt;
+  if (more > 0)
+    what.says += " So do " + std::to_string(more) + " others.";
+  if (what.first) {
+    what.says += " Others get them when the leases end, the first at " + iso_time(until) +
+                 " unless it is extended.";
+    what.command = trace(f, *what.first);
+  } else {
+    what.command = command(f, "group describe", " " + f.state.group);
+  }
+  return what;
+}
+
+std::string reason_of(const repeated_failure& each) {
+  switch (each.why) {
+  case failed_because::nack:
+    return each.reason.empty() ? "without a reason" : "with \"" + each.reason + "\"";
+  case failed_because::lease_expired:
+    return "since the leases of their consumers ran out";
+  case failed_because::disconnected:
+    return "since their consumers vanished";
+  case failed_because::leader_changed:
+    return "when the partition's leader changed";
+  case failed_because::expired:
+    return "since their time ran out";
+  }
+  return "for an unknown reason";
+}
+
+/// A few among many that flow are not what holds them up.
+found fails(const group_facts& f) {
+  if (f.failures.empty())
+    return std::nullopt;
+  const auto& g = f.state;
+  const auto& most = f.failures.front();
+  const auto others = g.ready - std::min(g.ready, g.behind) + g.delayed;
+  if (most.messages * 2 < others || (most.messages == 1 && most.attempts < 2))
+    return std::nullopt;
+  auto says = counted(most.messages, "message") + " failed " + reason_of(most) + "; the first, " +
+              id_of(f, most.first) + ", " + counted(most.attempts, "time") + " of " +
+              std::to_string(g.policy.attempts_max) + ".";
+  if (most.next > f.now)
+    says += " It comes again at " + iso_time(most.next) + ".";
+  return finding{cause::fails,  std::move(says), trace(f, most.first),
+                 most.messages, most.first,      g.oldest};
+}
+
+found behind_key(const group_facts& f) {
+  const auto& g = f.state;
+  if (g.behind == 0 || g.behind < g.ready || !f.first)
+    return std::nullopt;
+  return finding{cause::behind_key,
+                 waits(g.behind) + " behind another of their key; the first that is not " +
+                     "settled is " + id_of(f, *f.first) + ".",
+                 trace(f, *f.first),
+                 g.behind,
+                 f.first,
+                 g.oldest};
+}
+
+found waits_for_time(const group_facts& f) {
+  const auto& g = f.state;
+  if (g.delayed == 0 || g.ready + g.leased > 0 || !f.next_delayed)
+    return std::nullopt;
+  return finding{cause::waits_for_time,
+                 waits(g.delayed) + " for a time of their own; the next one, " +
+                     id_of(f, *f.next_delayed) + ", is due at " + iso_time(f.delayed_until) + ".",
+                 trace(f, *f.next_delayed), g.delayed, f.next_delayed};
+}
+
+found held_back(const group_facts& f) {
+  if (f.passed.empty())
+    return std::nullopt;
+  std::string limits;
+  for (const auto& each : f.passed)
+    limits += (limits.empty() ? "" : ", ") + each;
+  return finding{cause::held_back,
+                 "Group " + f.state.group + " gets no new messages before less of it is stuck: " +
+                     limits + " is passed. " + waits(f.state.ready) + ".",
+                 command(f, "group describe", " " + f.state.group),
+                 f.state.ready,
+                 f.first,
+                 f.state.oldest};
+}
+
+std::string pace_text(const group_facts& f) {
+  const auto a_second = [](double rate) {
+    return std::to_string(static_cast<std::uint64_t>(rate + 0.5)) + " a second";
+  };
+  const auto& [coming, settled] = *f.pace;
+  const auto text = " " + a_second(settled) + " are settled and " + a_second(coming) + " come";
+  const auto faster = settled - coming;
+  if (faster < 0.5)
+    return text + ": more consumers are needed.";
+  const auto left = static_cast<double>(f.state.ready) / faster;
+  const auto end = f.now + milliseconds{static_cast<std::int64_t>(std::min(left, 1e8) * 1'000)};
+  return text + ": all is settled at " + iso_time(end) + ".";
+}
+
+found slow(const group_facts& f) {
+  const auto& g = f.state;
+  if (g.ready == 0 || (g.oldest != wall_time{} && f.now - g.oldest < fresh))
+    return std::nullopt;
+  return finding{cause::slow,
+                 waits(g.ready) + oldest(f) + "; " + counted(g.consumers, "consumer") +
+                     (g.consumers == 1 ? " is" : " are") + " at work." +
+                     (f.pace ? pace_text(f) : ""),
+                 command(f, "group describe", " " + g.group),
+                 g.ready,
+                 f.first,
+                 g.oldest};
+}
+
+finding nothing(const group_facts& f) {
+  const auto& g = f.state;
+  const auto left = g.ready + g.leased + g.delayed;
+  finding what{cause::nothing, left == 0 ? "Nothing is stuck: all is settled."
+                                         : "Nothing is stuck: " + counted(left, "message") +
+                                               (left == 1 ? " is" : " are") + " on the way."};
+  if (g.dead_held > 0) {
+    what.says += " " + counted(g.dead_held, "dead letter") +
+                 (g.dead_held == 1 ? " waits" : " wait") + " for a person.";
+    what.command = command(f, "dlq list", " --group " + g.group);
+  }
+  return what;
+}
+
+/// Digits do not make another reason: `timeout calling 10.0.0.7`.
+std::string shape_of(const std::string& reason) {
+  std::string shape;
+  for (const char c : reason) {
+    const bool is_digit = c >= '0' && c <= '9';
+    if (!is_digit || shape.empty() || shape.back() != '0')
+      shape += is_digit ? '0' : c;
+  }
+  return shape;
+}
+
+} // namespace
+
+finding diagnose(const group_facts& of) {
+  for (const auto look : {no_replicas, no_consumer, consumers_hold, fails, behind_key,
+                          waits_for_time, held_back, slow})
+    if (auto what = look(of))
+      return *std::move(what);
+  return nothing(of);
+}
+
+finding diagnose_leaderless(const std::string& topic, std::uint32_t partition,
+                            const std::string& why) {
+  return {cause::no_leader,
+          partition_text(topic, partition) + " has no leader now" +
+              (why.empty() ? "." : ": " + why + (why.ends_with('.') ? "" : ".")),
+          "waybill cluster status"};
+}
+
+std::vector<repeated_failure>
+failures_by_reason(const std::map<message_offset, attempts_state>& attempts) {
+  std::map<std::pair<failed_because, std::string>, repeated_failure> by_shape;
+  for (const auto& [offset, state] : attempts) {
+    if (state.failed == 0)
+      continue;
+    auto& same = by_shape[{state.why, shape_of(state.reason)}];
+    if (same.messages++ == 0)
+      same = {state.why, state.reason, 1, offset, state.failed, state.not_before};
+  }
+  std::vector<repeated_failure> all;
+  for (auto& [shape, each] : by_shape)
+    all.push_back(std::move(each));
+  std::ranges::stable_sort(all, std::greater{}, &repeated_failure::messages);
+  return all;
+}
+
+std::string_view to_string(finding::cause why) noexcept {
+  static constexpr std::array<std::string_view, 11> words{
+      "unknown",        "nothing",        "no-leader", "waits-for-replicas",
+      "no-consumer",    "consumers-hold", "fails",     "behind-key",
+      "waits-for-time", "held-back",      "slow"};
+  const auto number = static_cast<std::size_t>(why);
+  return number < words.size() ? words[number] : words.front();
+}
+
+} // namespace waybill

@@ -1,0 +1,70 @@
+#include "actors/rules/links/link_gathering.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace waybill {
+
+/// What is wrong with a frame, by its head alone.
+std::optional<std::string> link_gathering::refuse(const link_frame& head) const {
+  if (head.message == 0 && head.piece == 0 && head.lane == urgent_lane)
+    return std::nullopt; // a sign of life
+  const auto known = parts_.find(head.lane);
+  const auto there = known == parts_.end() ? 0 : known->second.bytes.size();
+  // Only the last piece of a message is smaller: so nobody can begin millions of small ones.
+  if (head.message == 0 || (there > 0 && head.message != known->second.announced) ||
+      head.piece != std::min<std::size_t>(piece_bytes_max, head.message - there))
+    return "what came is no frame of another node's";
+  if (there > 0)
+    return std::nullopt;
+  if (head.message > bounds_.message_bytes_max)
+    return "a message of " + std::to_string(head.message) + " bytes was announced, and " +
+           std::to_string(bounds_.message_bytes_max) + " are allowed (links.message-bytes-max)";
+  if (head.piece < head.message && gathered_ + head.message > bounds_.gathered_bytes_max)
+    return "messages of " + std::to_string(gathered_ + head.message) +
+           " bytes were begun and not ended, and " + std::to_string(bounds_.gathered_bytes_max) +
+           " are allowed (links.gathered-bytes-max)";
+  return std::nullopt;
+}
+
+std::optional<std::string> link_gathering::add(const link_frame& head, std::string_view piece,
+                                               const taker& take) {
+  if (head.message == 0)
+    return std::nullopt;
+  if (head.piece == head.message)
+    return take(piece);
+  const auto [at, is_new] = parts_.try_emplace(head.lane);
+  auto& all = at->second;
+  if (is_new) {
+    all.announced = head.message;
+    gathered_ += head.message;
+  }
+  // Memory for what is there, and not for what is said to come.
+  if (all.bytes.capacity() < head.message && all.bytes.size() >= head.message / 8)
+    all.bytes.reserve(head.message);
+  all.bytes += piece;
+  if (all.bytes.size() < head.message)
+    return std::nullopt;
+  const auto whole = std::move(all.bytes);
+  gathered_ -= head.message;
+  parts_.erase(at);
+  return take(whole);
+}
+
+link_gathering::outcome link_gathering::read(std::string_view bytes, const taker& take) {
+  outcome done;
+  while (bytes.size() - done.taken >= frame_head_bytes) {
+    const auto rest = bytes.substr(done.taken);
+    const auto head = decode_frame(rest);
+    done.why = refuse(head);
+    if (done.why || rest.size() < frame_head_bytes + head.piece)
+      return done;
+    done.taken += frame_head_bytes + head.piece;
+    done.why = add(head, rest.substr(frame_head_bytes, head.piece), take);
+    if (done.why)
+      return done;
+  }
+  return done;
+}
+
+} // namespace waybill

@@ -1,0 +1,160 @@
+// See adoption.hpp.
+#include "actors/rules/replication/adoption.hpp"
+
+#include "storage/model/entry.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+namespace waybill {
+
+namespace {
+
+using found_copy = std::pair<std::string, const stray_copy*>; ///< its node first
+
+auto amount_of(const found_copy& each) {
+  return std::tuple{each.second->last.written, each.second->last.index};
+}
+
+/// The node's own words for it, and its id: either is how people call it.
+bool is_called(const std::string& by, topic_id id, const std::string& name) {
+  return by == std::to_string(id.value) || (!name.empty() && by == name);
+}
+
+/// In a cluster as many as there were, or as are wished for, as far as nodes live; copies first.
+void fill_up(std::vector<std::string>& replicas, const std::vector<std::string>& live,
+             std::size_t wanted, std::size_t turn) {
+  for (std::size_t each = 0; each < live.size() && replicas.size() < wanted; ++each) {
+    const auto& next = live[(turn + each) % live.size()];
+    if (std::ranges::find(replicas, next) == replicas.end())
+      replicas.push_back(next);
+  }
+}
+
+adopted_partition plan_partition(const adoption_question& q, const stray_topic& topic,
+                                 const std::vector<found_copy>& copies, std::uint32_t number,
+                                 std::size_t wanted) {
+  adopted_partition plan{.number = number};
+  std::vector<found_copy> sound;
+  for (const auto& each : copies) {
+    plan.promised = std::max({plan.promised, each.second->promised, each.second->last.written});
+    if (each.second->damage.empty())
+      sound.push_back(each);
+  }
+  plan.found = static_cast<std::uint32_t>(sound.size());
+  // Whatever was confirmed is with so many of the replicas at the least.
+  const auto keepers = topic.is_local ? 1 : topic.min_in_sync;
+  plan.may_lack = topic.replicas == 0 || sound.size() + keepers <= topic.replicas;
+  if (sound.empty())
+    return plan;
+  const auto most = amount_of(*std::ranges::max_element(sound, {}, amount_of));
+  std::vector<found_copy> equal;
+  std::ranges::copy_if(sound, std::back_inserter(equal),
+                       [&](const found_copy& each) { return amount_of(each) == most; });
+  const auto& [node, copy] = equal[number % equal.size()];
+  plan.leader = node;
+  plan.copy = copy->copy;
+  plan.next_offset = copy->next_offset;
+  plan.replicas.push_back(node);
+  for (const auto& each : copies)
+    if (each.first != node)
+      plan.replicas.push_back(each.first);
+  if (q.is_clustered)
+    fill_up(plan.replicas, q.live, wanted, number);
+  return plan;
+}
+
+std::string hindrance(const adoption_question& q, const stray_topic& topic,
+                      const adopted_topic& plan) {
+  const auto id = std::to_string(plan.id.value);
+  if (plan.name.empty())
+    return "nobody knows its name: give it one with --as " + id + "=NAME";
+  if (!topic.is_known && q.names_in_use.contains(plan.name))
+    return "there is another topic \"" + plan.name +
+           "\" by now: give this one another name with "
+           "--as " +
+           (plan.was.empty() ? id : plan.was) + "=NAME";
+  if (std::ranges::none_of(plan.partitions, [](const auto& p) { return !p.leader.empty(); }))
+    return "none of its copies is sound";
+  return {};
+}
+
+} // namespace
+
+std::vector<adopted_topic> plan_adoption(const adoption_question& q, const adopt_wish& wish) {
+  std::map<topic_id, std::map<std::uint32_t, std::vector<found_copy>>> by_topic;
+  for (const auto& [node, copies] : q.copies)
+    for (const auto& each : copies)
+      by_topic[each.partition.topic][each.partition.number].emplace_back(node, &each);
+  std::vector<adopted_topic> all;
+  auto in_use = q;
+  for (const auto& [id, partitions] : by_topic) {
+    const auto found = q.topics.find(id);
+    auto topic = found == q.topics.end() ? stray_topic{} : found->second;
+    if (found == q.topics.end()) // nobody knows what it promised: two disks, if there were two
+      for (const auto& [number, copies] : partitions)
+        topic.min_in_sync = std::max(topic.min_in_sync, copies.size() > 1 ? 2u : 1u);
+    const auto is_meant = [&, id = id](const auto& by) { return is_called(by, id, topic.name); };
+    if (!wish.topics.empty() && std::ranges::none_of(wish.topics, is_meant))
+      continue;
+    adopted_topic plan{.id = id, .was = topic.name, .name = topic.name};
+    if (topic.was_deleted) {
+      plan.was_deleted = true;
+      all.push_back(std::move(plan));
+      continue;
+    }
+    for (const auto& [by, name] : wish.names)
+      if (is_meant(by) && !topic.is_known)
+        plan.name = name;
+    const auto wanted = std::max({topic.replicas, topic.min_in_sync, wish.replicas});
+    const auto count =
+        topic.is_known ? 0 : topic.partitions; // of a known one the others are served
+    for (std::uint32_t number = 0; number < std::max(count, partitions.rbegin()->first + 1);
+         ++number)
+      if (const auto copies = partitions.find(number); copies != partitions.end())
+        plan.partitions.push_back(plan_partition(q, topic, copies->second, number, wanted));
+      else if (!topic.is_known)
+        plan.partitions.push_back({.number = number, .may_lack = true});
+    plan.min_in_sync =
+        q.is_clustered ? std::max(topic.min_in_sync, std::min(wish.replicas, 2u)) : 1;
+    plan.hindrance = hindrance(in_use, topic, plan);
+    if (plan.hindrance.empty())
+      in_use.names_in_use.insert(plan.name);
+    all.push_back(std::move(plan));
+  }
+  return all;
+}
+
+std::uint64_t number_of(const std::vector<adopted_topic>& plan,
+                        const std::vector<std::string>& silent) {
+  std::string text;
+  const auto add = [&text](const auto& what) {
+    if constexpr (std::is_integral_v<std::remove_cvref_t<decltype(what)>>)
+      text += std::to_string(what);
+    else
+      text += what;
+    text += '\n'; // in no name
+  };
+  for (const auto& topic : plan) {
+    add(topic.id.value);
+    add(topic.name);
+    add(topic.hindrance);
+    add(topic.was_deleted);
+    for (const auto& each : topic.partitions) {
+      add(each.number);
+      add(each.copy.value);
+      add(each.next_offset.value);
+      add(each.found);
+      add(each.may_lack);
+      for (const auto& node : each.replicas)
+        add(node);
+    }
+  }
+  for (const auto& node : silent)
+    add(node);
+  return std::max<std::uint64_t>(hash_of(text).low, 1);
+}
+
+} // namespace waybill

@@ -1,0 +1,67 @@
+// See can_stop.hpp.
+#include "actors/rules/replication/can_stop.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::size_t told_max = 100;
+
+std::string left_of(const waits_without& each) {
+  if (each.is_alone)
+    return "it has no other replica";
+  if (each.others.empty())
+    return "no other replica is in sync";
+  std::string nodes;
+  for (const auto& other : each.others)
+    nodes += (nodes.empty() ? "" : ", ") + other;
+  return "in sync besides: " + nodes + "; it takes " + std::to_string(each.min_in_sync);
+}
+
+std::string begin_of(const std::string& node, std::span<const waits_without> waiting) {
+  const auto count = std::to_string(waiting.size());
+  const bool is_one = waiting.size() == 1;
+  if (std::ranges::all_of(waiting, &waits_without::is_alone))
+    return "Not without a break: node " + node + " has the only replica of " + count +
+           (is_one ? " partition.\nIt is" : " partitions.\nThey are") +
+           " away while the node is.\n";
+  return "Not now: without node " + node + ", " + count +
+         (is_one ? " partition confirms" : " partitions confirm") +
+         " nothing. Wait until their other replicas are in sync; `waybill cluster "
+         "status` says what is missing.\n";
+}
+
+} // namespace
+
+std::vector<waits_without> waiting_without(const std::string& node,
+                                           std::span<const replica_standing> all,
+                                           const std::set<std::string>& away) {
+  std::vector<waits_without> found;
+  for (const auto& each : all) {
+    if (std::ranges::find(each.in_sync, node) == each.in_sync.end())
+      continue;
+    waits_without left{each.partition, {}, each.min_in_sync, each.is_alone};
+    std::ranges::copy_if(
+        each.in_sync, std::back_inserter(left.others),
+        [&](const std::string& other) { return other != node && !away.contains(other); });
+    if (left.others.size() < each.min_in_sync)
+      found.push_back(std::move(left));
+  }
+  return found;
+}
+
+std::string to_text(const std::string& node, std::span<const waits_without> waiting) {
+  if (waiting.empty())
+    return "Node " + node + " can be stopped: every partition goes on without it.\n";
+  const auto count = waiting.size();
+  auto text = begin_of(node, waiting);
+  for (const auto& each : waiting.first(std::min(count, told_max)))
+    text += each.partition + " (" + left_of(each) + ")\n";
+  if (count > told_max)
+    text += "and " + std::to_string(count - told_max) + " more\n";
+  return text;
+}
+
+} // namespace waybill

@@ -1,0 +1,34 @@
+// See lost_record.hpp.
+#include "actors/rules/replication/lost_record.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace waybill {
+
+record_finding judge_record(const recorded_set::record& known, epoch leading,
+                            const recorded_set::record& found) {
+  if (found.current > leading)
+    return record_finding::superseded;
+  if (found.version < known.version || found.current < leading)
+    return record_finding::is_lost;
+  return record_finding::stands;
+}
+
+/// Of a member another copy may follow: what the one before it had promised is not known.
+bool may_write_back(const std::vector<replica_name>& members,
+                    const std::vector<std::uint64_t>& replicas,
+                    const std::vector<replica_name>& follow, std::size_t min_in_sync) {
+  std::set<std::uint64_t> others;
+  for (const auto& each : members)
+    if (!contains(follow, each))
+      others.insert(each.node);
+  if (others.empty())
+    return true; // nobody could have been elected
+  for (const auto node : replicas)
+    if (std::ranges::find(follow, node, &replica_name::node) == follow.end())
+      others.insert(node);
+  return others.size() < std::max<std::size_t>(min_in_sync, 1);
+}
+
+} // namespace waybill

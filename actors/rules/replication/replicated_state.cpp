@@ -1,0 +1,233 @@
+#include "actors/rules/replication/replicated_state.hpp"
+
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
+
+namespace waybill {
+
+namespace {
+
+/// What our own log holds was checked before it was written, and by its hash when it came or was
+/// read.
+template <class T>
+T must(result<T> value) {
+  WAYBILL_ASSERT(value);
+  return *std::move(value);
+}
+
+/// The dead letters of a record that the groups hold from now on: `buried` is what
+/// `delivery::apply` answered, in the order of the record.
+letter_changes letters_buried(partition_id partition, const delivery_record& record,
+                              const std::vector<std::pair<std::string, message_offset>>& buried) {
+  letter_changes letters;
+  auto next = buried.begin();
+  for (const auto& changes : record.groups)
+    for (const auto& dead : changes.dead) {
+      if (next == buried.end() || next->first != changes.group || next->second != dead.offset)
+        continue; // its message was settled before
+      letters.emplace_back(dead_letter_put{partition, changes.group, dead});
+      ++next;
+    }
+  return letters;
+}
+
+/// All that it holds.
+letter_changes letters_of_group(partition_id partition, const delivery& groups,
+                                const std::string& group) {
+  partition_snapshot state;
+  groups.snapshot(state);
+  letter_changes letters;
+  for (const auto& each : state.groups)
+    if (each.group == group)
+      for (const auto& [offset, died] : each.dead_letters)
+        letters.emplace_back(dead_letter_removed{partition, group, offset});
+  return letters;
+}
+
+letter_changes letters_removed(partition_id partition, const std::string& group,
+                               const std::vector<message_offset>& removed) {
+  letter_changes letters;
+  for (const auto offset : removed)
+    letters.emplace_back(dead_letter_removed{partition, group, offset});
+  return letters;
+}
+
+} // namespace
+
+replicated_state::replicated_state(const limits& bounds, const partition_snapshot& from,
+                                   milliseconds now)
+    : bounds_{bounds.partitions}, groups_{bounds.delivery, from}, senders_{bounds.producers, from},
+      keeper_{from}, at_{from.at}, next_offset_{from.next_offset}, last_stamp_{from.last_stamp},
+      confirmed_{from.confirmed}, has_sums_{from.has_sums}, epochs_{from.epochs}, checkpointed_at_{
+                                                                                      now} {}
+
+/// What an epoch wrote is named by epoch and index alone, also when its hash was dropped.
+void replicated_state::note_epoch(const entry& e) {
+  if (e.written <= at_.written)
+    return;
+  if (epochs_.size() == epochs_max)
+    epochs_.erase(epochs_.begin());
+  epochs_.push_back({e.written, e.index, e.first_offset});
+}
+
+/// Whoever began from a checkpoint knows the last stamp before it, and so marks the same entries.
+std::optional<books_mark> replicated_state::mark_before(const entry& e) const {
+  const auto window = [](wall_time stamp) { return stamp.time_since_epoch() / mark_interval; };
+  if (window(e.stamped) == window(last_stamp_))
+    return std::nullopt;
+  books_mark mark{at_,
+                  {{{},
+                    digest_of({confirmed_.count, has_sums_ ? confirmed_.sum : 0, next_offset_.value,
+                               groups_.group_count()})}}};
+  const auto groups = groups_.digests(has_sums_);
+  mark.parts.insert(mark.parts.end(), groups.begin(), groups.end());
+  return mark;
+}
+
+applied_entry replicated_state::apply(const entry& e, const own_entry& known, const moment& told) {
+  WAYBILL_ASSERT(e.index.value == at_.index.value + 1 && e.previous == at_.hash);
+  const moment now{told.steady, std::max(told.wall, e.stamped)}; // the log's time never falls
+  applied_entry result;
+  result.mark = mark_before(e);
+  note_epoch(e);
+  switch (e.kind) {
+  case entry_kind::epoch_start:
+    break;
+  case entry_kind::messages:
+    apply_messages(e, known, now, result);
+    break;
+  case entry_kind::delivery:
+    apply_delivery(e, known.proposal, now, result);
+    break;
+  case entry_kind::group:
+    apply_group(e, now, result);
+    break;
+  case entry_kind::producer:
+    senders_.apply(must(decode_producer_record(e.body.view())), e.stamped);
+    break;
+  case entry_kind::redrive:
+    apply_redrive(e, result);
+    break;
+  case entry_kind::retention:
+    groups_.apply(
+        result.record.emplace<retention_record>(must(decode_retention_record(e.body.view()))));
+    break;
+  case entry_kind::transfer:
+    apply_transfer(e, result);
+    break;
+  case entry_kind::history:
+    break; // for people alone
+  }
+  if (e.message_count > 0)
+    keeper_.arrived(e);
+  at_ = position_of(e);
+  next_offset_ = offsets_of(e).end;
+  last_stamp_ = e.stamped;
+  confirmed_ += tally_of(offsets_of(e));
+  bytes_since_checkpoint_ += entry_header_bytes + e.body.size();
+  return result;
+}
+
+void replicated_state::apply_messages(const entry& e, const own_entry& known, const moment& now,
+                                      applied_entry& into) {
+  const auto body = must(decode_publish_body(e.body.view()));
+  const batch_claim claim{body.producer, body.opened, body.number, body.previous,
+                          known.batch_hash ? *known.batch_hash : hash_as_sent(body)};
+  senders_.apply(claim, position_of(e), e.first_offset, e.message_count, e.stamped);
+  groups_.apply_messages(offsets_of(e), std::nullopt);
+  into.batch = e.body.slice(body.batch);
+  if (known.batch_hash && known.timed == 0)
+    return; // its session has counted them: it need not be read again
+  const auto plain = must(plain_batch(into.batch));
+  const auto times = must(times_of(plain.view(), e.first_offset, e.stamped));
+  if (times.empty())
+    return;
+  groups_.apply_times(times, now);
+  if (!waits_)
+    return;
+  for (const auto& [offset, each] : times)
+    if (each.not_before != wall_time{})
+      waits_->add(offset, each.not_before - e.stamped);
+  waits_->tidy(groups_.timed());
+}
+
+milliseconds replicated_state::longest_wait() {
+  if (!waits_) {
+    waits_.emplace();
+    for (const auto& [offset, each] : groups_.timed())
+      if (each.not_before != wall_time{})
+        waits_->add(offset, keeper_.age_at(each.not_before, offset));
+  }
+  return waits_->longest(groups_.timed());
+}
+
+void replicated_state::apply_delivery(const entry& e, proposal_number own, const moment& now,
+                                      applied_entry& into) {
+  const auto& record =
+      into.record.emplace<delivery_record>(must(decode_delivery_record(e.body.view())));
+  into.letters = letters_buried(e.partition, record, groups_.apply(record, own, now));
+}
+
+/// A group that goes takes its dead letters along: one that comes later under its name has none.
+void replicated_state::apply_group(const entry& e, const moment& now, applied_entry& into) {
+  const auto& record = into.record.emplace<group_record>(must(decode_group_record(e.body.view())));
+  if (record.action == group_action::remove) {
+    into.letters = letters_of_group(e.partition, groups_, record.group);
+    if (const auto* const transfers = groups_.transfers_of(record.group))
+      into.transfers = *transfers;
+  }
+  if (record.action == group_action::seek || record.action == group_action::purge)
+    into.before_seek = groups_.counts_of(record.group);
+  groups_.apply(record, now);
+}
+
+void replicated_state::apply_redrive(const entry& e, applied_entry& into) {
+  auto record = must(decode_redrive_record(e.body.view()));
+  into.letters = letters_removed(e.partition, record.group, groups_.apply(record));
+  if (e.message_count == 0)
+    return;
+  groups_.apply_messages(offsets_of(e), record.group);
+  into.batch = shared_bytes{std::move(record.batch)};
+}
+
+void replicated_state::apply_transfer(const entry& e, applied_entry& into) {
+  const auto& record =
+      into.record.emplace<transfer_record>(must(decode_transfer_record(e.body.view())));
+  if (const auto* const transfers = groups_.transfers_of(record.group))
+    if (const auto found = transfers->find(record.begun); found != transfers->end())
+      into.transfers.insert(*found);
+  into.letters = letters_removed(e.partition, record.group, groups_.apply(record, e.index));
+}
+
+partition_snapshot replicated_state::snapshot() const {
+  partition_snapshot state;
+  state.at = at_;
+  state.next_offset = next_offset_;
+  state.last_stamp = last_stamp_;
+  state.confirmed = confirmed_;
+  state.has_sums = has_sums_;
+  state.epochs = epochs_;
+  groups_.snapshot(state);
+  senders_.snapshot(state);
+  keeper_.snapshot(state);
+  return state;
+}
+
+std::optional<milliseconds> replicated_state::next_checkpoint() const {
+  if (bytes_since_checkpoint_ == 0)
+    return std::nullopt;
+  if (bytes_since_checkpoint_ >= bounds_.checkpoint_bytes)
+    return checkpointed_at_;
+  return checkpointed_at_ + bounds_.checkpoint_interval;
+}
+
+checkpoint replicated_state::make_checkpoint(milliseconds now) {
+  auto needed = groups_.needed();
+  keeper_.trim(needed.empty() ? next_offset_ : needed.front().first);
+  checkpointed_at_ = now;
+  bytes_since_checkpoint_ = 0;
+  return {snapshot(), std::move(needed)};
+}
+
+} // namespace waybill

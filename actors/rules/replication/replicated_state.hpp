@@ -1,0 +1,108 @@
+// What a partition's committed entries amount to: groups, producers, retention. The same on every
+// replica, and what its checkpoints hold. A leader and a follower keep one each, and apply entries
+// by the same call: a leader answers its clients by what that call says, a follower can lead at
+// once. Pure. Source: docs/design.md, section 4 ("Follower": applies only what is committed).
+#pragma once
+
+#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/producers.hpp"
+#include "actors/rules/delivery/retention.hpp"
+#include "actors/rules/delivery/timed_waits.hpp"
+#include "config/limits.hpp"
+#include "storage/model/entry.hpp"
+#include "storage/store.hpp"
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace waybill {
+
+using letter_changes = std::vector<letter_change>;
+
+/// What the leader that has appended an entry knows of it, so that nothing is read twice. Whoever
+/// does not know it comes to the same state.
+struct own_entry {
+  proposal_number proposal{};          ///< that its record was; 0: none of this leader's
+  std::optional<hash128> batch_hash{}; ///< by which a repeat is known; none: the batch is read
+  std::uint32_t timed = 0;             ///< messages in that batch that came with a time
+};
+
+/// What an entry was, and has changed.
+struct applied_entry {
+  std::variant<std::monostate, delivery_record, group_record, retention_record, transfer_record>
+      record{};
+  shared_bytes batch{}; ///< of its messages, as it came; inside the entry's body where it can be
+  letter_changes letters{}; ///< dead letters that come and go, for the store, in order
+  /// Those that it has ended or left in doubt, as they were.
+  std::map<log_index, transfer_state> transfers{};
+  /// Of the group that goes on from another place, or is purged; none: there is no such group.
+  std::optional<group_counts> before_seek{};
+  /// Of the state before this entry, where all replicas make one.
+  std::optional<books_mark> mark{};
+};
+
+class replicated_state {
+public:
+  static constexpr std::size_t epochs_max = 1'000; ///< that are remembered, the newest
+
+  replicated_state(const limits& bounds, const partition_snapshot& from, milliseconds now);
+
+  /// The next committed entry. @pre it follows `at()`, and its hash was checked
+  applied_entry apply(const entry& e, const own_entry& known, const moment& now);
+
+  /// The last entry applied.
+  [[nodiscard]] const log_position& at() const noexcept { return at_; }
+  /// After the last message applied.
+  [[nodiscard]] message_offset next_offset() const noexcept { return next_offset_; }
+  /// Where each epoch began to write, the newest `epochs_max`.
+  [[nodiscard]] const std::vector<epoch_begin>& epochs() const noexcept { return epochs_; }
+  /// Messages committed since the partition began.
+  [[nodiscard]] std::uint64_t confirmed() const noexcept { return confirmed_.count; }
+
+  /// For what a leader asks, and for its half of them: what is replicated changes by `apply` alone.
+  [[nodiscard]] delivery& groups() noexcept { return groups_; }
+  [[nodiscard]] const delivery& groups() const noexcept { return groups_; }
+  [[nodiscard]] producers& senders() noexcept { return senders_; }
+  [[nodiscard]] retention& keeper() noexcept { return keeper_; }
+
+  /// So old a message will be when the time comes that it waits for, the most of those that wait.
+  /// The first question looks at all of them.
+  [[nodiscard]] milliseconds longest_wait();
+
+  [[nodiscard]] partition_snapshot snapshot() const;
+  /// When a checkpoint is due, perhaps long since; none: the last one says it all.
+  [[nodiscard]] std::optional<milliseconds> next_checkpoint() const;
+  /// With which offsets some group may still need.
+  [[nodiscard]] checkpoint make_checkpoint(milliseconds now);
+
+private:
+  void note_epoch(const entry& e);
+  [[nodiscard]] std::optional<books_mark> mark_before(const entry& e) const;
+  void apply_messages(const entry& e, const own_entry& known, const moment& now,
+                      applied_entry& into);
+  void apply_delivery(const entry& e, proposal_number own, const moment& now, applied_entry& into);
+  void apply_group(const entry& e, const moment& now, applied_entry& into);
+  void apply_redrive(const entry& e, applied_entry& into);
+  void apply_transfer(const entry& e, applied_entry& into);
+
+  partition_limits bounds_;
+  delivery groups_;
+  producers senders_;
+  retention keeper_;
+  std::optional<timed_waits> waits_; ///< none: nobody has asked yet
+  log_position at_;
+  message_offset next_offset_;
+  wall_time last_stamp_{};
+  tally confirmed_;
+  bool has_sums_ = true;
+  std::vector<epoch_begin> epochs_;
+  milliseconds checkpointed_at_;
+  std::uint64_t bytes_since_checkpoint_ = 0;
+};
+
+} // namespace waybill
