@@ -1,12 +1,12 @@
-// What lets a shell complete a program's commands, options and their values.
+// Writes the scripts with which a shell completes a program's commands, options and their values.
 #pragma once
 
 #include "apps/manual/description.hpp"
 
 namespace waybill::manual {
 
-/// Whether a command has a place for the name of a topic or of a group: the program is asked for
-/// them then (apps/waybill/known_names.hpp).
+/// Whether a command takes the name of a topic or of a group. The shell then asks the program for
+/// those names (apps/waybill/known_names.hpp).
 [[nodiscard]] bool completes_names(const described_command& command);
 /// To be sourced by bash, alone or by the package bash-completion.
 [[nodiscard]] std::string bash_completion(const described_program& program);

@@ -26,8 +26,8 @@ _{}_table() {
   case $command in
 )";
 
-/// Only for who has names of topics and groups to complete. A line's words are not `COMP_WORDS`: an
-/// address has a colon, at which bash divides them.
+/// Only for programs that complete names of topics and groups. A line's words are not `COMP_WORDS`,
+/// since bash splits an address at its colon.
 constexpr const char* names_helper = R"bash(
 # The node is asked, with all that stands on the line before the word.
 _{}_names() {
@@ -37,8 +37,8 @@ _{}_names() {
 }
 )bash";
 
-/// bash makes words of their own of `=` and `:`. `--key=value` is three, and the option the one
-/// before.
+/// bash makes separate words of `=` and `:`. So `--key=value` is three words, and the option stands
+/// before the `=`.
 constexpr const char* beginning = R"(  esac
 }
 
@@ -95,7 +95,7 @@ std::string with_name(std::string text, const std::string& name) {
   return text;
 }
 
-/// Every command, the program itself first.
+/// Visits every command, the program itself first.
 void visit(const described_command& command,
            const std::function<void(const described_command&)>& what) {
   what(command);
@@ -120,7 +120,7 @@ std::vector<const described_option*> options_of(const described_command& command
   return all;
 }
 
-/// How its value is completed; empty: nothing is known of it.
+/// How the option's value is completed; empty: nothing is known of the value.
 std::string action(const described_option& option, const std::string& function) {
   if (!option.choices.empty())
     return function + "_words '" + joined(option.choices, " ") + "'";
@@ -178,7 +178,8 @@ std::string row_of_table(const described_program& program, const described_comma
   return text + "      ;;\n";
 }
 
-/// A `case` for each option whose value can be completed; those of the program go with any command.
+/// A `case` for each option whose value can be completed. The program's own options go with any
+/// command.
 std::string values_of(const described_program& program, const described_command& command) {
   const auto before =
       &command == &program.command ? command.name + "*' " : "'" + command.name + " ";

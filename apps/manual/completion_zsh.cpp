@@ -24,7 +24,7 @@ std::string quoted(std::string_view text, std::string_view special) {
   return result;
 }
 
-/// `line_before`: all words before the one that is completed, which nested functions do not have.
+/// `line_before` holds all words before the one being completed: nested functions do not have them.
 constexpr const char* zsh_names_helper = R"zsh(
 _waybill_names() {
   local -a names
@@ -53,7 +53,7 @@ std::string argument(const described_option& option) {
          quoted(option.names.front(), "\\:") + ":" + action(option);
 }
 
-/// `'(--help -h)--help[What it does]:VALUE:action'`, for each of its names.
+/// `'(--help -h)--help[What it does]:VALUE:action'`, for each name of the option.
 std::vector<std::string> option_words(const described_option& option, value_form form) {
   const auto before = option.repeatable ? "*" : "(" + joined(option.names, " ") + ")";
   std::vector<std::string> words;
@@ -79,7 +79,7 @@ std::string last_word(const described_command& command) {
   return command.name.substr(command.name.rfind(' ') + 1);
 }
 
-/// Options that a command has are not told again where those of the program follow.
+/// The command's options, then those of the program that the command does not have itself.
 std::string arguments(const described_program& program, const described_command& command) {
   std::string text;
   std::vector<std::string> told;

@@ -10,7 +10,7 @@ namespace waybill::manual {
 
 namespace {
 
-/// An option may be both: a word in its place, and one behind its name.
+/// An option may have both forms: a positional argument, and a value behind the option's name.
 enum class as : std::uint8_t { argument, option };
 
 std::vector<std::string> names_of(const CLI::Option& option, as what) {
@@ -76,7 +76,7 @@ described_program describe_waybill() {
   CLI::App app{cli::summary, "waybill"};
   cli::add_all_commands(app, c);
   auto command = describe(app, "waybill");
-  // Its name is told beside it, and a page's name has no full stop.
+  // The command's name is shown beside this text, and a page's name has no full stop.
   command.says = command.says.substr(command.says.find(": ") + 2);
   command.says.pop_back();
   return {std::move(command), WAYBILL_VERSION, "1", {}, value_form::next_word};

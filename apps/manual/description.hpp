@@ -1,5 +1,5 @@
-// What a program's own tables say of it: its commands and options. Manual pages and completion are
-// written from this, whatever the tables are.
+// A program's commands and options, as its own tables describe them. Manual pages and completion
+// are written from this description, whatever the tables look like.
 #pragma once
 
 #include <string>
@@ -7,17 +7,17 @@
 
 namespace waybill::manual {
 
-/// What a value is, as far as a shell can help with it.
+/// The kind of a value, as far as a shell can help to complete it.
 enum class value_kind : std::uint8_t { none, text, file, directory, command, topic, group };
 
 struct described_option {
   std::vector<std::string> names; ///< `--help`, `-h`, the longest first; of an argument: `TOPIC`
-  std::string value;              ///< what stands for its value: `FILE`; empty: it has none
+  std::string value;              ///< the value's placeholder: `FILE`; empty: no value
   value_kind kind = value_kind::none;
-  std::vector<std::string> choices; ///< all its values, where these are a few words
+  std::vector<std::string> choices; ///< all values, where these are a few words
   std::string says;
-  std::vector<std::string> facts; ///< its default, what it goes with: a few words each
-  std::string environment;        ///< the variable that stands in for it; empty: none
+  std::vector<std::string> facts; ///< the default, related options: a few words each
+  std::string environment;        ///< the variable that replaces the option; empty: none
   bool required = false;
   bool repeatable = false;
 };
@@ -29,7 +29,7 @@ struct described_group {
 };
 
 struct described_command {
-  std::string name; ///< all of it: `waybill topic create`
+  std::string name; ///< the full name: `waybill topic create`
   std::string says; ///< one line
   std::string more; ///< paragraphs, examples and exit statuses, as the help has them below
   std::vector<described_option> arguments;
@@ -37,11 +37,12 @@ struct described_command {
   std::vector<described_command> commands;
 };
 
-/// A value follows its option as a word of its own, or behind `=`; or behind `=` alone.
+/// `next_word`: a value follows its option as a separate word, or behind `=`. `joined`: only behind
+/// `=`.
 enum class value_form : std::uint8_t { next_word, joined };
 
 struct described_program {
-  described_command command; ///< its options are those of all of its commands too
+  described_command command; ///< its options also apply to all of its commands
   std::string version;
   std::string section;  ///< of the manual
   std::string synopsis; ///< of the whole program, where it is not made from `command`

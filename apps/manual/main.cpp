@@ -1,5 +1,6 @@
-// Writes what is installed beside the programs, out of their own tables of options: manual pages,
-// completion for shells, and the configuration of an installed node. Run by the build.
+// Writes the files that are installed beside the programs: manual pages, shell completion, and the
+// configuration of an installed node. The build runs this program, which reads the programs' own
+// tables of options.
 #include "apps/manual/completion.hpp"
 #include "apps/manual/pages.hpp"
 #include "config/node_config.hpp"
@@ -12,7 +13,7 @@ namespace {
 
 using namespace waybill;
 
-/// Where the service's unit lets a node write.
+/// The directory in which the service's unit lets a node write.
 constexpr const char* installed_data = "/var/lib/waybill";
 
 void write(const std::filesystem::path& file, const std::string& text) {
@@ -31,7 +32,7 @@ std::string installed_config() {
 }
 
 void write_all(const std::filesystem::path& to) {
-  // Pages of commands that are gone go too.
+  // Also removes the pages of commands that no longer exist.
   for (const auto* folder : {"man", "bash", "zsh"})
     std::filesystem::remove_all(to / folder);
   for (const auto& program : {manual::describe_waybill(), manual::describe_waybilld()}) {
@@ -41,7 +42,7 @@ void write_all(const std::filesystem::path& to) {
     write(to / "bash" / program.command.name, manual::bash_completion(program));
     write(to / "zsh" / ("_" + program.command.name), manual::zsh_completion(program));
   }
-  write(to / "waybilld.ini", installed_config()); // the last: the build looks at its time
+  write(to / "waybilld.ini", installed_config()); // last: the build checks this file's time
 }
 
 } // namespace

@@ -1,4 +1,4 @@
-// See pages.hpp.
+// Lays out the manual pages of a program and of its commands.
 #include "apps/manual/pages.hpp"
 
 #include "apps/manual/troff.hpp"
@@ -36,7 +36,8 @@ std::string headline(const described_option& option, value_form form) {
   return text;
 }
 
-/// The facts in brackets behind the sentence, or, where they are sentences, below it.
+/// An option's facts stand in brackets behind its sentence. Facts that are sentences stand below
+/// it.
 void write_option(man_page& to, const described_option& option, value_form form) {
   auto facts = option.facts;
   if (form == value_form::joined)
@@ -87,7 +88,7 @@ void write_examples(man_page& to, const std::vector<std::string>& examples) {
   to.verbatim(examples);
 }
 
-/// A command of a command: a part of its page.
+/// Writes a subcommand as a part of its command's page.
 void write_part(man_page& to, const described_command& command, value_form form) {
   to.subheading(command.name);
   to.line(synopsis(command));
@@ -170,7 +171,7 @@ std::string command_page(const described_program& program, const described_comma
   write_options(to, command, program.form);
   to.heading("OPTIONS OF ALL COMMANDS");
   for (const auto& each : program.command.groups.front().options)
-    if (each.names.front() != "--help") // every command has it, and has told of it
+    if (each.names.front() != "--help") // every command has --help, and it is described already
       write_option(to, each, program.form);
   to.heading("EXIT STATUS");
   to.paragraph(words.exit_status.empty() ? read_prose(program.command.more).exit_status

@@ -6,10 +6,10 @@
 namespace waybill::manual {
 
 struct page {
-  std::string name; ///< of its file, without the section: `waybill-topic`
+  std::string name; ///< the file's name without the section: `waybill-topic`
   std::string text;
 };
-/// One for the program, and one for each of its commands.
+/// One page for the program, and one for each of its commands.
 [[nodiscard]] std::vector<page> pages(const described_program& program);
 
 } // namespace waybill::manual

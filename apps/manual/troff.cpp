@@ -1,4 +1,4 @@
-// See troff.hpp.
+// Escapes text for troff, writes the man macros, and takes help texts apart.
 #include "apps/manual/troff.hpp"
 
 #include <algorithm>
@@ -23,7 +23,7 @@ std::uint32_t take_letter(std::string_view& text) {
   return letter;
 }
 
-/// What stands between two `` ` `` in the face of what is typed, all else escaped.
+/// Sets text between two `` ` `` in the typeface for typed text, and escapes all else.
 std::string with_typed(std::string_view text) {
   std::string result;
   while (true) {
@@ -36,7 +36,7 @@ std::string with_typed(std::string_view text) {
   }
 }
 
-/// A line that begins with a sign that troff takes for a request says first that it is text.
+/// Marks a line as text if troff would take its first character for a request.
 std::string as_text(std::string formatted) {
   if (formatted.starts_with('.') || formatted.starts_with('\'') || formatted.starts_with("\\(aq"))
     formatted.insert(0, "\\&");
@@ -88,7 +88,7 @@ man_page::man_page(const std::string& name, const std::string& section,
                          [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
   text_ = ".\\\" Written by the build, from the same text as --help.\n.TH " + escaped(title) + " " +
           section + " \"\" \"Waybill " + version + "\" \"Waybill\"\n" +
-          // No hyphenation, and no stretched lines: both come between people and what they copy.
+          // No hyphenation and no stretched lines: both spoil text that people copy.
           ".nh\n.ad l\n";
 }
 

@@ -1,5 +1,5 @@
-// Writes a manual page in troff's man macros (groff_man(7)): all that has a meaning to troff is
-// escaped, so that a page shows the text that it was given.
+// Writes a manual page in troff's man macros (groff_man(7)). Everything that has a meaning to troff
+// is escaped, so a page shows the text that it was given.
 #pragma once
 
 #include <string>
@@ -8,11 +8,11 @@
 
 namespace waybill::manual {
 
-/// For a line of text: letters that troff would take for something else, escaped.
+/// Escapes the characters in a line of text that troff would take for something else.
 [[nodiscard]] std::string escaped(std::string_view text);
-/// In the page's face for what is typed as it stands.
+/// In the typeface for text that is typed as it stands.
 [[nodiscard]] std::string bold(std::string_view text);
-/// In the page's face for what something else is put in the place of.
+/// In the typeface for placeholders.
 [[nodiscard]] std::string italic(std::string_view text);
 
 class man_page {
@@ -24,11 +24,11 @@ public:
   /// `formatted` is troff already, one line.
   void line(const std::string& formatted);
   void line_break();
-  /// A new paragraph; what stands between `` ` `` is shown as it is typed.
+  /// A new paragraph. Text between `` ` `` is shown as typed text.
   void paragraph(std::string_view text);
-  /// Lines that keep their spaces and ends.
+  /// Lines that keep their spaces and line breaks.
   void verbatim(const std::vector<std::string>& lines);
-  /// What `formatted` names, and below it, indented, what `text` and `more` say of it.
+  /// A list item: the heading `formatted`, and indented below it `text` and `more`.
   void item(const std::string& formatted, std::string_view text,
             const std::vector<std::string>& more = {});
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
@@ -37,11 +37,11 @@ private:
   std::string text_;
 };
 
-/// A text of the help, taken apart: paragraphs and lines that are indented, in their order;
-/// examples; what the exit statuses mean.
+/// A help text, taken apart: paragraphs and indented lines in their order, examples, and the
+/// meanings of the exit statuses.
 struct prose {
   struct piece {
-    std::string paragraph;          ///< empty: the lines count
+    std::string paragraph;          ///< empty: `lines` holds the content
     std::vector<std::string> lines; ///< their indentation taken off
   };
   std::vector<piece> pieces;

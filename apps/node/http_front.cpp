@@ -1,4 +1,4 @@
-// See http_front.hpp.
+// Answers a node's HTTP requests for health and metrics, and watches the servers that do so.
 #include "apps/node/http_front.hpp"
 
 #include "actors/figures/metrics_page.hpp"
@@ -19,12 +19,12 @@ namespace waybill {
 
 namespace {
 
-/// As long as the service manager waits that a package sets up: a slow disk is no hang.
+/// As long as the package's service manager waits: a slow disk is no hang.
 constexpr milliseconds node_patience{30'000};
-/// A stop waits for a look that is under way, and what serves HTTP waits for no disk.
+/// A stop waits for a running check, and the HTTP server never waits for a disk.
 constexpr milliseconds http_patience{3'000};
 constexpr milliseconds survey_patience{5'000};
-/// What leaders tell is no younger: who asks more often gets the same page.
+/// The leaders' figures are no fresher than this, so more frequent requests get the same page.
 constexpr milliseconds page_lasts{1'000};
 
 using http::answer;
@@ -45,7 +45,7 @@ answer metrics_answer(shared_bytes page, text_form form) {
               : "text/plain; version=0.0.4; charset=utf-8"};
 }
 
-/// A name has no letter that an address would have to escape.
+/// A name has no character that a URL would have to escape.
 answer partitions_of(const figures_board& figures, const http::request& what) {
   constexpr std::string_view key = "topic=";
   const std::string_view query = what.query;
@@ -88,7 +88,7 @@ private:
 
 } // namespace
 
-/// Shared with the servers' threads, which may outlive all else if they hang.
+/// Shared with the servers' threads, which may outlive everything else if they hang.
 struct front_state : std::enable_shared_from_this<front_state> {
   enum class phase : std::uint8_t { opening, recovering, serving, stopping };
 
@@ -100,14 +100,14 @@ struct front_state : std::enable_shared_from_this<front_state> {
                near_limit{config.bounds().http.metrics_topics_max}} {}
 
   const std::shared_ptr<figures_board> figures;
-  std::mutex guard; ///< of the next five
+  std::mutex guard; ///< guards the next five
   phase now = phase::opening;
-  std::string trouble; ///< what the last look found; empty: all is well
+  std::string trouble; ///< the last check's finding; empty: all is well
   caf::actor_system* system = nullptr;
   context_ptr node;
-  std::vector<answerer> asking; ///< whether the node can be stopped
+  std::vector<answerer> asking; ///< requests that ask whether the node can be stopped
 
-  std::mutex serving; ///< of the next four; taken before `guard`
+  std::mutex serving; ///< guards the next four; taken before `guard`
   pages metrics;
   limit_gauge connections, topics;
   std::map<std::string, std::uint64_t> open; ///< connections, by the setting that has the address
@@ -138,7 +138,7 @@ struct front_state : std::enable_shared_from_this<front_state> {
     return "The node is stopping.\n";
   }
 
-  /// Neither disks nor other nodes have a say: to start the node again mends none of them.
+  /// Disks and other nodes do not count here: restarting this node mends neither.
   answer live() {
     const std::lock_guard lock{guard};
     return trouble.empty() ? text(200, standing()) : text(503, "Not well: " + trouble + ".\n");
@@ -149,7 +149,7 @@ struct front_state : std::enable_shared_from_this<front_state> {
     return text(now == phase::serving ? 200 : 503, standing());
   }
 
-  /// Who asks while somebody is being answered gets the same answer.
+  /// A request that arrives while another is being answered gets the same answer.
   void can_stop(const answerer& then) {
     std::unique_lock lock{guard};
     if (now != phase::serving) {
@@ -181,7 +181,7 @@ struct front_state : std::enable_shared_from_this<front_state> {
     return metrics.get(form);
   }
 
-  /// Each server has the whole limit: who fills the one keeps no probe from the other.
+  /// Each server has the whole limit, so clients that fill one server keep no probe from the other.
   void count_connections(const std::string& key, std::uint64_t now_open) {
     const std::lock_guard lock{serving};
     open[key] = now_open;
@@ -199,10 +199,10 @@ struct http_front::impl {
   std::shared_ptr<front_state> state;
   std::vector<std::unique_ptr<http::http_server>> servers;
   std::unique_ptr<watchdog> watching{};
-  std::unique_ptr<standing_alarm> silent{}; ///< the watchdog's
-  bool hung = false;                        ///< likewise: when it looked last
+  std::unique_ptr<standing_alarm> silent{}; ///< used by the watchdog
+  bool hung = false;                        ///< likewise: the result of its last check
 
-  /// That the server hangs is told, and nothing else: who looks at a node must not end it.
+  /// A hanging HTTP server is only reported: a client that monitors a node must not end it.
   result<void> look(const std::function<result<void>(milliseconds)>& answers) {
     const auto found = answers(node_patience);
     {
@@ -211,7 +211,7 @@ struct http_front::impl {
     }
     const bool hangs = !std::ranges::all_of(
         servers, [](const auto& each) { return each->answers(http_patience); });
-    const bool hangs_still = std::exchange(hung, hangs) && hangs; // once may be a busy machine
+    const bool hangs_still = std::exchange(hung, hangs) && hangs; // once may just be a busy machine
     if (hangs_still && !silent->is_raised())
       silent->raise("health and metrics are not served any more: what serves HTTP has not answered "
                     "twice in a row");
@@ -312,7 +312,7 @@ void http_front::serves(std::function<result<void>(milliseconds)> answers,
       look_every,
       [i = impl_.get(), answers = std::move(answers)](milliseconds) { return i->look(answers); },
       [] {},
-      [](const std::string&) {}}); // whoever asks is told; the daemon has a watchdog of its own
+      [](const std::string&) {}}); // requests get the finding; the daemon has its own watchdog
 }
 
 void http_front::stops() {

@@ -1,6 +1,6 @@
-// What a node tells over HTTP: whether it lives, serves, and may be stopped; and its metrics. It is
-// there before the store is opened, so that a long recovery shows, and nothing else of the node
-// waits for it.
+// A node's HTTP answers: whether the node lives, serves and may be stopped, and its metrics. The
+// front starts before the store is opened, so that a long recovery shows. Nothing else in the node
+// waits for the front.
 #pragma once
 
 #include "actors/context.hpp"
@@ -13,8 +13,8 @@ namespace waybill {
 
 class http_front {
 public:
-  /// @returns null where nothing is to be served, and where the port is taken that nobody asked
-  ///   for: the log says so
+  /// @returns null if nothing is to be served, or if a port that nobody asked for is taken; the log
+  ///   says so
   /// @errors `bad_argument`: `http.listen` or `http.probe-listen` cannot be listened on
   [[nodiscard]] static result<std::unique_ptr<http_front>>
   start(const node_config& config, std::shared_ptr<figures_board> figures,
@@ -23,14 +23,14 @@ public:
   http_front(const http_front&) = delete;
   http_front& operator=(const http_front&) = delete;
 
-  /// The store is open, and partitions get their leaders. Both outlive `stops`.
+  /// The store is open, and partitions get their leaders. Both arguments outlive `stops`.
   void recovers(caf::actor_system& system, context_ptr node);
-  /// Clients are served. @param answers as `node::answers`; called now and then until `stops`
-  /// returns
+  /// Clients are served.
+  /// @param answers as `node::answers`; called now and then until `stops` returns
   void serves(std::function<result<void>(milliseconds)> answers,
               milliseconds look_every = milliseconds{30'000});
-  /// Before anything of the node ends. Answers go on until this object ends. Waits for `answers`,
-  /// if that is under way, and for what serves HTTP no more than a moment.
+  /// Call before any part of the node ends. HTTP answers go on until this object ends. Waits for a
+  /// running call of `answers`, and no more than a moment for the HTTP server.
   void stops();
 
 private:

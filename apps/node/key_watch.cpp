@@ -1,4 +1,4 @@
-// See key_watch.hpp.
+// Loads, makes and checks a node's certificates, and raises the alarms about them.
 #include "apps/node/key_watch.hpp"
 
 #include "actors/rules/alarms/certificate_ends.hpp"
@@ -22,7 +22,7 @@ bool faces_other_machines(const node_settings& of) {
   return !of.net.listen.is_loopback() || (is_in_cluster(of) && !of.node.actor_listen.is_loopback());
 }
 
-/// All by which a client may dial this machine, as far as it knows them itself.
+/// All names by which a client may dial this machine, as far as the machine knows them.
 std::vector<std::string> own_names(const node_settings& of) {
   std::set<std::string> further{"localhost", of.net.listen.host};
   std::array<char, NI_MAXHOST> text{};
@@ -44,7 +44,7 @@ std::vector<std::string> own_names(const node_settings& of) {
   return names;
 }
 
-/// The one that lies there, or a new one.
+/// The CA in `folder`, or a new one.
 result<tls::key_pair> own_authority(const std::filesystem::path& folder, const std::string& node) {
   const auto chain = tls::read_public_file(folder / "ca.crt");
   if (chain || chain.error().code != ec::not_found) {
@@ -52,9 +52,9 @@ result<tls::key_pair> own_authority(const std::filesystem::path& folder, const s
     return chain && key ? result<tls::key_pair>{{*chain, *key}} : (chain ? key : chain).error();
   }
   auto made = tls::make_authority("Waybill node " + node, tls::from_now(tls::authority_lasts));
-  std::error_code ignored; // writing says what is wrong
+  std::error_code ignored; // the write reports any fault
   std::filesystem::create_directories(folder, ignored);
-  // The key first: a certificate that is there has its key.
+  // The key is written first, so a certificate on disk always has its key.
   auto done =
       made ? tls::write_file(folder / "ca.key", made->key, tls::readers::owner) : made.error();
   if (done)
@@ -62,7 +62,7 @@ result<tls::key_pair> own_authority(const std::filesystem::path& folder, const s
   return done ? made : done.error();
 }
 
-/// What speaks against new keys taking the place of those in use.
+/// Why the new keys must not replace those in use.
 std::optional<std::string> objection_to(const tls::node_keys& next, const tls::node_keys& in_use,
                                         wall_time now) {
   if ((in_use.for_nodes && !next.for_nodes) || (in_use.for_clients && !next.for_clients))
@@ -82,7 +82,7 @@ std::optional<std::string> objection_to(const tls::node_keys& next, const tls::n
 result<std::unique_ptr<key_watch>> key_watch::open(const node_settings& settings) {
   std::unique_ptr<key_watch> made{new key_watch{settings}};
   const auto loaded = made->load(tls::time_now());
-  if (settings.net.allow_insecure) // it does without, and the first look raises the alarm
+  if (settings.net.allow_insecure) // the node runs without keys; the first look raises the alarm
     return made;
   if (!loaded)
     return failure{ec::bad_argument,
@@ -109,7 +109,7 @@ result<void> key_watch::make_own_if_needed() {
   const auto authority = own_authority(settings_.node.data_dir / "tls", settings_.node.id);
   if (!authority)
     return authority.error();
-  // Anew with each start, for the machine may have other addresses by then.
+  // Issued anew at each start, since the machine may have other addresses by then.
   const auto own =
       tls::issue(*authority, own_names(settings_), tls::from_now(tls::certificate_lasts));
   if (!own)

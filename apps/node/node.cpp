@@ -1,3 +1,4 @@
+// Starts, checks and stops a whole node: store, actors and servers.
 #include "apps/node/node.hpp"
 
 #include "actors/extension_board.hpp"
@@ -38,7 +39,7 @@ store_options options_of(const node_config& config, const node_options& options)
   result.tables_bytes_max = bounds.tables_bytes_max;
   result.empty_below_percent = bounds.empty_below_percent;
   result.history_bytes = bounds.history_bytes;
-  result.history_free_min = bounds.disk_free_min / 2 * 3; // before anybody is told, or refused
+  result.history_free_min = bounds.disk_free_min / 2 * 3; // before any alarm or refusal
   result.env = options.env;
   result.disk_free = options.disk_free;
   result.log = [log = options.log](const std::string& line) { log(log_level::info, line); };
@@ -60,7 +61,8 @@ std::optional<cluster_place> place_of(const node_settings& from, const node_cont
   return place;
 }
 
-/// Other nodes look its name up for themselves, and find another address than it has listened at.
+/// Other nodes resolve this node's name themselves. They would find another address than the one it
+/// listens at.
 result<void> look_at_door(const node_settings& from) {
   const auto& own = from.node.actor_listen;
   const auto servers = parse_server_list(from.coordinator.servers);
@@ -78,7 +80,8 @@ result<void> look_at_door(const node_settings& from) {
                      "address at which the other nodes reach this one"};
 }
 
-/// What a node cannot serve without. Not the storage readers: a long walk of theirs is no hang.
+/// The actors that a node cannot serve without. The storage readers are left out: a long walk of
+/// theirs is no hang.
 constexpr std::array<std::pair<caf::atom_value, std::string_view>, 5> needed{{
     {role::storage_writer, "the storage writer"},
     {role::coordinator, "the coordinator"},
@@ -109,14 +112,14 @@ struct node::impl {
   node_config& config;
   node_options options;
   context_ptr context;
-  std::unique_ptr<security> closed; ///< links ask it as long as there are actors
+  std::unique_ptr<security> closed; ///< links use it as long as there are actors
   std::unique_ptr<caf::actor_system> system;
   alarm_log_actor alarm_log;
   node_supervisor_actor root;
-  caf::actor watcher; ///< held: an actor that nobody can reach is taken away, and tells nothing
+  caf::actor watcher; ///< held: an unreachable actor is removed, and then reports nothing
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
-  std::unique_ptr<http_front> front;      ///< null: nothing is told over HTTP
-  std::optional<limit_gauge> connections; ///< looked at by the server's thread
+  std::unique_ptr<http_front> front;      ///< null: nothing is served over HTTP
+  std::optional<limit_gauge> connections; ///< read by the server's thread
   std::unique_ptr<rpc::rpc_server> server;
 
   std::mutex guard;
@@ -166,7 +169,7 @@ struct node::impl {
                                          [this](const caf::error& reason) { root_ended(reason); });
     caf::scoped_actor asker{*system};
     result<void> outcome;
-    // Without a time-out: recovery takes as long as there is to recover; a root that fails answers.
+    // No time-out: recovery takes as long as it must, and a root that fails still answers.
     asker->request(root, caf::infinite, atom::open_v)
         .receive([](done) {}, [&](const caf::error& error) { outcome = to_failure(error); });
     if (!outcome)
@@ -179,7 +182,7 @@ struct node::impl {
     return {};
   }
 
-  /// For whoever has no other way to notice that it has ended.
+  /// For callers that have no other way to notice that the node has ended.
   result<void> well(milliseconds patience) {
     {
       const std::lock_guard lock{guard};
@@ -189,8 +192,8 @@ struct node::impl {
     return answers(patience);
   }
 
-  /// A start that must fail leaves no new data directory behind. Where there is one, the sentence
-  /// about who holds it says more than one about the port.
+  /// A start that must fail leaves no new data directory behind. If the directory exists, the error
+  /// about its holder says more than an error about the port.
   [[nodiscard]] result<void> look_at_port() const {
     const auto& settings = config.values();
     std::error_code unknown;
@@ -257,7 +260,7 @@ struct node::impl {
   result<void> answers(milliseconds patience) {
     const auto until = std::chrono::steady_clock::now() + patience;
     caf::scoped_actor asker{*system};
-    // CAF itself answers this for every actor, between two of its messages: who does is not stuck.
+    // CAF answers this for every actor, between two messages. An actor that answers is not stuck.
     const auto ask = [&](const caf::strong_actor_ptr& who) {
       return asker->request(caf::actor_cast<caf::actor>(who), patience, caf::sys_atom_v,
                             caf::get_atom_v, std::string{"info"});
@@ -272,7 +275,7 @@ struct node::impl {
       answer.receive(
           [](caf::ok_atom, const std::string&, const caf::strong_actor_ptr&, const std::string&) {},
           [&outcome, w = words, patience](const caf::error& why) {
-            // Any other error: it has ended meanwhile, and its parent knows.
+            // Any other error: the actor has ended meanwhile, and its parent knows.
             if (why == caf::sec::request_timeout && outcome)
               outcome = no_answer(w, patience);
           });
@@ -299,7 +302,7 @@ struct node::impl {
       closed->stop();
     if (system && !failed) {
       caf::scoped_actor asker{*system};
-      // Every step below has its own patience, so this ends.
+      // Every step below has its own time-out, so this request ends.
       asker->request(root, caf::infinite, atom::stop_v)
           .receive([](done) {}, [](const caf::error&) {});
     }
@@ -315,7 +318,7 @@ struct node::impl {
   }
 };
 
-/// The last of all: what the others had to say is written by then.
+/// The log ends last, when the lines of all other parts are written.
 void node::impl::end_log() {
   if (!alarm_log)
     return;

@@ -1,5 +1,5 @@
-// A whole node in a process: the store, the actors, the server. What `waybilld` runs, and what a
-// node of one's own and the tests stand on.
+// A whole node in a process: the store, the actors, the server. `waybilld` runs this class, and
+// custom nodes and the tests build on it.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -28,35 +28,37 @@ struct node_options {
 
 class node {
 public:
-  /// Opens the store, recovers, listens; returns when every partition that can lead does.
-  /// `config` outlives the node. @errors `directory_held`, `damaged`, `version_unsupported`,
-  /// `storage_failed`, `bad_argument` (the address, the certificates)
+  /// Opens the store, recovers and listens. Returns when every partition that can lead does.
+  /// `config` outlives the node.
+  /// @errors `directory_held`, `damaged`, `version_unsupported`, `storage_failed`, `bad_argument`
+  ///   (the address, the certificates)
   [[nodiscard]] static result<std::unique_ptr<node>> start(node_config& config,
                                                            node_options options);
-  /// As `stop`, if it was not called.
+  /// Calls `stop`, if that was not called before.
   ~node();
 
   [[nodiscard]] std::uint16_t port() const;
-  /// Its certificates are looked at now, and not within ten seconds. Any thread, while it runs.
+  /// Checks the certificates now instead of within ten seconds. Any thread, while the node runs.
   void reload();
-  /// A clean stop: no new connections; what is in flight is answered or left for the next start;
-  /// subscriptions give back what they hold; a checkpoint; then everything ends.
+  /// A clean stop. No new connections are taken. Requests in flight are answered or left for the
+  /// next start. Subscriptions give back what they hold. A checkpoint is written, and then
+  /// everything ends.
   void stop();
   /// Why the node has ended by itself; nothing while it runs.
   [[nodiscard]] std::optional<failure> failed() const;
   /// Calls back once, from another thread, when the node ends by itself.
   void on_failure(std::function<void(const failure&)> then);
 
-  /// Whether what it cannot serve without still answers: each of its actors that nobody else stands
-  /// in for, and the server's loop, all asked at once. One that its parent is starting again counts
-  /// as answering. Any thread, while it runs.
-  /// @errors `timed_out`: who has not answered within `patience`
+  /// Whether the node's essential parts still answer: the server's loop, and each actor that has no
+  /// substitute. All are asked at once. An actor that its parent is restarting counts as answering.
+  /// Any thread, while the node runs.
+  /// @errors `timed_out`: names the part that has not answered within `patience`
   [[nodiscard]] result<void> answers(milliseconds patience);
 
-  /// What its store has done and holds, for metrics and tests. Any thread, while it runs.
+  /// The store's statistics, for metrics and tests. Any thread, while the node runs.
   [[nodiscard]] store_statistics statistics() const;
 
-  /// The actor with a role now (actors/context.hpp), for tests and for extensions.
+  /// For tests and extensions, to find the actor that has a role now (actors/context.hpp).
   [[nodiscard]] caf::actor_system& system();
 
 private:

@@ -1,4 +1,4 @@
-// See security.hpp.
+// Sets up a node's certificates, users and logins, and runs the thread that looks after them.
 #include "apps/node/security.hpp"
 
 #include "actors/access/login_desk.hpp"
@@ -23,9 +23,9 @@ struct security::impl {
   std::optional<access_log> trail{};
   std::optional<login_desk> logins{};
   alarm_way alarms{};
-  bool has_anonymous = false; ///< as the alarm says
+  bool has_anonymous = false; ///< as last reported by the alarm
 
-  std::mutex guard{}; ///< of the next two
+  std::mutex guard{}; ///< guards the next two
   bool is_stopping = false, is_to_reload = false;
   std::condition_variable changed{};
   std::thread thread{};
@@ -110,7 +110,7 @@ void security::close(cluster_place& place) const {
       const auto secret = ring->now()->zookeeper_secret;
       return secret.empty() ? std::nullopt : std::optional{std::pair{user, secret}};
     };
-    // A node that insists on TLS has links with none that lacks its folder, and so the secret.
+    // A node that insists on TLS links only with nodes that have their folder, and so the secret.
     place.coordinator.closes_records = !is_insecure;
   } else {
     place.coordinator.user = login.user;

@@ -1,5 +1,5 @@
-// All that keeps a node closed, put together: certificates, users, logins and the access log; and
-// the thread that looks after them.
+// The parts that keep a node closed: certificates, users, logins and the access log. One thread
+// looks after them.
 #pragma once
 
 #include "actors/node/node_supervisor.hpp"
@@ -10,26 +10,27 @@
 
 namespace waybill {
 
-/// Its steps come in the order in which they stand here.
+/// The functions are called in the order in which they stand here.
 class security {
 public:
   /// Reads certificates and secrets; nothing is written yet.
   /// @param log a line for people; any thread
-  /// @errors `bad_argument`: what is missing or of no use, and what to do
+  /// @errors `bad_argument`: says what is missing or unusable, and what to do
   [[nodiscard]] static result<std::unique_ptr<security>>
   open(const node_settings& settings, std::function<void(const std::string&)> log);
   ~security();
 
   /// The store is open, and no actor runs yet. @errors of the store, and of its directory
   [[nodiscard]] result<void> read_users(const context_ptr& node);
-  /// Fills in the login for ZooKeeper, and who may be at the other end of a link.
+  /// Fills in the login for ZooKeeper, and the check of which peers a link accepts.
   void close(cluster_place& place) const;
   /// The node's actors run. `system` outlives `stop`.
   void serve(caf::actor_system& system);
   [[nodiscard]] rpc::server_access access() const;
-  /// The certificates are looked at now, and not within ten seconds. Any thread.
+  /// Checks the certificates now instead of within ten seconds. Any thread.
   void reload();
-  /// Before the node's actors end. What `access` points to stays, and answers nothing any more.
+  /// Call before the node's actors end. The objects that `access` points to stay, but answer no
+  /// more.
   void stop();
 
 private:

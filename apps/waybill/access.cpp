@@ -1,4 +1,4 @@
-// See access.hpp.
+// Finds the servers and the credentials of a command, and keeps the login file.
 #include "apps/waybill/access.hpp"
 
 #include "apps/waybill/cluster/descriptor.hpp"
@@ -20,7 +20,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// Where the service listens besides, and knows root.
+/// The service also listens at this socket, and recognises root there.
 constexpr const char* usual_socket = "/run/waybill/waybill.sock";
 
 std::string take_variable(const char* name) {
@@ -39,7 +39,7 @@ bool have_a_server_in_common(const std::string& one, const std::string& other) {
   });
 }
 
-/// Only an address of this machine can be listened at.
+/// Only an address of this machine can be listened at, which is the test.
 bool is_this_machine(const std::string& servers) {
   const auto all = places_of(servers);
   addrinfo* found = nullptr;
@@ -77,7 +77,7 @@ std::optional<kept_login> read_login() {
 }
 
 void keep_login(const kept_login& what) {
-  std::error_code ignored; // writing says what is wrong
+  std::error_code ignored; // the write reports any fault
   std::filesystem::create_directories(login_file().parent_path(), ignored);
   const auto text = json_line({{"servers", what.servers},
                                {"user", what.user},
@@ -146,7 +146,7 @@ client access::open(const std::string& servers, client_options options) const {
   options.certificate_file = given.certificate_file;
   options.key_file = given.key_file;
   options.tls = given.tls;
-  if (!socket_.empty() && is_this_machine(servers)) // root is known there alone
+  if (!socket_.empty() && is_this_machine(servers)) // only the socket recognises root
     return client{socket_, std::move(options)};
   return client{fingerprint_.empty() ? servers : "waybill://" + servers + "?ca=" + fingerprint_,
                 std::move(options)};

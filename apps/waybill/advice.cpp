@@ -1,4 +1,4 @@
-// See advice.hpp.
+// Words the hints for mistyped commands, options, topics and groups.
 #include "apps/waybill/advice.hpp"
 
 #include "apps/waybill/help.hpp"
@@ -11,7 +11,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// A hint is worth no longer a wait.
+/// A hint is not worth a longer wait.
 constexpr milliseconds patience_with_hints{2'000};
 
 /// `waybill topic create`: the command as far as it was understood.
@@ -22,7 +22,7 @@ const CLI::App& chosen_command(const CLI::App& app) {
   return *command;
 }
 
-/// The first word that nobody wanted: an option, or not; empty: there is none.
+/// The first option, or other word, that the parser did not expect; empty: there is none.
 std::string unknown_word(const CLI::App& app, bool is_option) {
   for (const auto& word : app.remaining(true))
     if (word.size() > 1 && word.starts_with('-') == is_option)
@@ -58,7 +58,7 @@ std::string unknown_command_text(const CLI::App& command, const std::string& wor
          (near.empty() ? "; these are: " + joined(known, ", ") : "; did you mean `" + near + "`?");
 }
 
-/// What was typed for the first of these that the command has.
+/// The text typed for the first of these names that the command has.
 std::string typed_for(const CLI::App& command, std::initializer_list<const char*> names) {
   for (const auto* name : names)
     if (const auto* option = command.get_option_no_throw(name); option && option->count() > 0)
@@ -93,7 +93,7 @@ std::string what_was_meant(context& c, const CLI::App& app, ec code) {
     return {};
   const auto& command = chosen_command(app);
   const auto place = typed_for(command, {"TOPIC", "NAME", "MESSAGE"});
-  const auto topic = place.substr(0, place.find('/')); // it may be a message's id
+  const auto topic = place.substr(0, place.find('/')); // `place` may be a message's id
   try {
     c.timeout = patience_with_hints;
     c.ledger.clear(); // nothing is published or consumed
@@ -109,7 +109,7 @@ std::string what_was_meant(context& c, const CLI::App& app, ec code) {
         code == ec::unknown_topic ? topic : typed_for(command, {"GROUP", "--group"}), names);
     return near.empty() ? near : "Did you mean " + near + "?";
   } catch (const std::exception&) {
-    return {}; // the error itself is told all the same
+    return {}; // the error itself is still reported
   }
 }
 

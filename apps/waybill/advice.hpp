@@ -1,5 +1,5 @@
-// What is said to somebody who has typed something that is not there: what is wrong, what may have
-// been meant, and where the right words are told.
+// Hints for a user who has typed something that does not exist. A hint says what is wrong, what may
+// have been meant, and where the help is.
 #pragma once
 
 #include "apps/waybill/command.hpp"
@@ -8,14 +8,14 @@
 
 namespace waybill::cli {
 
-/// A sentence about wrong usage, and where the right one is told.
+/// A sentence about wrong usage, and where to read the right usage.
 [[nodiscard]] std::string usage_text(const CLI::App& app, const std::string& what);
 [[nodiscard]] std::string usage_text(const CLI::App& app, const CLI::ParseError& e);
 
-/// `Did you mean orders?`, for a topic or a group that is not there; empty: it is about something
-/// else, or nothing there is called nearly so. Asks the node for a moment, and never throws.
+/// `Did you mean orders?`, for a topic or a group that does not exist. Empty: the error is about
+/// something else, or no name is similar. Asks the node briefly, and never throws.
 [[nodiscard]] std::string what_was_meant(context& c, const CLI::App& app, ec code);
-/// Of these names; empty: none is nearly like `word`.
+/// The name most like `word`; empty: none is similar.
 [[nodiscard]] std::string nearest_name(const std::string& word,
                                        const std::vector<std::string>& names);
 

@@ -1,4 +1,4 @@
-// `waybill alarms`: what stands, and what comes and goes, on all nodes.
+// `waybill alarms`: the standing alarms of all nodes, and alarms as they are raised and cleared.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/node_alarms.hpp"
 #include "apps/waybill/output.hpp"
@@ -50,7 +50,7 @@ json alarm_json(const alarm_info& a, const std::string& node) {
           {"detail", a.detail}, {"advice", a.advice},         {"node", node}};
 }
 
-/// `node`: empty where there is one alone. `advice`: what was told last, and is not told again.
+/// `node`: empty if there is only one node. `advice`: the advice shown last, which is not repeated.
 std::string alarm_text(const alarm_info& a, const std::string& node, std::string& advice) {
   const auto words = [](const std::string& text) { return printable(text, detail_max); };
   const auto head = iso_time(a.raised ? a.since : a.at) + "  " +
@@ -65,7 +65,7 @@ std::string alarm_text(const alarm_info& a, const std::string& node, std::string
   return head + wrapped(text, columns_of(head), 4) + "\n";
 }
 
-/// Where the alarms of all nodes come out, from any thread.
+/// Prints the alarms of all nodes. Any thread.
 class alarm_printer {
 public:
   alarm_printer(context& c, bool is_cluster) : c_{c}, is_cluster_{is_cluster} {}
@@ -101,18 +101,18 @@ private:
 class alarm_watch {
 public:
   alarm_watch(context& c, alarm_printer& to) : c_{c}, to_{to} {}
-  ~alarm_watch() { is_ended_ = true; } // its threads are joined then
+  ~alarm_watch() { is_ended_ = true; } // the threads are joined then
   alarm_watch(const alarm_watch&) = delete;
   alarm_watch& operator=(const alarm_watch&) = delete;
 
-  /// Known already, or not there now: nothing happens.
+  /// Does nothing for a node that is followed already, or is absent now.
   void follow(const node_info& node, const std::string& address, alarm_list known) {
     if (!address.empty() && followed_.insert(address).second)
       threads_.emplace_back([this, node, address, known = std::move(known)]() mutable {
         run(node, address, std::move(known));
       });
   }
-  /// Until a signal comes. @throws client_error when nobody has answered for a call's time-out
+  /// Waits for a signal. @throws client_error when no node has answered for a call's time-out
   void wait() {
     auto depot = impatient_client(c_, c_.servers);
     const auto patience = c_.timeout.value_or(client_options{}.call_timeout);
@@ -147,7 +147,7 @@ private:
       for (const auto& each : nodes)
         follow(each, address_of(each, nodes.size(), c_.servers), {});
     } catch (const client_error&) {
-      // Whoever follows a node says that it does not answer.
+      // The thread that follows a node reports that the node does not answer.
     }
   }
 
@@ -206,7 +206,7 @@ status alarms(context& c, const alarms_settings& s) {
     }
     any = any || !each.list.raised.empty();
     to.show(each.node, each.list.raised);
-    each.list.missed = 0; // nobody asked for what was before
+    each.list.missed = 0; // earlier alarms were not asked for
     to.tell_gaps(each.node, each.list);
   }
   if (!any && all_answered && !c.json_wanted)

@@ -1,5 +1,5 @@
 // The whole of `waybill` as the argument parser sees it: the global options, and every command. The
-// manual pages and the shells' completion are written from the same.
+// manual pages and the shells' completion are written from the same tables.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/help.hpp"
 #include "apps/waybill/output.hpp"
@@ -90,7 +90,7 @@ void add_help_command(CLI::App& app, context& c) {
 } // namespace
 
 void add_all_commands(CLI::App& app, context& c) {
-  app.formatter(std::make_shared<help_layout>()); // all commands get it from here
+  app.formatter(std::make_shared<help_layout>()); // all commands inherit this layout
   app.footer(explanation);
   app.fallthrough(); // --server and --json may stand anywhere
   app.require_subcommand(1);

@@ -53,7 +53,7 @@ bool fits(const Terms& t) {
   return t.arrived + t.reopened == t.acked + t.ready + t.leased + t.delayed + t.dead + t.redriven +
                                        t.purged + t.for_others + t.skipped + t.dropped_unread;
 }
-/// Once more on this side: the node's word alone is no proof.
+/// Checked again in the client: the node's word alone is no proof.
 bool adds_up(const group_books& g) { return fits(g) && fits(g.sums); }
 bool adds_up(const partition_books& p) {
   return p.confirmed == p.live + p.dropped && p.confirmed_sum == p.live_sum + p.dropped_sum;
@@ -83,7 +83,8 @@ struct verdicts {
   std::uint64_t partitions = 0, groups = 0, confirmed = 0, entries = 0, wrong = 0, unread = 0;
 };
 
-/// What is not acknowledged, in words: a column for each would be too much for a terminal.
+/// The messages that are not acknowledged, in words: a column for each kind would not fit a
+/// terminal.
 std::string rest_of(const group_books& g) {
   std::string text;
   const auto add = [&text](std::uint64_t count, const char* what) {
@@ -103,7 +104,7 @@ std::string rest_of(const group_books& g) {
   return text.empty() ? "-" : text;
 }
 
-/// Whose replicas are read: the leader's first.
+/// The nodes whose replicas are read, the leader first.
 std::vector<std::string> nodes_of(const partition_info& p, depth how) {
   std::vector<std::string> nodes{p.leader};
   for (const auto& each : p.replicas)
@@ -178,7 +179,7 @@ private:
         }
     } catch (const client_error& e) {
       if (e.code() == ec::version_unsupported)
-        return; // a node of the version before cannot tell
+        return; // a node of the previous version cannot tell
       ++all_.unread;
       ++all_.partitions;
       faults_ +=
@@ -187,7 +188,7 @@ private:
     }
   }
 
-  /// What clients know of a topic that is gone can be compared with nothing.
+  /// If a topic is gone, the clients' ledgers of it have nothing to be compared with.
   void expect_topics_of_ends(const std::vector<topic_info>& topics) const {
     for (const auto& [where, sum] : ends_.all)
       if (std::ranges::find(topics, where.topic, &topic_info::name) == topics.end())
@@ -232,8 +233,8 @@ private:
     }
   }
 
-  /// A call of the library cannot be broken off, and this one may take hours: who is told to stop
-  /// does not wait for its answer. Nothing is lost by it, for all output is written at once.
+  /// A library call cannot be broken off, and this one may take hours. So after a stop signal the
+  /// command does not wait for the answer. Nothing is lost, since all output is written at once.
   partition_books ask(client& depot) {
     const auto node = how_ == depth::leaders ? std::string{} : now_.node;
     auto answer = std::async(std::launch::async, [&] {
@@ -266,8 +267,9 @@ private:
                        {"balances", nullptr}}));
   }
 
-  /// What clients know, against their leader's books: a follower's end where it has applied the
-  /// log, and clients may rightly know of more. @returns whether nothing is wrong
+  /// Compares the clients' ledgers with the leader's books. A follower's books end where it has
+  /// applied the log, so clients may rightly know of more.
+  /// @returns whether nothing is wrong
   bool take_ends(const partition_books& p, json& ends) {
     const auto name = name_of(now_);
     bool is_right = true;
@@ -379,9 +381,9 @@ private:
   const depth how_;
   own_sums ends_; ///< of all clients' ledgers together
   std::string ends_text_;
-  std::mutex guard_; ///< of `now_`, which this thread alone changes, and of `read_`
+  std::mutex guard_; ///< guards `now_`, which only this thread changes, and `read_`
   place now_;
-  audit_progress read_; ///< of that one
+  audit_progress read_; ///< of the replica `now_`
   table partitions_{{{"PARTITION"},
                      {"CONFIRMED", align::right},
                      {"LIVE", align::right},
@@ -398,7 +400,7 @@ private:
   std::string faults_;
   json strays_ = json::array(); ///< partitions that are not served
   verdicts all_;
-  bool node_gone_ = false; ///< and so nobody is asked any more
+  bool node_gone_ = false; ///< then nothing more is asked
   std::uint64_t expected_ = 0;
   std::atomic<std::uint64_t> audited_ = 0; // read by the progress thread
 };

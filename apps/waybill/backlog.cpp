@@ -1,3 +1,4 @@
+// Gathers, sorts and prints the backlog of groups.
 #include "apps/waybill/backlog.hpp"
 
 #include "apps/waybill/command.hpp"
@@ -13,7 +14,8 @@ namespace waybill::cli {
 
 namespace {
 
-/// A node that is older than the backlog in its list of topics tells all but how old it is.
+/// An older node has no backlog in its list of topics. Such a node tells everything but the
+/// backlog's age.
 std::vector<group_backlog> backlog_of(client& depot, const topic_info& topic) {
   const bool has_groups =
       std::ranges::any_of(topic.partitions, [](const auto& p) { return p.groups > 0; });

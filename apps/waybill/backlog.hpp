@@ -1,4 +1,4 @@
-// What waits for groups, over all partitions: a line for each, the worst first.
+// The backlog of groups, over all partitions: a line for each group, the worst first.
 #pragma once
 
 #include "apps/waybill/json.hpp"
@@ -17,11 +17,11 @@ struct backlog_line {
   group_backlog group;
 };
 
-/// Whose oldest message has waited longest comes first.
+/// The group whose oldest message has waited longest comes first.
 void sort_backlog(std::vector<backlog_line>& lines);
-/// `12s`, `4m`, `5h`, `3d`: whole ones of the largest unit; `-` for no time.
+/// `12s`, `4m`, `5h`, `3d`: a whole number of the largest unit; `-` for no time.
 [[nodiscard]] std::string age_text(wall_time since, wall_time now);
-/// Until this moment.
+/// The age at this moment.
 [[nodiscard]] std::string age_text(wall_time since);
 [[nodiscard]] json backlog_json(const group_backlog& group);
 /// `waybill group list` without a topic.

@@ -1,4 +1,4 @@
-// See batch_cutter.hpp.
+// Cuts numbered lines into batches that every run repeats alike.
 #include "apps/waybill/batch_cutter.hpp"
 
 #include "storage/model/assert.hpp"

@@ -1,6 +1,6 @@
-// Cuts the lines of a resumable publish into batches by a rule that knows no time, so that the same
-// input gives the same batches again: a block of so many of the lines that it is given belongs to
-// one partition; within it a batch ends at so many bytes; a large line travels alone.
+// Cuts the lines of a resumable publish into batches. The rule does not depend on time, so the same
+// input gives the same batches again. A block of a fixed number of the given lines belongs to one
+// partition. Within a block, a batch ends at a fixed number of bytes. A large line travels alone.
 #pragma once
 
 #include <cstdint>
@@ -11,18 +11,18 @@
 namespace waybill::cli {
 
 struct numbered_line {
-  std::uint64_t number = 0; ///< 1: the first of the input
+  std::uint64_t number = 0; ///< 1: the input's first line
   std::string body;
-  bool newline = true; ///< it ended with one
-  /// Read out of a record, and then the message's, empty or not; none: the body or the command
-  /// says.
+  bool newline = true; ///< the line ended with a newline
+  /// A key read from a record is the message's key, even if empty. None: the body or the command
+  /// gives the key.
   std::optional<std::string> key{};
 };
 
 struct line_batch {
   std::uint64_t block = 0;
   std::vector<numbered_line> lines; ///< at least one
-  bool alone = false;               ///< one line, too large for company
+  bool alone = false;               ///< one line, too large to share a batch
   [[nodiscard]] std::uint64_t last() const { return lines.back().number; }
 };
 
@@ -38,13 +38,13 @@ public:
   /// Takes the next line. @returns the batches that are complete now, in order
   /// @pre numbers ascend
   [[nodiscard]] std::vector<line_batch> add(numbered_line line);
-  /// What waits for more lines.
+  /// Takes the batch that waits for more lines.
   [[nodiscard]] std::optional<line_batch> take();
   [[nodiscard]] bool holds_lines() const { return !open_.lines.empty(); }
   [[nodiscard]] bool goes_alone(const numbered_line& line) const {
     return line.body.size() > options_.alone_bytes;
   }
-  /// So many lines were made a batch elsewhere. @pre nothing waits
+  /// Skips lines that were made a batch elsewhere. @pre no line waits
   void pass_over(std::uint64_t lines);
 
 private:

@@ -1,4 +1,4 @@
-// See batch_numbers.hpp.
+// Computes and reads the batch numbers of a resumable publish.
 #include "apps/waybill/batch_numbers.hpp"
 
 #include "storage/model/assert.hpp"
@@ -44,7 +44,7 @@ bool batch_numbers::begin_text(std::uint64_t line) {
   WAYBILL_ASSERT(how_ == sent_as::text && !awaits(line));
   if (last_as_it_stands_ >= line) {
     how_ = sent_as::lines;
-    if (has_text_) // then the line was another one when it was sent
+    if (has_text_) // then the line was different when it was sent
       other_way_ = sent_as::text;
     return false;
   }

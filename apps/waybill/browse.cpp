@@ -52,7 +52,7 @@ struct browse_settings {
   bool follow = false;
 };
 
-/// Characters of a body that fit behind its indent; into a pipe all do.
+/// How many characters of a body fit behind its indent. Into a pipe, all fit.
 std::size_t body_room() {
   if (::isatty(STDOUT_FILENO) != 1)
     return std::numeric_limits<std::size_t>::max();
@@ -109,8 +109,8 @@ private:
     return o;
   }
 
-  /// Whoever wants twenty at the most wants the newest twenty; with --follow, as many as usual of
-  /// them, and then others.
+  /// A limit of twenty means the newest twenty. With --follow, the usual number of the newest comes
+  /// first, and then new messages.
   [[nodiscard]] std::uint64_t newest_wanted(std::uint64_t usual) const {
     if (s_.last || !s_.max)
       return s_.last.value_or(usual);
@@ -161,14 +161,14 @@ private:
   context& c_;
   browse_settings s_;
   std::size_t body_room_;
-  std::string text_; ///< that is not written yet
+  std::string text_; ///< output that is not written yet
   gap_list gaps_;
   bool has_reader_ = true, is_whole_ = true;
 };
 
 // ---- One message --------------------------------------------------------------------------------
 
-/// Why the log does not have it, and who may.
+/// Why the log does not have the message, and where the message may still be.
 failure not_there(client& depot, const message_place& at, const browsed_page& page) {
   const auto id = message_id(at.topic, at.id.partition, at.id.offset);
   if (at.id.offset >= page.end)

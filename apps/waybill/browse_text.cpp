@@ -1,4 +1,4 @@
-// See browse_text.hpp.
+// Formats messages and gaps for `waybill browse`.
 #include "apps/waybill/browse_text.hpp"
 
 #include "apps/waybill/text.hpp"

@@ -1,4 +1,5 @@
-// Messages as `waybill browse` shows them to people, and what it says of those that are gone.
+// Messages as `waybill browse` shows them to people, and its sentences about messages that are
+// gone.
 #pragma once
 
 #include "net/client/client.hpp"
@@ -8,22 +9,22 @@
 
 namespace waybill::cli {
 
-/// Two lines: where it lies, when it was published and what it has besides; and its body, as one
-/// line of at most so many characters.
+/// Two lines. The first has the message's place, its time of publishing and its other properties.
+/// The second has the body, cut to the given number of characters.
 [[nodiscard]] std::string short_text(const std::string& topic, const browsed_message& m,
                                      std::size_t body_max);
-/// All that is known of it, and its whole body.
+/// Everything known of the message, and its whole body.
 [[nodiscard]] std::string whole_text(const std::string& topic, const browsed_message& m,
                                      const std::vector<group_standing>& groups);
 /// `orders/2: 0 to 12,004 are gone: every group had settled them.`
 [[nodiscard]] std::string gap_text(const std::string& topic, const browse_gap& gap);
 
-/// Gathers what is gone: a log may lack many stretches, and nobody reads so many lines.
+/// Gathers the gaps: a log may lack many stretches, and nobody reads so many lines.
 class gap_list {
 public:
   static constexpr std::size_t told_max = 5;
   void add(const browse_gap& gap);
-  /// A sentence for each of the first ones, and one for all others.
+  /// A sentence for each of the first gaps, and one for all others.
   [[nodiscard]] std::vector<std::string> sentences(const std::string& topic) const;
 
 private:

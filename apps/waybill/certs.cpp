@@ -1,4 +1,4 @@
-// `waybill certs`: a CA for a cluster's nodes, their certificates, and new ones in their time.
+// `waybill certs`: a CA for a cluster's nodes, their certificates, and renewals.
 #include "apps/waybill/certs_folder.hpp"
 #include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/command.hpp"
@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::chrono::days renewed_within{90};
 constexpr milliseconds node_answers_within{3'000};
-/// Under TLS 1.3 a refusal comes behind the handshake, and consent is silence.
+/// Under TLS 1.3 a refusal comes after the handshake, and silence means consent.
 constexpr milliseconds refusal_comes_within{700};
 
 struct certs_settings {

@@ -1,4 +1,4 @@
-// See certs_folder.hpp.
+// Reads and writes the CAs, keys and certificates in the folder of `waybill certs`.
 #include "apps/waybill/certs_folder.hpp"
 
 #include "net/client/client.hpp"
@@ -27,7 +27,7 @@ std::vector<tls::certificate> certificates_in(const std::filesystem::path& file)
   return *all;
 }
 
-/// Two of them must have different names, for a certificate finds its CA by name.
+/// Two CAs must have different names, since a certificate finds its CA by name.
 tls::key_pair new_authority() {
   return must_have(tls::make_authority("Waybill nodes " + tls::random_text(8),
                                        tls::from_now(tls::authority_lasts)));
@@ -113,7 +113,7 @@ certs_folder::change certs_folder::stage() const {
   return exists(at_ / "ca.next.key") ? change::both_trusted : change::new_one_signs;
 }
 
-/// The folder's own comes last: by it a step counts as done.
+/// The folder's own `ca.crt` is written last: that file marks a step as done.
 void certs_folder::write_authorities(const std::string& pem) const {
   for (const auto& [node, each] : nodes())
     must_have(tls::write_file(at_ / node / "ca.crt", pem, readers::all));

@@ -1,5 +1,5 @@
-// The folder that `waybill certs` keeps: a CA, a secret for ZooKeeper, and below them for each node
-// all that goes into its `tls.directory`.
+// The folder that `waybill certs` keeps: a CA, a secret for ZooKeeper, and a subfolder for each
+// node. A subfolder holds all that goes into the node's `tls.directory`.
 #pragma once
 
 #include "net/tls/authority.hpp"
@@ -9,21 +9,21 @@
 
 namespace waybill::cli {
 
-/// All of it throws `client_error` with the file and what is wrong.
+/// Every function throws `client_error` with the file's name and the fault.
 class certs_folder {
 public:
   explicit certs_folder(std::filesystem::path at) : at_{std::move(at)} {}
 
   /// Makes the CA and the secret where they are missing. @returns whether the CA is new
   bool begin();
-  /// Oldest first; two while one takes the other's place.
+  /// Oldest first. There are two while one CA replaces the other.
   [[nodiscard]] std::vector<tls::certificate> authorities() const;
   /// By node.
   [[nodiscard]] std::map<std::string, tls::certificate> nodes() const;
-  /// A new key and certificate for the node, by the CA that signs now.
-  /// @param hosts names and addresses beside its own
+  /// Issues a new key and certificate for the node, by the CA that signs now.
+  /// @param hosts names and addresses besides the node's own name
   void issue(const std::string& node, const std::vector<std::string>& hosts) const;
-  /// Likewise, with the names that it has.
+  /// Likewise, with the names that the node's certificate has.
   void renew(const std::string& node) const;
 
   // ---- Another CA, in three steps
@@ -32,7 +32,7 @@ public:
   void trust_new_authority() const;
   void sign_with_new_authority() const;
   void drop_old_authority() const;
-  /// A certificate of the newest CA for an hour, to ask nodes with; and all CAs, as PEM.
+  /// A certificate of the newest CA, valid for an hour, to ask nodes with; and all CAs, as PEM.
   [[nodiscard]] std::pair<tls::key_pair, std::string> visitor_by_newest() const;
 
 private:

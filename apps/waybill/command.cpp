@@ -1,4 +1,4 @@
-// See command.hpp.
+// Connecting, reporting errors, and the options that several commands share.
 #include "apps/waybill/command.hpp"
 
 #include "apps/waybill/output.hpp"
@@ -17,7 +17,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// For a node that is started in the same line, and whose process is not there yet.
+/// For a node started in the same command line, whose process does not exist yet.
 constexpr milliseconds patience_with_nobody{500};
 
 } // namespace
@@ -31,10 +31,10 @@ std::vector<place> places_of(const std::string& servers) {
 }
 
 void context::expect_node() {
-  if (timeout) // so long a node is looked for, whatever is there
+  if (timeout) // the client looks for a node that long, whatever is there
     return;
   const auto places = places_of(servers);
-  if (places.empty()) // the client says what is wrong with them
+  if (places.empty()) // the client reports what is wrong with the list
     return;
   const auto found = look_for_node(places, patience_with_nobody);
   const auto nothing = "Nothing listens at " + servers;
@@ -141,7 +141,7 @@ CLI::Option* add_compress(CLI::App& app, int& level) {
                   "smallest (" +
                       std::to_string(usual) + ")")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
-      ->expected(0) // a flag: what it is without a value is `true`
+      ->expected(0) // a flag: without a value it is `true`
       ->check([range](std::string text) { return text == "true" ? std::string{} : range(text); });
 }
 

@@ -1,4 +1,4 @@
-// What all commands share: the global options, the exit status, and how errors are told.
+// The parts that all commands share: the global options, the exit status, and error reports.
 #pragma once
 
 #include "apps/waybill/access.hpp"
@@ -20,13 +20,13 @@ namespace waybill::cli {
 /// 0 only if everything that was asked for was done.
 enum class status : int { done = 0, failed = 1, usage = 2, given_up = 3, alarmed = 4 };
 
-/// Used wrongly in a way that the parser cannot see.
+/// Wrong usage that the parser cannot see.
 struct usage_error : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
 struct context {
-  std::string servers; ///< as they were named; after `connect`, where it has gone
+  std::string servers; ///< as named; after `connect`, the servers that were used
   cli::access as;
   bool json_wanted = false;
   std::optional<milliseconds> timeout; ///< of one call, looking for a node included
@@ -35,7 +35,7 @@ struct context {
   std::function<status()> run; ///< the chosen command, set by its callback
 
   /// @throws client_error `unreachable`, at once, when all servers are on this machine and nothing
-  /// listens there; unless a node was just started, or `timeout` is given
+  ///   listens there. Not if a node was just started, or `timeout` is given
   [[nodiscard]] client connect();
 
 private:
@@ -43,7 +43,7 @@ private:
   bool told_of_start_ = false;
 };
 
-/// None: it is no list of servers.
+/// Empty: the text is no list of servers.
 [[nodiscard]] std::vector<place> places_of(const std::string& servers);
 /// `{"error": {"code", "detail", "retry"}}` or a line for people, on standard error.
 void report_error(context& c, std::string_view code, const std::string& detail, bool retry);
@@ -54,7 +54,7 @@ void answer(const context& c, const json& object, const std::string& text);
 /// Checks of an option's value that say in words what is wanted, and what was given.
 [[nodiscard]] CLI::Validator whole_number(std::uint64_t low, std::uint64_t high);
 [[nodiscard]] CLI::Validator number(double low, double high);
-/// Of a topic or a group.
+/// Checks the name of a topic or a group.
 [[nodiscard]] CLI::Validator name_of_something();
 /// An option whose value is a span of time; a wrong one is wrong usage. A bare number is seconds,
 /// in every command.
@@ -65,39 +65,40 @@ CLI::Option* add_size(CLI::App& app, const std::string& names, std::optional<std
                       const std::string& description);
 /// `--ledger FILE`, for commands whose client publishes or consumes.
 void add_ledger(CLI::App& app, context& c);
-/// Why that file lacks something of what was done; empty: it does not, or none is kept.
+/// Why the ledger file is incomplete; empty: the file is complete, or none is kept.
 [[nodiscard]] std::string ledger_trouble(client& depot);
-/// Likewise, or a time.
+/// An option whose value is a span of time, or a time.
 CLI::Option* add_when(CLI::App& app, const std::string& names, std::optional<when>& target,
                       const std::string& description);
-/// `--compress` or `--compress=LEVEL`: a flag, so that the word behind it is never taken for its
-/// level. `level`: 0 as long as it is not given.
+/// `--compress` or `--compress=LEVEL`. The option is a flag, so the next word is never taken for
+/// the level. `level` stays 0 unless the option is given.
 CLI::Option* add_compress(CLI::App& app, int& level);
-/// As that was asked for.
+/// Sets the compression that `--compress` asked for.
 void compress(producer_options& options, int level);
-/// @throws client_error `unknown_group`: the topic has none of that name; `partition_offline`: a
-/// partition that does not answer may know it
+/// @throws client_error `unknown_group`: the topic has no group of that name; `partition_offline`:
+///   a partition that does not answer may know the group
 [[nodiscard]] group_info find_group(client& depot, const std::string& topic,
                                     const std::string& group);
 /// `--from WHERE`, for commands that may make a group.
 void add_from(CLI::App& app, std::string& from);
-/// Before a group is used that may be new: says so, for a mistyped name makes one too, and has it
-/// begin at `from`, as `waybill group seek` knows places; empty: at the oldest message.
-/// @returns whether it is new
+/// Call before using a group that may be new. A new group is announced, since a mistyped name makes
+/// one too. The group begins at `from`, a place as `waybill group seek` takes it; empty: at the
+/// oldest message.
+/// @returns whether the group is new
 bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
                  const std::string& from);
-/// `earliest`, `latest`, an offset, or a time; a span is so long ago. @throws usage_error
+/// `earliest`, `latest`, an offset, or a time. A span means so long ago. @throws usage_error
 [[nodiscard]] seek_to place_in_log(const std::string& text);
-/// Of what was `typed` for an offset. @throws usage_error for one that the topic has not, and that
-/// is most likely a date, as `20270131`
+/// Checks the text `typed` for an offset.
+/// @throws usage_error if the topic lacks the offset and it is most likely a date, as `20270131`
 void check_offset(const topic_info& topic, const std::string& typed);
-/// Asks on the terminal. @throws usage_error when there is none to ask on
+/// Asks on the terminal. @throws usage_error when there is no terminal
 [[nodiscard]] bool confirmed_by_user(const std::string& question);
 
 /// What the program is, in a line.
 inline constexpr const char* summary =
     "Waybill: publish messages that are not lost, consume them, look after them.";
-/// The global options and all that follows, on an empty `app`; `c` outlives it.
+/// Adds the global options and all commands to an empty `app`. `c` outlives `app`.
 void add_all_commands(CLI::App& app, context& c);
 // Each adds its commands to `app`.
 void add_topic_commands(CLI::App& app, context& c);
@@ -117,7 +118,7 @@ void add_trace_command(CLI::App& app, context& c);
 void add_alarms_command(CLI::App& app, context& c);
 void add_bench_commands(CLI::App& app, context& c);
 void add_user_commands(CLI::App& app, context& c);
-void add_user_views(CLI::App& user, context& c); ///< of `user`: what changes nothing
+void add_user_views(CLI::App& user, context& c); ///< of `user`: the commands that only read
 void add_login_commands(CLI::App& app, context& c);
 void add_certs_commands(CLI::App& app, context& c);
 void add_node_commands(CLI::App& app, context& c);

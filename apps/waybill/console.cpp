@@ -1,4 +1,4 @@
-// See console.hpp.
+// Writes notes and the progress line to standard error.
 #include "apps/waybill/console.hpp"
 
 #include "apps/waybill/json.hpp"
@@ -13,7 +13,7 @@ namespace waybill::cli {
 
 namespace {
 
-// Nothing can be told to anybody when standard error is gone.
+// When standard error is gone, no failure can be reported.
 void to_stderr(std::string_view text) {
   [[maybe_unused]] const auto outcome = write_out(STDERR_FILENO, text, -1);
 }

@@ -1,6 +1,6 @@
-// Standard error as people see it: notes, and one progress line below them that is drawn again and
-// again. Progress is shown on a terminal only, and not where messages go to it or are typed on it;
-// in a pipe there are notes alone.
+// Standard error as people see it: notes, and below them one progress line that is redrawn.
+// Progress is shown only on a terminal, and not if messages are printed or typed there. A pipe gets
+// only the notes.
 #pragma once
 
 #include <condition_variable>
@@ -23,7 +23,7 @@ public:
   void note(const std::string& text);
   /// A line exactly as it stands.
   void line(const std::string& text);
-  /// What somebody else has to say, as it comes: in the middle of a line too.
+  /// Passes on another program's output as it comes, even in the middle of a line.
   void pass(std::string_view bytes);
   [[nodiscard]] bool shows_progress() const;
   void show(const std::string& text);
@@ -34,7 +34,7 @@ private:
   style style_;
   bool terminal_;
   bool shown_ = false;
-  bool in_line_ = false; ///< of what was passed on
+  bool in_line_ = false; ///< the output passed on ends in the middle of a line
   void clear_locked();
   void begin_line();
 };
@@ -43,7 +43,8 @@ private:
 class progress {
 public:
   /// `text` is called from the progress thread. Does nothing where progress is not shown.
-  /// @param beside where messages are read or written: on a terminal they would run into it
+  /// @param beside where messages are read or written: on a terminal they would run into the
+  ///   progress line
   progress(console& where, std::function<std::string()> text, int beside = -1);
   ~progress();
   progress(const progress&) = delete;

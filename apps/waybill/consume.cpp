@@ -64,17 +64,17 @@ anew; after --timeout (and not before --idle-exit) that ends it with 1, too.
 Exit status: 0 done; 3 commands failed; 1 stopped before --max, the reader of the output left, nobody
 answered, or any other failure.)";
 
-// A second: a wait of the library that a signal does not end must not be felt.
+// A signal does not end a wait of the library, so the wait must be too short to be felt.
 constexpr milliseconds wait_at_once{100};
 constexpr std::size_t written_bytes_at_once = 1 << 20;
 constexpr std::size_t written_messages_at_once = 10'000;
-// The reader of a pipe gets this part more of what it has taken, as long as that is little.
+// While a pipe's reader has taken little, it gets this fraction of that amount more at once.
 constexpr std::uint64_t part_at_once = 100;
-// What has lain in a pipe for so long may lie there longer than its lease.
+// A message that has lain in a pipe this long may stay there longer than its lease.
 constexpr milliseconds soon_taken{200};
-// On a terminal it is said that nothing comes.
+// After this time a user at a terminal is told that nothing comes.
 constexpr milliseconds soon_told{2'000};
-// After a signal, for a reader that is slow. It may go on reading after our end.
+// The wait for a slow reader after a signal. The reader may go on reading after our end.
 constexpr milliseconds last_patience{1'000};
 // The lease is 30 s unless told otherwise: a look must be over long before.
 constexpr milliseconds look_at_most{10'000};
@@ -88,12 +88,12 @@ struct taken_messages {
   std::string text;
 };
 
-/// A message that is written into a pipe, or waits for that.
+/// A message that is written into a pipe, or waits to be written.
 struct handed_message {
   message content;
-  std::uint64_t end; ///< of its text, in all that goes into the pipe
+  std::uint64_t end; ///< where its text ends, among all bytes for the pipe
   std::chrono::steady_clock::time_point since;
-  bool is_kept; ///< its lease is
+  bool is_kept; ///< the message's lease is being kept
 };
 
 class consume_run {
@@ -138,7 +138,7 @@ private:
     }
     try {
       late_ = from.flush();
-      from.close(); // gives back what came and was not taken
+      from.close(); // gives back messages that came and were not taken
     } catch (const client_error& e) {
       if (trouble_.empty())
         throw;
@@ -156,7 +156,7 @@ private:
     }
   }
 
-  /// Once, to somebody who sits there and sees nothing come.
+  /// Tells a user who sees nothing come, once, that the command waits.
   void tell_that_it_waits() {
     if (told_that_it_waits_ || s_.idle_exit || clock::now() - heard_ < soon_told ||
         ::isatty(STDOUT_FILENO) != 1 || !c_.err.shows_progress())
@@ -194,8 +194,8 @@ private:
     return std::min<std::uint64_t>(room, written_messages_at_once);
   }
 
-  /// What is there, at most as much as is written at once; waits a moment for the first, unless a
-  /// pipe's reader is to be looked after.
+  /// Takes the messages that have arrived, at most as many as are written at once. Waits a moment
+  /// for the first, unless a pipe's reader needs attention.
   taken_messages take(consumer& from, std::uint64_t most) {
     taken_messages taken;
     if (most == 0)
@@ -259,7 +259,7 @@ private:
       now_is = pipe.go_on(is_to_be_empty ? until::taken : until::written, wait_at_once,
                           stop_signal::descriptor());
       settle_taken(from, pipe);
-      // Before a silence ends it, it is no fault to have no reader.
+      // While the command waits for a silence to end it, a missing reader is no fault.
       const bool is_alone = handed_.empty() && !s_.idle_exit && !pipe.has_reader();
       if ((now_is == turn::reader_gone || is_alone) && !(s_.max && written_ >= *s_.max))
         trouble_ = "The reader of the output has left: what it had taken out of the pipe is "
@@ -283,7 +283,7 @@ private:
     pipe.add(taken.text);
   }
 
-  /// Acknowledges what the reader has taken out, and keeps what it has not.
+  /// Acknowledges the messages that the reader has taken out, and keeps the others.
   void settle_taken(consumer& from, watched_pipe& pipe) {
     const auto now = clock::now();
     if (!handed_.empty())
@@ -311,7 +311,7 @@ private:
     }
   }
 
-  /// After a signal: the line that has begun comes to its end, if the reader lets it.
+  /// After a signal: finishes the line that was begun, if the reader allows.
   void hand_the_last(consumer& from, watched_pipe& pipe) {
     auto end = settled_;
     for (const auto& each : handed_)

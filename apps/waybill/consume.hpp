@@ -1,5 +1,4 @@
-// What `waybill consume` was asked for; and its second way, a command of the user's for each
-// message.
+// The settings of `waybill consume`, and its second mode: a user's command for each message.
 #pragma once
 
 #include "apps/waybill/command.hpp"
@@ -24,8 +23,8 @@ struct consume_settings {
   }
 };
 
-/// Runs the command for each message, `jobs` at once: exit status 0 acknowledges, anything else is
-/// a nack, with what the command said last as its reason.
+/// Runs the command for each message, `jobs` at once. Exit status 0 acknowledges. Anything else is
+/// a nack, with the command's last words as its reason.
 [[nodiscard]] status consume_by_command(context& c, const consume_settings& s);
 
 } // namespace waybill::cli

@@ -27,14 +27,14 @@ struct command_failed : std::runtime_error {
 /// A group's policy may be changed while its commands run.
 constexpr std::chrono::seconds policy_known_for{10};
 
-/// What the command said last; where it was ended by others, that it was, too.
+/// The command's last words. If the command was ended from outside, the reason says that too.
 std::string reason_of(const command_failure& why, const std::string& said) {
   if (said.empty())
     return why.words;
   return why.status >= 0 ? said : why.words + ": " + said;
 }
 
-/// Ends a client's `consume` at the first signal; what runs is waited for.
+/// Ends a client's `consume` at the first signal. Running commands are waited for.
 class stop_watch {
 public:
   explicit stop_watch(client& depot)
@@ -63,7 +63,7 @@ public:
     consume_options options;
     options.name = s_.name;
     options.threads = s_.jobs;
-    // Little in hand: what waits here for a free job could be another consumer's.
+    // A small credit: a message that waits here for a free job could go to another consumer.
     options.credit_messages = s_.credit.value_or(2 * s_.jobs);
     options.idle_exit = s_.idle_exit;
     options.messages_max = s_.max;
@@ -106,8 +106,8 @@ private:
     write_id(m);
   }
 
-  /// That the system does not start a command is no failure of the work, and the next message's
-  /// would not be started either.
+  /// A command that the system cannot start is no failure of the work. The next message's command
+  /// would not start either.
   std::optional<command_failure> result_of(const message& m, const std::string& input,
                                            last_line& said) {
     try {
@@ -127,7 +127,7 @@ private:
     }
   }
 
-  /// The work is done whatever becomes of the file: the message is acknowledged all the same.
+  /// The work is done even if the file cannot be written, so the message is still acknowledged.
   void write_id(const message& m) {
     const std::lock_guard lock{mutex_};
     if (!ids_)
@@ -155,7 +155,7 @@ private:
             {"WAYBILL_HEADERS", std::move(all_headers)}};
   }
 
-  /// The first failure of each kind; the summary counts them.
+  /// Reports the first failure of each kind; the summary counts all.
   void tell(const message& m, const command_failure& why, const std::string& said) {
     const std::lock_guard lock{mutex_};
     if (++troubles_[why.words] == 1)
@@ -169,7 +169,7 @@ private:
     c_.err.note(m.id() + " is a dead letter now, after " + after + ".");
   }
 
-  /// Of the group, as far as the node has told it; else more than there are.
+  /// The group's limit of attempts, if the node has told it; else a number that is never reached.
   std::uint32_t attempts_max() {
     const std::lock_guard lock{policy_mutex_};
     if (const auto now = clock::now(); !asked_policy_ || now - *asked_policy_ > policy_known_for) {
@@ -177,7 +177,7 @@ private:
       try {
         attempts_max_ = find_group(*depot_, s_.topic, s_.group).policy.attempts_max;
       } catch (const client_error&) {
-        // What was known holds until somebody answers.
+        // The last known limit holds until a node answers.
       }
     }
     return attempts_max_.value_or(std::numeric_limits<std::uint32_t>::max());
@@ -230,12 +230,12 @@ private:
   context& c_;
   const consume_settings& s_;
   const shell_command command_;
-  client* depot_ = nullptr; ///< while it consumes
-  std::mutex mutex_;        // of the next three
+  client* depot_ = nullptr; ///< set while consuming
+  std::mutex mutex_;        // guards the next three
   std::optional<output_file> ids_;
   std::string trouble_;
   std::map<std::string, std::uint64_t> troubles_;
-  std::mutex policy_mutex_; // of the next two
+  std::mutex policy_mutex_; // guards the next two
   std::optional<clock::time_point> asked_policy_;
   std::optional<std::uint32_t> attempts_max_;
   bool is_new_group_ = false;

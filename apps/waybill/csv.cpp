@@ -1,4 +1,4 @@
-// See csv.hpp.
+// Splits CSV records into fields, and guesses their separator.
 #include "apps/waybill/csv.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::array<std::string_view, 3> field_blanks{" ", "\t", "\xc2\xa0"}; // no-break space
 
-/// Without white space on both sides; a tab that separates fields is none.
+/// Trims white space on both sides. A tab that separates fields is not white space.
 std::string_view without_blanks(std::string_view text, const std::string& separators) {
   const auto take_one = [&] {
     for (const auto blank : field_blanks) {

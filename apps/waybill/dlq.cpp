@@ -39,28 +39,28 @@ json letter_json(const settings& s, const dead_letter_info& d) {
   return object;
 }
 
-/// That it is on its way elsewhere, and where to.
+/// Says that the dead letter is in a transfer, and where to.
 std::string transfer_text(const dead_letter_info& d) {
   if (d.transfer.empty())
     return "";
   return (d.transfer == "in-doubt" ? "in doubt: " : "to ") + printable(d.transfer_to, 160);
 }
 
-/// A list of many would not fit into memory with them.
+/// A long list would not fit into memory with the bodies.
 dead_letter_info without_body(dead_letter_info d) {
   d.body = {};
   d.headers = {};
   return d;
 }
 
-/// As it was understood.
+/// Shows how the time of `--since` was understood.
 void tell_since(context& c, const letter_choice& choice) {
   if (choice.since)
     c.err.note("Those that died from " + told_time(choice.since_time(this_moment())) + " on.");
 }
 
-/// Calls `each` for every dead letter that is chosen and there now, by partition; it returns false
-/// to end.
+/// Calls `each` for every chosen dead letter that exists now, by partition. `each` returns false to
+/// stop.
 void for_each_letter(client& depot, const settings& s, bool with_bodies,
                      const std::function<bool(const dead_letter_info&)>& each) {
   const auto began = this_moment();
@@ -213,7 +213,7 @@ moved_page redrive_page(client& depot, const settings& s, std::uint32_t partitio
   return result;
 }
 
-/// Those that are in doubt together are so as one batch, and go on as one.
+/// Dead letters that are in doubt together form one batch, and are sent on as one.
 moved_page redrive_again(client& depot, const settings& s, std::uint32_t partition,
                          std::span<const message_offset> page) {
   auto all = depot.release_dead_letters(s.topic, s.group, partition, page);

@@ -1,4 +1,4 @@
-// See duration.hpp.
+// Parses and prints spans of time.
 #include "apps/waybill/duration.hpp"
 
 #include "config/amounts.hpp"

@@ -1,5 +1,5 @@
-// Spans of time as people write them (config/amounts.hpp): 500ms, 30s, 5m, 1h30m; a bare number is
-// seconds, wherever it stands.
+// Spans of time as people write them (config/amounts.hpp): 500ms, 30s, 5m, 1h30m. A bare number is
+// always seconds.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,4 @@
-// See ends.hpp.
+// Compares the clients' ledgers with the broker's books.
 #include "apps/waybill/ends.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -15,7 +15,7 @@ offset_range block_of(const own_sums::place& where) {
   return {message_offset{first}, message_offset{first + own_sums::block_messages}};
 }
 
-/// The messages that an epoch has confirmed, by the broker's books; none: they do not know it.
+/// The messages that an epoch has confirmed, by the broker's books; none: the books lack the epoch.
 offset_range written_in(const partition_books& books, std::uint64_t epoch) {
   const auto at =
       std::ranges::find(books.epochs, epoch, &std::pair<std::uint64_t, message_offset>::first);
@@ -43,7 +43,7 @@ std::string fault_of(const own_sums::place& where, const own_sums::sum& theirs,
               : counted(here.count, "message") + ", up to offset " + grouped(common.end.value - 1));
 }
 
-/// What clients acknowledged for a group, against what the broker has counted as acknowledged.
+/// Compares the clients' acknowledgements for a group with those that the broker has counted.
 end_view compare_group(const std::string& name, const own_sums::sum& theirs, message_offset first,
                        const partition_books& books) {
   end_view view{"group " + name, theirs.messages.count, 0, {}};
@@ -55,8 +55,8 @@ end_view compare_group(const std::string& name, const own_sums::sum& theirs, mes
   }
   view.brokers = group->acked;
   const auto range = "offsets " + grouped(first.value) + " to " + grouped(theirs.last.value);
-  // An ack is answered well also where a seek or the topic's retention came before it in the log;
-  // the message is in their terms then.
+  // An ack also succeeds if a seek or the topic's retention came before it in the log. The message
+  // is then counted as skipped or dropped.
   if (view.theirs > view.brokers + group->skipped + group->dropped_unread)
     view.faults.push_back("consumers of group " + name + " have acknowledged " +
                           counted(view.theirs, "message") + " of " + range +

@@ -1,5 +1,5 @@
-// The two ends against the broker: what producers hold receipts for and consumers have
-// acknowledged, as their clients have kept it (`--ledger`), and what the broker's books say.
+// Compares the two ends with the broker's books. The ends are the producers' receipts and the
+// consumers' acknowledgements, as their clients kept them (`--ledger`).
 #pragma once
 
 #include "net/client/client.hpp"
@@ -14,13 +14,13 @@ namespace waybill::cli {
 struct end_view {
   std::string who;           ///< `producers`, or `group NAME`
   std::uint64_t theirs = 0;  ///< messages that the clients know as confirmed, or acknowledged
-  std::uint64_t brokers = 0; ///< messages that the broker does
-  /// A sentence for each place where the clients have more than the broker, or others. That the
-  /// broker has more is no fault: there may be clients that keep no books.
+  std::uint64_t brokers = 0; ///< messages that the broker knows as such
+  /// A sentence for each place where the clients have more messages than the broker, or other ones.
+  /// The broker may have more without a fault: some clients may keep no books.
   std::vector<std::string> faults;
 };
 
-/// @param ends of all clients that are to be compared, added up
+/// @param ends the sums of all clients that are to be compared
 [[nodiscard]] std::vector<end_view> compare_ends(const own_sums& ends, const std::string& topic,
                                                  const partition_books& books);
 

@@ -54,7 +54,7 @@ public:
     start_ = std::chrono::steady_clock::now();
     {
       std::optional<progress> shown;
-      if (out_ || ::isatty(STDOUT_FILENO) != 1) // else it would run into the messages
+      if (out_ || ::isatty(STDOUT_FILENO) != 1) // else the text would run into the messages
         shown.emplace(c_.err, [this] { return progress_text({count_, "message", seconds()}); });
       depot.browse(s_.topic, options(), [this](const browsed_message& m) {
         text_ += json_line(message_json(s_.topic, m));
@@ -123,10 +123,10 @@ private:
     return trouble_.empty();
   }
 
-  /// A copy that a power cut takes is none.
+  /// Syncs the file: a copy that a power cut can take is no copy.
   void make_it_last() {
     const int fd = ::open(s_.file.c_str(), O_RDONLY | O_CLOEXEC);
-    const bool is_synced = fd >= 0 && (::fsync(fd) == 0 || errno == EINVAL); // a pipe cannot be
+    const bool is_synced = fd >= 0 && (::fsync(fd) == 0 || errno == EINVAL); // EINVAL: a pipe
     if (!is_synced)
       trouble_ = "`" + s_.file + "` may not be on the disk: " + std::strerror(errno) + ".";
     if (fd >= 0)
@@ -163,8 +163,8 @@ private:
   export_settings s_;
   exported before_;
   std::optional<output_file> out_;
-  std::string text_;                     ///< that is not written yet
-  std::uint64_t waiting_ = 0;            ///< messages in it
+  std::string text_;                     ///< output that is not written yet
+  std::uint64_t waiting_ = 0;            ///< messages in `text_`
   std::atomic<std::uint64_t> count_ = 0; // read by the progress thread
   gap_list gaps_;
   std::string trouble_, trouble_absent_;

@@ -1,4 +1,4 @@
-// See export_file.hpp.
+// Finds how far an earlier export has come, and cuts its torn last line.
 #include "apps/waybill/export_file.hpp"
 
 #include "apps/waybill/letter_id.hpp"
@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::string_view record_begins = R"({"id":")";
 
-/// Of a line as `export` writes it: the id is its first field, and holds nothing to be escaped.
+/// The id of a line as `export` writes it. The id is the first field, and needs no escapes.
 std::optional<letter_id> id_of(std::string_view line, const std::string& topic) {
   if (!line.starts_with(record_begins))
     return std::nullopt;
@@ -40,7 +40,7 @@ result<exported> continue_export(const std::string& path, const std::string& top
   std::string line;
   while (std::getline(in, line)) {
     const auto whole = record_begins.substr(0, line.size());
-    if (in.eof() && std::string_view{line}.starts_with(whole)) // it lacks its newline
+    if (in.eof() && std::string_view{line}.starts_with(whole)) // the line lacks its newline
       break;
     const auto id = id_of(line, topic);
     if (!id)

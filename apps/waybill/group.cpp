@@ -105,7 +105,7 @@ status list(context& c, const group_settings& s) {
   return status::done;
 }
 
-/// What retention has dropped, and what seeks have skipped; empty: nothing.
+/// Tells of messages that retention has dropped or seeks have skipped; empty: there are none.
 std::string unread_text(const std::string& topic, const group_info& group) {
   std::uint64_t dropped = 0, skipped = 0;
   wall_time until = wall_time::max();
@@ -157,7 +157,7 @@ status why(context& c, const group_settings& s) {
   return status::done;
 }
 
-/// Told are those of before: what is dropped meanwhile is news.
+/// Reports the count from before the call: messages dropped meanwhile are news.
 status seen(context& c, const group_settings& s) {
   client depot = c.connect();
   std::uint64_t dropped = 0;

@@ -1,5 +1,6 @@
-// `waybill group seek`: a group goes on reading from another place. What it would skip unread is
-// told first, and comes back for a while. And the place at which a new group begins.
+// `waybill group seek`: a group goes on reading from another place. The command first says which
+// unread messages it would skip; these can be brought back for a while. This file also sets the
+// place at which a new group begins.
 #include "apps/waybill/advice.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/output.hpp"
@@ -55,14 +56,14 @@ seek_to place_in_log(const std::string& text) {
 
 namespace {
 
-/// What happened in the partitions, or would.
+/// The effects of a seek in the partitions, real or predicted.
 struct seek_effects {
   std::vector<std::pair<std::uint32_t, sought>> partitions;
   std::uint64_t skipped = 0, reopened = 0;
-  wall_time back_until = wall_time::max(); ///< the first of what is skipped
+  wall_time back_until = wall_time::max(); ///< the earliest of all partitions
 };
 
-/// A node of before takes a mere look for an offset that no log has, and refuses that.
+/// An older node takes a mere look for an offset that no log has, and refuses it.
 sought seek_one(client& depot, const seek_settings& s, std::uint32_t partition,
                 const seek_to& target) {
   try {
@@ -96,7 +97,7 @@ seek_effects seek_all(client& depot, const seek_settings& s, const group_info& g
   return all;
 }
 
-/// Of what was skipped, or would be; empty: nothing.
+/// How to get back the messages that were or would be skipped; empty: there are none.
 std::string way_back_text(client& depot, const seek_settings& s, const seek_effects& all) {
   if (all.skipped == 0)
     return {};
@@ -112,7 +113,7 @@ std::string way_back_text(client& depot, const seek_settings& s, const seek_effe
          (may_go ? ", unless the topic's retention takes them before." : ".");
 }
 
-/// Where somebody sits there: before anything that he has not read is skipped.
+/// Asks a user at a terminal before any unread message is skipped.
 void ask_before_seek(client& depot, const seek_settings& s, const group_info& group,
                      seek_to target) {
   if (s.yes || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
@@ -126,7 +127,7 @@ void ask_before_seek(client& depot, const seek_settings& s, const group_info& gr
     throw client_error{{ec::not_allowed, "Group " + s.group + " stays where it was."}};
 }
 
-/// What was understood where it could be something else; empty: it is plain.
+/// How an ambiguous target was understood; empty: the target is plain.
 std::string sought_time_text(const seek_to& target) {
   return target.where == seek_to::kind::time ? "From " + told_time(target.at) + " on.\n" : "";
 }
@@ -185,7 +186,7 @@ status seek_group(context& c, const seek_settings& s) {
   return status::done;
 }
 
-/// @throws client_error `partition_offline`, when one that is not there may know it
+/// @throws client_error `partition_offline`, when an absent partition may know the group
 bool is_new(client& depot, const std::string& topic, const std::string& group) {
   try {
     (void)find_group(depot, topic, group);
@@ -206,7 +207,8 @@ std::string similar_text(client& depot, const std::string& topic, const std::str
   return near.empty() ? near : " There is a group " + near + ".";
 }
 
-/// What no partition has is refused before the group is made: it would begin at the oldest message.
+/// Refuses a place that no partition has before the group is made. Otherwise the group would begin
+/// at the oldest message.
 void check_beginning(client& depot, const seek_settings& s, const seek_to& target) {
   if (target.where != seek_to::kind::offset)
     return;
@@ -218,7 +220,7 @@ void check_beginning(client& depot, const seek_settings& s, const seek_to& targe
     throw usage_error{"Topic " + s.topic + " has no offset beyond " + grouped(end.value) + "."};
 }
 
-/// Makes the group, and sends it there. @returns what is to be said of it
+/// Makes the group, and seeks to its place. @returns the text that reports this
 std::string make_group(client& depot, const seek_settings& s) {
   const auto target = place_in_log(s.target);
   const auto place = target.where == seek_to::kind::time ? told_time(target.at) : s.target;
@@ -266,7 +268,7 @@ void add_from(CLI::App& command, std::string& from) {
 bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
                  const std::string& from) {
   if (!is_valid_name(group))
-    return false; // the node says what is wrong with it
+    return false; // the node will report what is wrong
   std::string text;
   bool begins = false;
   try {

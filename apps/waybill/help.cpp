@@ -1,4 +1,4 @@
-// See help.hpp.
+// Lays out `--help`, and reads an option's facts from the argument parser.
 #include "apps/waybill/help.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -11,7 +11,7 @@ namespace waybill::cli {
 
 namespace {
 
-constexpr std::size_t says_at = 28; ///< the column at which it is told what something does
+constexpr std::size_t says_at = 28; ///< the column at which descriptions begin
 
 std::string row(const std::string& name, const std::string& says) {
   auto text = "  " + name;
@@ -22,7 +22,7 @@ std::string row(const std::string& name, const std::string& says) {
   return text + wrapped(says, says_at, says_at) + "\n";
 }
 
-/// `words --a, --b`: the parser keeps them by address, so they are put in order here.
+/// `words --a, --b`: the parser keeps options by address, so they are sorted here.
 void add_others(const char* words, const std::set<CLI::Option*>& others, option_facts& to) {
   std::vector<std::string> names(others.size());
   std::ranges::transform(others, names.begin(), [](const auto* each) { return each->get_name(); });

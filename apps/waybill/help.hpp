@@ -1,5 +1,5 @@
-// How `--help` is laid out, on a terminal of 80 columns; and what is told of an option, which the
-// manual pages tell as well.
+// The layout of `--help` on a terminal of 80 columns, and the facts about an option. The manual
+// pages show the same facts.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -10,9 +10,9 @@
 namespace waybill::cli {
 
 struct option_facts {
-  std::string value;                ///< what stands for its value; empty: it has none
-  std::vector<std::string> choices; ///< all its values, where these are a few words
-  std::vector<std::string> others;  ///< its default, what it goes with: a few words each
+  std::string value;                ///< the value's placeholder; empty: no value
+  std::vector<std::string> choices; ///< all values, where these are a few words
+  std::vector<std::string> others;  ///< the default, related options: a few words each
   bool repeatable = false;
 };
 [[nodiscard]] option_facts facts_of(const CLI::Option& option);
@@ -26,9 +26,9 @@ public:
   std::string make_footer(const CLI::App* app) const override;
 };
 
-/// All of it: `waybill topic create`.
+/// The full name: `waybill topic create`.
 [[nodiscard]] std::string full_name(const CLI::App& command);
-/// What `--help` says of it.
+/// The text that `--help` prints for the command.
 [[nodiscard]] std::string help_of(const CLI::App& command);
 
 } // namespace waybill::cli

@@ -156,7 +156,7 @@ private:
     return true;
   }
 
-  /// What can be read twice is read first: of a file with a fault nothing is sent.
+  /// An input that can be read twice is checked first, so nothing of a faulty file is sent.
   void check_file() {
     struct stat about {};
     const auto beginning = ::lseek(fd_, 0, SEEK_CUR);

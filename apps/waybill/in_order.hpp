@@ -1,4 +1,4 @@
-// Puts what becomes known in any order back into the order of its numbers.
+// Puts values that arrive in any order back into the order of their numbers.
 #pragma once
 
 #include "storage/model/assert.hpp"
@@ -26,7 +26,7 @@ public:
     known_[place] = std::move(value);
   }
   [[nodiscard]] bool ready() const { return !known_.empty() && known_.front().has_value(); }
-  /// What is known without a gap from the first number not taken, `most` at most.
+  /// Takes at most `most` values that follow without a gap from the first number not taken.
   [[nodiscard]] std::vector<T> take_ready(std::size_t most) {
     std::vector<T> taken;
     for (; ready() && taken.size() < most; ++next_) {

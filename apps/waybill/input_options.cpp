@@ -1,4 +1,4 @@
-// See input_options.hpp.
+// Adds and checks the options that describe an input.
 #include "apps/waybill/input_options.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -15,7 +15,7 @@ std::optional<char> parse_separator(const std::string& text) {
                                                           : std::nullopt;
 }
 
-/// A number where it is one, else a name.
+/// A column's number if the text is a number, else its name.
 std::optional<column> parse_column(const std::string& text) {
   if (text.empty())
     return std::nullopt;
@@ -27,7 +27,7 @@ std::optional<column> parse_column(const std::string& text) {
              : std::nullopt;
 }
 
-/// An option whose text `parse` reads, or has nothing for.
+/// An option whose text `parse` reads. `parse` returns nothing for a wrong text.
 template <class Value>
 CLI::Option* add_parsed(CLI::App& command, const std::string& name, std::optional<Value>& to,
                         std::optional<Value> (*parse)(const std::string&), const char* says,

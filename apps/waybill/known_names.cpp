@@ -1,4 +1,4 @@
-// See known_names.hpp.
+// Asks a node for the names that a shell completes.
 #include "apps/waybill/known_names.hpp"
 
 #include "apps/waybill/command.hpp"
@@ -12,7 +12,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// Somebody has pressed a key, and waits.
+/// A user has pressed a key, and waits.
 constexpr milliseconds patience{500};
 
 template <class Items>

@@ -1,4 +1,4 @@
-// See last_line.hpp.
+// Keeps the last line of a command's output, without terminal controls.
 #include "apps/waybill/last_line.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -13,8 +13,8 @@ constexpr std::size_t looked_at = 4'096; ///< bytes of a line
 
 constexpr char escape = '\x1b';
 
-/// How many bytes the escape sequence has that `rest` begins with (ECMA-48): a letter, or a `[` and
-/// all up to a letter, or a `]` and all up to a bell or another escape sequence.
+/// The length in bytes of the escape sequence that begins `rest` (ECMA-48). The sequence is a
+/// letter, or `[` up to a letter, or `]` up to a bell or another escape sequence.
 std::size_t escape_length(std::string_view rest) {
   if (rest.size() < 2)
     return rest.size();
@@ -52,7 +52,7 @@ std::string without_controls(std::string_view bytes) {
 
 void last_line::add(std::string_view bytes) {
   while (!bytes.empty()) {
-    // What stands behind a carriage return is written over what was before it.
+    // Text behind a carriage return overwrites the text before it.
     const auto end = std::min(bytes.find_first_of("\r\n"), bytes.size());
     now_ += bytes.substr(0, std::min(end, looked_at - std::min(now_.size(), looked_at)));
     if (end < bytes.size())

@@ -1,4 +1,4 @@
-// Of what a command says on its standard error, the last line that says something: why it failed.
+// The last line with content on a command's standard error, which says why the command failed.
 #pragma once
 
 #include <string>
@@ -10,8 +10,7 @@ class last_line {
 public:
   /// Bytes as they come, in pieces of any size.
   void add(std::string_view bytes);
-  /// Without what only a terminal understands, such as colours; at most `characters_max`
-  /// characters.
+  /// The line without terminal controls such as colours; at most `characters_max` characters.
   [[nodiscard]] std::string text() const;
 
   static constexpr std::size_t characters_max = 500;
@@ -19,7 +18,7 @@ public:
 private:
   void end_line();
 
-  std::string last_, now_; ///< ended, and not yet; of each no more than is looked at
+  std::string last_, now_; ///< the ended line and the open one, each cut to `looked_at`
 };
 
 /// `bytes` without escape sequences and control characters, and without blanks around it.

@@ -1,5 +1,5 @@
-// Which of a group's dead letters a command is about: by why they died, by the words of it, by time
-// and key.
+// Which of a group's dead letters a command is about: chosen by cause, by the reason's words, by
+// time and by key.
 #pragma once
 
 #include "apps/waybill/when.hpp"
@@ -11,19 +11,19 @@
 
 namespace waybill::cli {
 
-/// Why a dead letter is one, as the contract tells it.
+/// The causes of a dead letter, as the contract names them.
 inline constexpr std::array<std::string_view, 5> letter_whys = {
     "nack", "lease-expired", "disconnected", "leader-changed", "expired"};
 
-/// What must be true of a dead letter; what is not set is true of all.
+/// Conditions on a dead letter. A condition that is not set is true of all.
 struct letter_choice {
   std::optional<std::string> why;    ///< one of `letter_whys`
-  std::optional<std::string> reason; ///< is part of its reason
-  std::optional<when> since;         ///< it died then or later; a span: so long ago
-  std::optional<std::string> key;    ///< is its key
+  std::optional<std::string> reason; ///< a part of the letter's reason
+  std::optional<when> since;         ///< the letter died then or later; a span: so long ago
+  std::optional<std::string> key;    ///< the letter's key
 
   [[nodiscard]] bool is_set() const { return why || reason || since || key; }
-  /// Whether keys must be read, which come with the bodies alone.
+  /// Whether keys must be read. Keys come only with the bodies.
   [[nodiscard]] bool wants_bodies() const { return key.has_value(); }
   /// `letter`: has `why`, `reason`, `died`, `key`.
   template <class Letter>

@@ -1,4 +1,4 @@
-// See letter_id.hpp.
+// Parses the ids of dead letters and messages.
 #include "apps/waybill/letter_id.hpp"
 
 #include <charconv>

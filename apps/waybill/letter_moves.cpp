@@ -1,4 +1,4 @@
-// See letter_moves.hpp.
+// Moves dead letters away page by page, for `dlq redrive` and `dlq purge`.
 #include "apps/waybill/letter_moves.hpp"
 
 #include "apps/waybill/console.hpp"
@@ -35,7 +35,7 @@ namespace dlq {
 
 namespace {
 
-// What one call of the contract takes (net/waybill.capnp, redriveDeadLetters).
+// The most that one call of the contract takes (net/waybill.capnp, redriveDeadLetters).
 constexpr std::size_t page_letters = 1'000;
 constexpr std::size_t page_bytes = 4u << 20;
 
@@ -75,14 +75,14 @@ private:
     for (auto& [partition, offsets] : by_partition) {
       std::ranges::sort(offsets);
       offsets.erase(std::unique(offsets.begin(), offsets.end()), offsets.end());
-      // One at a time when they are named: nobody has said how large they are.
+      // Named dead letters go one at a time, since their sizes are not known.
       for (const auto& offset : offsets)
         missing_ += move_page(depot, partition, {&offset, 1}) == 0 ? 1 : 0;
     }
   }
 
-  /// All that are chosen. What dies while this runs is left for the next run: otherwise a message
-  /// that kills every consumer would keep it going for ever.
+  /// Moves all chosen dead letters. Messages that die meanwhile are left for the next run.
+  /// Otherwise a message that kills every consumer would keep this run going for ever.
   void move_all(client& depot) {
     for (const auto& p : depot.describe_topic(s_.topic).partitions) {
       message_offset from{0};
@@ -124,7 +124,7 @@ private:
     return page;
   }
 
-  /// Waits until so many more are within the rate that was asked for.
+  /// Waits until `more` further dead letters are within the rate that was asked for.
   void pace(std::size_t more) {
     if (!s_.rate)
       return;
@@ -149,7 +149,7 @@ private:
     return page.size();
   }
 
-  /// @returns of how many it is known what became of them
+  /// @returns the number of dead letters whose outcome is known
   std::size_t move_page(client& depot, std::uint32_t partition,
                         std::span<const message_offset> page) {
     if (s_.dry_run)

@@ -1,5 +1,5 @@
-// Moving a group's dead letters away: those that are named or chosen, in pages, within a rate, with
-// progress and a list of what went where. What `dlq redrive` and `dlq purge` share.
+// Moves a group's named or chosen dead letters away, in pages and within a rate. Shows progress and
+// lists what went where. `dlq redrive` and `dlq purge` share this code.
 #pragma once
 
 #include "apps/waybill/command.hpp"
@@ -31,15 +31,15 @@ struct settings {
   std::vector<std::string> ids;
   letter_choice choice;
   bool all = false, yes = false, dry_run = false;
-  bool again = false, give_up = false; ///< what is in doubt: send it once more, or no more
+  bool again = false, give_up = false; ///< letters in doubt: send once more, or give up
   std::optional<redrive_target> to;    ///< elsewhere than to the group
   std::optional<std::uint64_t> rate;   ///< messages a second
   std::uint64_t limit = std::numeric_limits<std::uint64_t>::max();
 };
 
-/// What became of a page's dead letters.
+/// The outcome for a page's dead letters.
 struct moved_page {
-  std::vector<std::pair<message_offset, std::string>> moved; ///< with where to; empty: nowhere
+  std::vector<std::pair<message_offset, std::string>> moved; ///< with the target; empty: none
   std::vector<letter_left> left;
 };
 using mover =
@@ -47,9 +47,9 @@ using mover =
 
 /// @throws usage_error
 [[nodiscard]] std::vector<letter_id> chosen_ids(const settings& s);
-/// Nothing is found of a group that does not exist either: a name that is mistyped is an error.
+/// A missing group would just show no dead letters, so a mistyped name is made an error.
 void must_exist(client& depot, const settings& s);
-/// `done_word`: what was done to them, behind "3 dead letters were".
+/// `done_word` names the action, and stands behind "3 dead letters were".
 [[nodiscard]] status move_letters(context& c, client& depot, const settings& s, mover how,
                                   std::string done_word);
 

@@ -1,4 +1,4 @@
-// See line_reader.hpp.
+// Reads a stream into a bounded buffer, and cuts it into lines.
 #include "apps/waybill/line_reader.hpp"
 
 #include <cerrno>
@@ -100,7 +100,7 @@ line_reader::filled line_reader::fill(std::chrono::milliseconds patience) {
                                                                                 : done;
 }
 
-/// What has come from there on, or the end if nothing has.
+/// Decodes the bytes that have come from `from` on, or the input's end if none have.
 line_reader::filled line_reader::decode(std::size_t from) {
   const auto come = buffer_.substr(from);
   buffer_.resize(from);

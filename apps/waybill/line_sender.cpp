@@ -1,4 +1,4 @@
-// See line_sender.hpp.
+// The plain and the numbered sender of a publish's lines.
 #include "apps/waybill/line_sender.hpp"
 
 #include "storage/model/assert.hpp"
@@ -11,10 +11,10 @@ namespace waybill::cli {
 
 namespace {
 
-/// How long a line waits for company in its batch.
+/// How long a line waits for more lines to join its batch.
 constexpr std::chrono::milliseconds linger{200};
 
-/// The fault of one message; its neighbours may well be taken.
+/// A size error is the fault of one message; its neighbours may well be taken.
 bool is_about_size(ec code) { return code == ec::message_too_large || code == ec::batch_too_large; }
 
 template <class T>
@@ -37,7 +37,7 @@ outgoing_message message_of(const envelope& e, numbered_line line) {
   return m;
 }
 
-/// As the node counts them.
+/// The messages' sizes, as the node counts them.
 std::vector<std::uint64_t> bytes_of(const std::vector<outgoing_message>& messages) {
   std::vector<std::uint64_t> all;
   for (const auto& each : messages) {
@@ -75,8 +75,7 @@ std::string_view envelope::key_of(const numbered_line& line) const {
   return rest.substr(0, rest.find(separator));
 }
 
-// ---- What is shared
-// -------------------------------------------------------------------------------
+// ---- What is shared -----------------------------------------------------------------------------
 
 void send_state::stop(send_stop why) {
   const std::lock_guard lock{mutex_};
@@ -108,8 +107,7 @@ std::vector<given_up_lines> send_state::failures() const {
   return all;
 }
 
-// ---- As they come
-// ---------------------------------------------------------------------------------
+// ---- As they come -------------------------------------------------------------------------------
 
 plain_sender::plain_sender(producer p, envelope e, std::shared_ptr<send_state> state)
     : producer_{std::move(p)}, envelope_{std::move(e)}, state_{std::move(state)} {}
@@ -132,15 +130,14 @@ void plain_sender::send(numbered_line line) {
   producer_.send_async(message_of(envelope_, std::move(line)), std::move(done));
 }
 
-// ---- Numbered by line
-// -----------------------------------------------------------------------------
+// ---- Numbered by line ---------------------------------------------------------------------------
 
 namespace {
 
 struct sent_batch {
   line_batch batch;
-  bool taken = false; ///< the node had its number when the producer was opened
-  /// And it is sent for that: whether this is the same input.
+  bool taken = false; ///< the node had the batch's number when the producer was opened
+  /// Set if the batch is sent to find out whether this is the same input.
   std::optional<compared_batch> compared{};
   std::uint64_t recorded = 0; ///< lines up to here have their receipt in the file
 };
@@ -159,7 +156,7 @@ void settle_confirmed(send_state& state, const sent_batch& sent,
   }
 }
 
-/// @returns whether it was that
+/// @returns whether another input was the cause
 bool told_other_input(send_state& state, sent_batch& sent, const failure& why) {
   if (!sent.compared || why.code != ec::number_reused)
     return false;
@@ -179,8 +176,8 @@ void settle_failed(send_state& state, sent_batch& sent, const failure& why) {
     return;
   const bool forgotten = why.code == ec::too_old_to_know || why.code == ec::number_reused;
   if (sent.taken && !sent.batch.alone) {
-    // Sent again for its receipts alone: it is in the log. `number_reused`: an earlier run cut it
-    // elsewhere, since its input paused there.
+    // The batch is in the log, and was sent again only for its receipts. `number_reused`: an
+    // earlier run cut the batch elsewhere, since its input paused there.
     if (!forgotten)
       state.stop({why.code, why.detail});
     for (const auto& line : sent.batch.lines)
@@ -191,7 +188,7 @@ void settle_failed(send_state& state, sent_batch& sent, const failure& why) {
   }
   const bool goes_on = sent.batch.alone &&
                        (is_about_size(why.code) || (sent.taken && why.code == ec::too_old_to_know));
-  // What follows in this partition must not be taken before this is: a later run could not see the
+  // No later batch of this partition may be taken before this one: a later run could not see the
   // gap.
   if (!goes_on)
     state.stop({why.code, why.detail});
@@ -205,7 +202,7 @@ namespace {
 
 failure not_sent() { return {ec::stopping, "not sent, because of the failure before it"}; }
 
-/// To whom this run's way is another one.
+/// The error text for a run that sends its lines another way than earlier runs.
 std::string sent_another_way(sent_as earlier) {
   switch (earlier) {
   case sent_as::lines:
@@ -222,7 +219,7 @@ std::string sent_another_way(sent_as earlier) {
 
 } // namespace
 
-/// A partition has one batch under way. And while one is compared, nothing new is sent.
+/// A partition has one batch under way. While a batch is compared, nothing new is sent.
 struct numbered_sender::under_way {
   std::mutex mutex;
   std::condition_variable freed;
@@ -283,8 +280,8 @@ bool numbered_sender::begin_text(std::uint64_t line) {
   return as_text;
 }
 
-/// Lines without a key go in blocks, so that a batch has company; by their number, when the others
-/// have keys.
+/// Lines without a key go in blocks, so that batches fill. If other lines have keys, a line without
+/// one goes by its number.
 std::uint32_t numbered_sender::partition_of(const numbered_line& line) {
   const auto partitions = static_cast<std::uint32_t>(lanes_.size());
   const auto key =
@@ -297,8 +294,8 @@ std::uint32_t numbered_sender::partition_of(const numbered_line& line) {
   return static_cast<std::uint32_t>(at % partitions);
 }
 
-/// What the node took last in a partition ended with a line that goes to another one now: then
-/// nobody knows of any line whether it is there.
+/// Whether a partition's last batch ended with this line, which now goes to another partition. Then
+/// nobody knows of any line whether the node has it.
 bool numbered_sender::was_elsewhere(const numbered_line& line, std::uint32_t partition) {
   const auto end = ends_.begin();
   if (end == ends_.end() || end->first > line.number)
@@ -327,8 +324,8 @@ void numbered_sender::send(numbered_line line) {
       send_what_waits(at);
 }
 
-/// The node has it already, if this is the same input: the lines of its last batch say whether it
-/// is.
+/// The node has this line already, if the input is the same. The lines of the node's last batch
+/// show whether it is.
 void numbered_sender::send_known(std::uint32_t partition, numbered_line line) {
   auto& l = lanes_[partition];
   const bool is_last = line.number == l.last;
@@ -338,7 +335,7 @@ void numbered_sender::send_known(std::uint32_t partition, numbered_line line) {
     return;
   send_what_waits(partition);
   if (l.tail.empty())
-    return; // how many lines that batch had is not known
+    return; // the number of lines in that batch is not known
   line_batch batch{
       0, {std::make_move_iterator(l.tail.begin()), std::make_move_iterator(l.tail.end())}, false};
   l.tail.clear();
@@ -347,7 +344,7 @@ void numbered_sender::send_known(std::uint32_t partition, numbered_line line) {
   submit(partition, std::move(batch), reason::is_compared);
 }
 
-/// All but so many lines are earlier than the batch that is compared.
+/// Releases all but the last `but` lines: they come before the batch that is compared.
 void numbered_sender::release_tail(std::uint32_t partition, std::size_t but) {
   auto& tail = lanes_[partition].tail;
   while (tail.size() > but) {
@@ -402,7 +399,7 @@ void numbered_sender::settle_earlier(const line_batch& batch, fate how) {
     state_->log.settle(line.number, {how, {}, {}, line.newline});
 }
 
-/// What need not be sent is settled.
+/// A batch that need not be sent is settled here.
 bool numbered_sender::must_be_sent(std::uint32_t partition, const line_batch& batch) {
   const auto last = lanes_[partition].last;
   const bool taken = batch.last() <= last;
@@ -418,8 +415,8 @@ bool numbered_sender::must_be_sent(std::uint32_t partition, const line_batch& ba
                       ": this is another topic, or the producer was forgotten. Check the receipts "
                       "with `waybill verify --file`."});
   }
-  // A line that travels alone may have been refused for its size, and later ones taken: only the
-  // node can say.
+  // A line that travels alone may have been refused for its size while later lines were taken. Only
+  // the node can say.
   if (taken && !batch.alone && !state_->log.wants_receipts()) {
     settle_earlier(batch, fate::earlier);
     return false;

@@ -1,5 +1,5 @@
-// Two ways to send the lines of a publish: as they come, or numbered so that the same command, run
-// again after a crash, goes on where it stopped.
+// Two ways to send the lines of a publish: as they come, or numbered. With numbers, the same
+// command run again after a crash goes on where it stopped.
 #pragma once
 
 #include "apps/waybill/batch_cutter.hpp"
@@ -22,27 +22,27 @@
 
 namespace waybill::cli {
 
-/// What ends a publish before its input: more of the same cannot succeed.
+/// A failure that ends a publish before its input ends: sending more cannot succeed.
 struct send_stop {
   ec code = ec::internal;
   std::string detail;
-  std::optional<compared_batch> other{}; ///< the node has another one: this is another input
+  std::optional<compared_batch> other{}; ///< the node's batch differs: this is another input
 };
 
 /// Lines given up on for one kind of reason.
 struct given_up_lines {
-  failure why;            ///< of the first one told
-  std::uint64_t line = 0; ///< which that is
+  failure why;            ///< of the first line reported
+  std::uint64_t line = 0; ///< that line's number
   std::uint64_t count = 0;
 };
 
-/// What the library's threads and the reading thread share; outlives the producer.
+/// The state that the library's threads and the reading thread share; outlives the producer.
 class send_state {
 public:
   explicit send_state(outcome_log::files files) : log{std::move(files)} {}
   outcome_log log;
 
-  /// The first one stays.
+  /// Only the first stop is kept.
   void stop(send_stop why);
   [[nodiscard]] std::optional<send_stop> stopped() const;
   void give_up(numbered_line line, const failure& why);
@@ -54,30 +54,32 @@ private:
   std::map<ec, given_up_lines> failures_;
 };
 
-/// What each message carries besides its line.
+/// The fields that each message carries besides its line.
 struct envelope {
   std::string key;
   std::uint32_t key_field = 0; ///< 0: `key`; else the key is this field of the line, from 1 on
   char separator = '\t';
   headers extra;
   std::optional<when> deliver_at, expires; ///< spans stay spans, so that a repeat is alike
-  /// Makes the message of a line that is none itself, always the same; none: the line is its body.
+  /// Makes a line's message, always the same one, if the line is not the message itself. None: the
+  /// line is the body.
   std::function<outgoing_message(std::string_view line)> read{};
-  /// Empty: the line has no such field, or nothing in it.
+  /// Empty: the line has no such field, or the field is empty.
   [[nodiscard]] std::string_view key_of(const numbered_line& line) const;
 };
 
 class line_sender {
 public:
   virtual ~line_sender() = default;
-  /// This is the first line that is no message as it stands: a text's. @returns whether it and what
-  /// follows go as text; false: earlier runs have sent them as they stand, and so must this one
+  /// Called at the first line of a text that is no message as it stands.
+  /// @returns whether this and the following lines go as text. False: earlier runs sent them as
+  ///   they stand, and so must this run
   [[nodiscard]] virtual bool begin_text(std::uint64_t) { return true; }
-  /// After `outcome_log::begin` of its number. Blocks for room.
+  /// Call after `outcome_log::begin` of the line's number. Blocks until there is room.
   virtual void send(numbered_line line) = 0;
-  /// The input is silent: what waits for company leaves now.
+  /// The input is silent: batches that wait for more lines leave now.
   virtual void idle() = 0;
-  /// Sends what is left; returns when every line is settled. More may follow.
+  /// Sends the remaining lines, and returns when every line is settled. More lines may follow.
   virtual void finish() = 0;
   /// The input has ended, after `finish`.
   virtual void ended() {}
@@ -98,10 +100,10 @@ private:
 };
 
 /// Batches are numbered by their last line. Lines are dealt to partitions in blocks, by line number
-/// alone, or each by its own key; and a partition has one batch under way: so what the node has of
-/// a partition is all of its lines up to the last number, without a gap, and a later run knows
-/// exactly what is missing. The batch that the node took last from each partition is sent once
-/// more, so that another input under the same name is noticed: its bytes differ.
+/// alone, or each by its own key. A partition has one batch under way. So the node has all of a
+/// partition's lines up to the last number, without a gap. A later run then knows exactly which
+/// lines are missing. Each partition's last batch is sent once more. Another input under the same
+/// name is noticed that way, since its bytes differ.
 class numbered_sender final : public line_sender {
 public:
   /// `recorded`: how many lines have their receipt from an earlier run.
@@ -120,12 +122,12 @@ private:
   struct under_way;
   struct lane {
     explicit lane(batch_cutter::options o) : cutter{o} {}
-    std::uint64_t last = 0;          ///< number that the node had at the start
+    std::uint64_t last = 0;          ///< the batch number that the node had at the start
     std::uint32_t last_messages = 0; ///< of that batch; 0: not known
-    bool is_known = true;            ///< false: out of service, and sends to it fail
-    std::deque<numbered_line> tail;  ///< lines that may be in that batch
+    bool is_known = true; ///< false: the partition is out of service, and sends to it fail
+    std::deque<numbered_line> tail; ///< lines that may be in that batch
     batch_cutter cutter;
-    std::optional<clock::time_point> waits_since; ///< what the cutter holds
+    std::optional<clock::time_point> waits_since; ///< of the lines that the cutter holds
   };
   [[nodiscard]] std::uint32_t partition_of(const numbered_line& line);
   [[nodiscard]] bool was_elsewhere(const numbered_line& line, std::uint32_t partition);
@@ -143,7 +145,7 @@ private:
   std::uint64_t recorded_;
   batch_numbers numbers_;
   std::map<std::uint64_t, std::uint32_t>
-      ends_; ///< of what the node has: the partition by last line
+      ends_; ///< the node's last batches: the partition by last line
   std::uint64_t lines_without_key_ = 0;
   std::uint64_t last_line_ = 0;
   std::vector<lane> lanes_; // by partition

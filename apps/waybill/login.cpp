@@ -40,7 +40,7 @@ status log_out(context& c) {
       c.connect().set_user(kept->user,
                            {.revoke = kept->token.substr(token_id_begins, token_id_letters)});
     } catch (const client_error& e) {
-      if (e.code() != ec::not_allowed) { // else the node does not take it any more
+      if (e.code() != ec::not_allowed) { // `not_allowed`: the token is void already
         report_error(c, to_string(e.code()),
                      "The token is forgotten here, and holds until " + iso_time(kept->ends) + ": " +
                          e.what(),

@@ -30,7 +30,7 @@ json record_of(const std::string& text) {
   return json::parse(text.substr(text.find('\n') + 1), nullptr, false);
 }
 
-/// What a node of a cluster knew of a topic: its name, and its record.
+/// A topic's name and record, as a node of a cluster knew them.
 json known_topic(topic_id id, const old_directory& old) {
   for (const auto& [key, text] : old.known_topics)
     if (key.ends_with("/" + std::to_string(id.value)))
@@ -38,7 +38,7 @@ json known_topic(topic_id id, const old_directory& old) {
   return {};
 }
 
-/// As the cluster knows it, or as the old directory did; empty: nobody knows it.
+/// The topic's name as the cluster knows it, or as the old directory did; empty: neither knows it.
 std::string name_of(topic_id id, const std::vector<topic_info>& topics, const old_directory& old) {
   if (const auto known = std::ranges::find(topics, id.value, &topic_info::id);
       known != topics.end())
@@ -79,7 +79,7 @@ private:
     const bool was_deleted =
         known.is_object() && known.value("topic", json::object()).value("deleted", false);
     if (was_deleted || (name.empty() && !old_.topics.empty()))
-      return; // it was deleted before
+      return; // the topic was deleted before
     if (name.empty())
       return note("The topic with the id " + std::to_string(id.topic.value) +
                   " was left out, since nobody knows its name: it was deleted, or made after the "
@@ -88,7 +88,8 @@ private:
     if (now != topics_.end() && now->partitions.at(id.number).state != "leading")
       return note(partition_text(name, id.number) +
                   " has no leader now, and was not compared: repeat this when it has.");
-    // An entry's hash stands for all before it: before the last that is in the log nothing is lost.
+    // An entry's hash covers all earlier entries. So nothing is lost before the last entry that the
+    // log has.
     auto lost = log.end();
     while (lost != log.begin() &&
            (now == topics_.end() ||

@@ -1,4 +1,4 @@
-// See message_reader.hpp.
+// Turns an input's lines, text or CSV records into messages.
 #include "apps/waybill/message_reader.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -20,7 +20,7 @@ line_reader::options lines_of(const message_reader::options& o) {
   return lines;
 }
 
-/// `sep=;`: what Excel writes and reads before the first line.
+/// `sep=;`: Excel writes and reads this before the first line.
 bool tells_separator(std::string_view line) {
   return line.size() == 5 && (line.starts_with("sep=") || line.starts_with("SEP="));
 }
@@ -77,7 +77,7 @@ message_reader::item message_reader::next_line(std::chrono::milliseconds patienc
   return line;
 }
 
-/// @returns what is to be told of it; none: more lines are wanted
+/// @returns the item to hand out; none: more lines are needed
 std::optional<message_reader::item> message_reader::take_record_line(item line) {
   if (line.what == kind::end && record_.is_open())
     return options_.is_growing ? half_a_record("")
@@ -115,14 +115,14 @@ std::optional<message_reader::item> message_reader::take_record_line(item line) 
   return std::nullopt;
 }
 
-/// The rest of it is still to be written.
+/// The rest of the record is still to be written.
 message_reader::item message_reader::half_a_record(const std::string& last_line) {
   item half{kind::line, (record_.is_open() ? text_ : std::string{}) + last_line, false};
   record_.clear();
   return half;
 }
 
-/// The first record says what stands between fields, and may say what their names are.
+/// The first record shows the separator, and may give the fields' names.
 std::optional<message_reader::item> message_reader::begin_records(bool newline) {
   if (std::ranges::all_of(record_.fields(), &std::string::empty))
     return finish_record(newline);

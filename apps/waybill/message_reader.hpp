@@ -1,5 +1,5 @@
-// The messages of an input: its lines as they are, the lines of a text as people's programs save
-// one, or the records of a CSV file.
+// The messages of an input: its lines as they are, the lines of a text file, or the records of a
+// CSV file.
 #pragma once
 
 #include "apps/waybill/csv.hpp"
@@ -26,9 +26,9 @@ class message_reader {
 public:
   using kind = line_reader::kind;
   struct options {
-    line_reader::options lines{}; ///< but for `text`, which follows from the form
+    line_reader::options lines{}; ///< except `text`, which follows from the form
     input_form form = input_form::text;
-    // Of records alone.
+    // For records only.
     std::optional<char> separator{};
     std::optional<column> key{}; ///< a name makes the first record a header line
     bool has_header_line = false;
@@ -36,24 +36,25 @@ public:
   };
   struct item {
     kind what = kind::end;
-    std::string bytes;                ///< the message; `failed`: why, in a sentence without its end
-    bool newline = false;             ///< it ended with one
+    std::string bytes;                ///< the message; `failed`: why, as a sentence without its end
+    bool newline = false;             ///< the message ended with a newline
     std::optional<std::string> key{}; ///< of a record, where one is looked for; may be empty
     bool had_mark = false, had_return = false; ///< taken off the line
-    /// The line as it stood. @pre it is no record
+    /// The line as it stood. @pre the item is no record
     [[nodiscard]] std::string as_it_stood() const;
   };
 
   explicit message_reader(options o);
-  /// As `line_reader::next`. A `piece` is none of a record: what is too long there is a failure.
+  /// As `line_reader::next`. A record never comes as a `piece`: a record that is too long is a
+  /// failure.
   [[nodiscard]] item next(std::chrono::milliseconds patience);
   [[nodiscard]] std::uint64_t bytes_read() const noexcept { return reader_.bytes_read(); }
   [[nodiscard]] text_encoding encoding() const noexcept { return reader_.encoding(); }
-  /// Records without anything in them, which are no messages.
+  /// Counts the empty records, which are no messages.
   [[nodiscard]] std::uint64_t empty_records() const noexcept { return empty_records_; }
   /// The header line, with its newline; empty: there is none.
   [[nodiscard]] const std::string& header() const noexcept { return header_; }
-  /// One sentence of what was seen that makes messages differ from lines; empty: nothing does.
+  /// One sentence on why the messages differ from the lines; empty: they do not.
   [[nodiscard]] std::string told(const item& first_that_differs) const;
 
 private:
@@ -71,8 +72,8 @@ private:
   bool has_begun_ = false; ///< the separator and the key's column are known
   std::size_t key_at_ = 0;
   std::string text_;                ///< of the record so far
-  std::uint64_t lines_ = 0;         ///< read
-  std::uint64_t record_begins_ = 0; ///< in which line
+  std::uint64_t lines_ = 0;         ///< lines read
+  std::uint64_t record_begins_ = 0; ///< the line in which the record begins
   std::uint64_t empty_records_ = 0;
   std::string header_;
 };

@@ -1,4 +1,4 @@
-// See message_record.hpp.
+// Parses a line of JSON into a message.
 #include "apps/waybill/message_record.hpp"
 
 #include "apps/waybill/json.hpp"
@@ -12,7 +12,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// Thrown and caught here: what is wrong with a line.
+/// The fault of a line; thrown and caught within this file.
 struct bad_record : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -63,7 +63,7 @@ const std::string& text_in(const json& object, const std::string& field) {
   return value.get_ref<const std::string&>();
 }
 
-/// `name`, or `name_base64`. @returns whether there is one of them
+/// Reads `name` or `name_base64`. @returns whether one of them exists
 bool read_bytes(const json& object, const std::string& name, std::string& into) {
   const auto encoded = name + "_base64";
   if (object.contains(name) && object.contains(encoded))

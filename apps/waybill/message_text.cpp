@@ -1,4 +1,4 @@
-// See message_text.hpp.
+// Writes a message as JSON.
 #include "apps/waybill/message_text.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -16,7 +16,7 @@ json headers_json(const headers& all) {
   json list = json::array();
   for (const auto& [name, value] : all) {
     json one{{"name", name}};
-    if (!is_utf8(name)) // what cannot be told of it is replaced
+    if (!is_utf8(name)) // bytes that JSON cannot hold are replaced
       one["name_base64"] = base64(name);
     put_bytes(one, "value", value);
     list.push_back(std::move(one));

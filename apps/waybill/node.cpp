@@ -39,7 +39,7 @@ status list_nodes(context& c) {
   return status::done;
 }
 
-/// Nothing is moved when not everything can be.
+/// Nothing is moved unless everything can be moved.
 void check(const std::string& topic, const partition_info& before, const replica_nodes& after,
            const node_settings& s) {
   if (after.size() == before.replicas.size())
@@ -58,7 +58,7 @@ void check(const std::string& topic, const partition_info& before, const replica
                                                  "(--fewer-replicas)"}};
 }
 
-/// What has to go elsewhere, and where to; also what is on its way.
+/// The partitions that must go elsewhere, with their targets. Moves under way are included.
 std::vector<partition_move> moves_off(client& depot, const node_settings& s) {
   const auto nodes = depot.list_nodes();
   const auto placed = placed_partitions(depot.list_topics());

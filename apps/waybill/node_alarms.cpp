@@ -1,3 +1,4 @@
+// Asks all nodes of a cluster for their alarms at once.
 #include "apps/waybill/node_alarms.hpp"
 
 #include <thread>
@@ -8,7 +9,7 @@ client impatient_client(const context& c, const std::string& servers) {
   client_options options;
   options.name = "waybill-cli";
   options.call_timeout = options.connect_timeout = alarms_within;
-  options.log = [](const std::string&) {}; // that it does not answer is told by name
+  options.log = [](const std::string&) {}; // a node that does not answer is reported by name
   return c.as.open(servers, std::move(options));
 }
 

@@ -1,5 +1,5 @@
-// The alarms of a cluster: each node tells its own, so all are asked, and at once: who does not
-// answer holds up nobody.
+// The alarms of a cluster. Each node tells its own, so all nodes are asked at once. A node that
+// does not answer holds up no other.
 #pragma once
 
 #include "apps/waybill/command.hpp"
@@ -9,22 +9,22 @@
 
 namespace waybill::cli {
 
-/// What a node has told; or why it has not.
+/// A node's alarms, or why the node has not told them.
 struct told_alarms {
   node_info node;
   alarm_list list;
-  std::string why; ///< empty: it has answered
+  std::string why; ///< empty: the node has answered
 };
 
-/// Nobody is given longer than this.
+/// No node is given longer than this.
 inline constexpr milliseconds alarms_within{3'000};
 
-/// That gives up soon, and says nothing by itself.
+/// A client that gives up soon, and logs nothing by itself.
 [[nodiscard]] client impatient_client(const context& c, const std::string& servers);
-/// Where clients reach a node: a single one is where it was asked.
+/// The address at which clients reach a node. A single node is at the address where it was asked.
 [[nodiscard]] std::string address_of(const node_info& node, std::size_t nodes,
                                      const std::string& servers);
-/// In the order of `nodes`. `servers`: where they were asked for.
+/// Answers come in the order of `nodes`. `servers`: where the list of nodes was asked for.
 [[nodiscard]] std::vector<told_alarms> ask_for_alarms(const std::vector<node_info>& nodes,
                                                       const context& c);
 

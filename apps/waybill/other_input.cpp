@@ -1,4 +1,4 @@
-// See other_input.hpp.
+// Compares message lengths to explain why a resumed input is refused.
 #include "apps/waybill/other_input.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -10,12 +10,12 @@ namespace waybill::cli {
 
 namespace {
 
-/// Messages of others that may lie behind the producer's last one; each costs a call.
+/// How many messages of others may lie behind the producer's last one; each costs a call.
 constexpr std::uint64_t others_max = 20;
-/// Of the batch's messages, the last ones.
+/// So many of the batch's last messages are compared.
 constexpr std::uint64_t compared_max = 20;
 
-/// The last message of that batch; none: it is too far back, or gone.
+/// The last message of that batch; none: the message is too far back, or gone.
 std::optional<message_trace> find_last(client& depot, const std::string& topic,
                                        const std::string& producer, const compared_batch& what) {
   const auto partitions = depot.describe_topic(topic).partitions;
@@ -76,7 +76,7 @@ std::string likely_cause(client& depot, const std::string& topic, const std::str
       break;
     }
   } catch (const client_error&) {
-    // Without the node's word there is none of ours.
+    // Without the node's answer no cause is named.
   }
   return {};
 }

@@ -1,5 +1,6 @@
-// Why the input of a resumable publish is not what its producer has sent before: another file, a
-// line that was half there then, or another header. The node tells of a message how long it is.
+// Why the input of a resumable publish differs from what its producer sent before. The cause may be
+// another file, a line that was only half written then, or another header. The node tells each
+// message's length.
 #pragma once
 
 #include "net/client/client.hpp"
@@ -10,7 +11,7 @@
 
 namespace waybill::cli {
 
-/// The batch that the node knows under the same number, with other bytes; as this run has it.
+/// This run's version of a batch that the node knows under the same number with other bytes.
 struct compared_batch {
   std::uint32_t partition = 0;
   batch_number number;
@@ -19,17 +20,18 @@ struct compared_batch {
   std::uint64_t last_line = 0; ///< of the input
 };
 
-/// How this run's messages differ in length from those that are there.
+/// How this run's messages differ in length from those in the log.
 enum class length_change {
-  none,      ///< each is as long as it was, or all by the same more or less
-  last_grew, ///< the last one alone is longer now
+  none,      ///< each is as long as it was, or all differ by the same amount
+  last_grew, ///< only the last one is longer now
   other      ///< anything else, or not known
 };
-/// @param then of the last messages of the batch; `now`: of all of it
+/// @param then the earlier lengths of the batch's last messages
+/// @param now the present lengths of the whole batch
 [[nodiscard]] length_change compare_lengths(const std::vector<std::uint64_t>& then,
                                             const std::vector<std::uint64_t>& now);
 
-/// A sentence for whoever reads the refusal, or nothing. Asks the node; never throws.
+/// A sentence to add to the refusal, or nothing. Asks the node; never throws.
 [[nodiscard]] std::string likely_cause(client& depot, const std::string& topic,
                                        const std::string& producer, const compared_batch& what);
 

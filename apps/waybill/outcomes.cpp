@@ -1,11 +1,11 @@
-// See outcomes.hpp.
+// Counts the outcomes of a publish's lines, and writes them to files in order.
 #include "apps/waybill/outcomes.hpp"
 
 namespace waybill::cli {
 
 namespace {
-// One line that is tried again for half a minute must not let the memory grow with all the lines
-// that overtake it.
+// One line may be retried for half a minute. Memory must not grow with all the lines that overtake
+// it.
 constexpr std::uint64_t open_lines_max = 200'000;
 constexpr std::size_t written_at_once = 10'000;
 } // namespace

@@ -1,5 +1,6 @@
-// What became of each line of a publish: counted, and written in the order of the input to the file
-// of receipts and to the file of lines given up on, as soon as no line before is still open.
+// The outcome of each line of a publish. Outcomes are counted, and written in input order to the
+// file of receipts and the file of lines given up on. An outcome is written as soon as no earlier
+// line is open.
 #pragma once
 
 #include "apps/waybill/in_order.hpp"
@@ -24,7 +25,7 @@ struct outcome {
   fate what = fate::confirmed;
   /// The receipt, or none (`earlier` only); given up: the error's code.
   std::string text;
-  std::string body; ///< given up: the line, for the file of those
+  std::string body; ///< given up: the line, for the file of such lines
   bool newline = true;
 };
 
@@ -33,10 +34,10 @@ inline constexpr std::string_view earlier_mark = "confirmed-earlier";
 /// Begins the line of the receipts file for a line that was given up on; the error's code follows.
 inline constexpr std::string_view given_up_mark = "unconfirmed ";
 
-/// What an outcome adds to the receipts file, its newline included.
+/// The line that an outcome adds to the receipts file, with its newline.
 [[nodiscard]] std::string receipts_line(const outcome& o);
 
-/// May be used from any thread; `settle` never blocks on a file, a thread of its own writes.
+/// May be used from any thread. `settle` never blocks on a file, since a separate thread writes.
 class outcome_log {
 public:
   struct files {
@@ -56,17 +57,18 @@ public:
 
   [[nodiscard]] bool wants_receipts() const noexcept { return receipts_.has_value(); }
   [[nodiscard]] bool wants_bodies() const noexcept { return unconfirmed_.has_value(); }
-  /// Stands before the first line given up on: what names the fields of all. Before any `begin`.
+  /// The header line, written before the first line given up on. Call before any `begin`.
   void set_heading(std::string line) { heading_ = std::move(line); }
-  /// Before a line is sent; numbers are consecutive from 1. Blocks while too many are open.
+  /// Call before a line is sent; numbers are consecutive from 1. Blocks while too many lines are
+  /// open.
   void begin(std::uint64_t number);
   void settle(std::uint64_t number, outcome o);
-  /// Returns when all that began is settled and written.
+  /// Returns when every line that was begun is settled and written.
   void wait_all();
-  /// A part of a line given up on that is too long to be held. Only after `wait_all`.
+  /// Writes a part of a line that was given up on and is too long to hold. Only after `wait_all`.
   void write_unconfirmed(std::string_view bytes);
   [[nodiscard]] totals so_far() const;
-  /// Why a file could not be written; then nothing more is written to either.
+  /// Why a file could not be written. After that, nothing more is written to either file.
   [[nodiscard]] std::optional<std::string> failure() const;
 
 private:
@@ -75,7 +77,7 @@ private:
   void count(const outcome& o);
 
   std::optional<output_file> receipts_, unconfirmed_;
-  std::string heading_; ///< until it is written
+  std::string heading_; ///< kept until it is written
   mutable std::mutex mutex_;
   std::condition_variable to_write_, written_;
   in_order<outcome> waiting_{1};

@@ -1,4 +1,4 @@
-// See output.hpp.
+// Writes bytes to descriptors and files, and counts how many were taken.
 #include "apps/waybill/output.hpp"
 
 #include <algorithm>

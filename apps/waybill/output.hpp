@@ -1,5 +1,5 @@
-// Writing bytes out so that the caller knows how many went: to pipes whose reader may leave, and
-// without getting stuck when a stop is asked for.
+// Writes bytes so that the caller knows how many were taken. A pipe's reader may leave, and a write
+// does not get stuck when a stop is asked for.
 #pragma once
 
 #include <cstddef>
@@ -16,15 +16,15 @@ enum class write_end {
   failed       ///< any other error: `reason`
 };
 struct write_outcome {
-  std::size_t bytes = 0; ///< that were taken, from the first on
+  std::size_t bytes = 0; ///< bytes taken, from the first on
   write_end end = write_end::whole;
   std::string reason;
 };
 
-/// Blocks until all is taken, unless `stop_fd` (-1: none) becomes readable while it has to wait.
+/// Blocks until all bytes are taken, unless `stop_fd` (-1: none) becomes readable during a wait.
 [[nodiscard]] write_outcome write_out(int fd, std::string_view bytes, int stop_fd);
 
-/// An answer that could not be written: what was asked for was not done.
+/// An answer could not be written, so the command has failed.
 struct output_error : std::runtime_error {
   using runtime_error::runtime_error;
 };

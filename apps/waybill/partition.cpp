@@ -107,11 +107,10 @@ status move(context& c, const partition_settings& s) {
   return status::done;
 }
 
-// ---- By force
-// -------------------------------------------------------------------------------------
+// ---- By force -----------------------------------------------------------------------------------
 
-/// The record knows only the least that was committed: more may have been confirmed since it was
-/// written, also where the new leader's log has something else.
+/// The record knows only a lower bound of what was committed. More may have been confirmed since
+/// the record was written, even where the new leader's log has other entries.
 std::string loss_text(const forced_info& f) {
   const auto committed = grouped(f.committed.index.value);
   std::string text =
@@ -131,7 +130,7 @@ std::string loss_text(const forced_info& f) {
                 "messages lists them (alarm messages-lost).\n";
 }
 
-/// Not a `yes` that is typed without reading.
+/// The user must type the name: a `yes` is too easily typed without reading.
 bool is_typed_out(const std::string& warning, const std::string& name) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
     throw usage_error{warning + " There is no terminal to answer on: say --yes-lose-data."};
@@ -140,7 +139,7 @@ bool is_typed_out(const std::string& warning, const std::string& name) {
   return std::getline(std::cin, reply) && reply == name;
 }
 
-/// What it costs to make this node's replica the leader.
+/// Warns of the cost of making this node's replica the leader.
 std::string force_warning(const std::string& name, const std::string& node,
                           const partition_info& now) {
   const auto replica = "The replica of " + name + " on node " + node;
@@ -167,7 +166,7 @@ status force_leader(context& c, const partition_settings& s) {
   if (now.state == "leading")
     throw client_error{{ec::not_allowed,
                         name + " is led by node " + now.leader + ": nothing is gained by force."}};
-  std::string living; // perhaps it only has to be waited for
+  std::string living; // waiting for a living node may be enough
   for (const auto& each : live_nodes(depot.list_nodes()))
     if (each != s.node && std::ranges::find(now.in_sync, each) != now.in_sync.end())
       living = " Node " + each + " lives: wait for it, unless its copy is damaged.";

@@ -1,4 +1,4 @@
-// See partition_moves.hpp.
+// Asks for moves of partitions, and waits until they are done.
 #include "apps/waybill/partition_moves.hpp"
 
 #include "apps/waybill/signals.hpp"
@@ -16,12 +16,12 @@ using steady = std::chrono::steady_clock;
 
 constexpr std::size_t under_way_max = 32; ///< partitions that move at a time
 constexpr milliseconds look_interval{200};
-constexpr milliseconds ask_again{1'000}; ///< who has not heard of it, hears it then
+constexpr milliseconds ask_again{1'000}; ///< a node that missed the request hears it then
 
 struct asked_move {
   const partition_move* what = nullptr;
   steady::time_point asked;
-  std::string missing{}; ///< why it is not done
+  std::string missing{}; ///< why the move is not done
 };
 
 class moving {
@@ -50,7 +50,7 @@ public:
   }
 
   [[nodiscard]] std::size_t done() const { return done_; }
-  /// Of one that is not done, why.
+  /// Why one of the unfinished moves is not done.
   [[nodiscard]] std::string trouble() const {
     if (under_way_.empty())
       return "the others were not asked for";

@@ -1,4 +1,4 @@
-// See placement.hpp.
+// Works out from the lists of nodes and topics which replicas lie where.
 #include "apps/waybill/placement.hpp"
 
 #include "apps/waybill/text.hpp"

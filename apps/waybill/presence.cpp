@@ -1,4 +1,4 @@
-// See presence.hpp.
+// Probes loopback ports and /proc for a node on this machine.
 #include "apps/waybill/presence.hpp"
 
 #include "apps/waybill/cluster/descriptor.hpp"
@@ -22,10 +22,10 @@ namespace waybill::cli {
 
 namespace {
 
-/// Whoever started a node with a command of his own behind it is within this of it; a node that
-/// takes longer to recover is waited for in vain anyway.
+/// A command that was started right behind a node comes within this time. Waiting for a node that
+/// takes longer to recover is in vain anyway.
 constexpr std::chrono::seconds young{60};
-/// A node has it from when it listens for clients on; what it tells over HTTP comes before.
+/// A node has this thread once it listens for clients. Its HTTP answers begin earlier.
 constexpr std::string_view thread_that_serves = "rpc";
 constexpr std::chrono::milliseconds look_again{50}, answer_within{200};
 
@@ -42,8 +42,8 @@ bool means_nobody(int error) {
          error == EAFNOSUPPORT;
 }
 
-/// Whether the system says that nobody listens there. Loopback answers at once, unless whoever
-/// listens has no room for more.
+/// Whether the system says that nobody listens there. Loopback answers at once, unless the
+/// listener's queue is full.
 bool refuses(const addrinfo& at) {
   const cluster::descriptor probe{
       ::socket(at.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
@@ -58,7 +58,7 @@ bool refuses(const addrinfo& at) {
          ::getsockopt(probe.get(), SOL_SOCKET, SO_ERROR, &why, &size) == 0 && means_nobody(why);
 }
 
-/// Names of other machines are not asked for: that may take long.
+/// Names of other machines are not looked up: that may take long.
 bool is_empty(const place& server) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
@@ -73,8 +73,8 @@ bool is_empty(const place& server) {
   return true;
 }
 
-/// Since the machine was started, in the kernel's ticks; proc(5): the 22nd field of `stat`, and the
-/// second may hold blanks and brackets.
+/// The start time in kernel ticks since boot: the 22nd field of `stat` (proc(5)). The second field
+/// may hold blanks and brackets.
 long started_at(const std::filesystem::path& process) {
   std::ifstream file{process / "stat"};
   std::string line;
@@ -86,7 +86,7 @@ long started_at(const std::filesystem::path& process) {
   return std::atol(field.c_str());
 }
 
-/// Of a process or a thread.
+/// The name of a process or a thread.
 std::string task_name(const std::filesystem::path& task) {
   std::ifstream file{task / "comm"};
   std::string name;
@@ -103,7 +103,8 @@ bool has_thread(const std::filesystem::path& process, std::string_view name) {
   return false;
 }
 
-/// Whether its flags have it listen for clients somewhere else: then nobody waits here for it.
+/// Whether the process's flags make it listen for clients elsewhere. Such a process is not waited
+/// for.
 bool goes_elsewhere(const std::filesystem::path& process, const std::vector<place>& servers) {
   std::ifstream file{process / "cmdline"};
   for (std::string flag; std::getline(file, flag, '\0');) {

@@ -1,5 +1,5 @@
-// Whether a node can be there at all, where it is looked for on this machine: when nothing listens,
-// that is known at once, and nobody has to wait for it.
+// Whether a node can exist at all at an address on this machine. When nothing listens, the command
+// knows at once and need not wait.
 #pragma once
 
 #include <chrono>
@@ -16,17 +16,17 @@ struct place {
 };
 
 enum class presence {
-  possible, ///< something listens, or it is for another machine to say
-  starting, ///< nothing does yet, but a `waybilld` was just started here and serves nowhere yet
+  possible, ///< something listens, or the address is another machine's
+  starting, ///< nothing listens, but a `waybilld` was just started here and serves nowhere yet
   none
 };
 
 /// Looks again and again for as long as the answer is `none`, `patience` at the most.
 [[nodiscard]] presence look_for_node(const std::vector<place>& servers,
                                      std::chrono::milliseconds patience);
-/// Whether this machine has a process of that name which is no older, and has no thread that is
-/// called `thread_lacking`. One whose flag `--net.listen` names another port than all `servers`
-/// have does not count.
+/// Whether this machine has a process of that name, no older than the given age, without a thread
+/// called `thread_lacking`. A process does not count if its `--net.listen` names a port that none
+/// of `servers` has.
 [[nodiscard]] bool has_young_process(std::string_view name, std::chrono::seconds age_max,
                                      std::string_view thread_lacking,
                                      const std::vector<place>& servers);

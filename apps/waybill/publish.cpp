@@ -106,7 +106,7 @@ struct publish_settings {
   std::optional<milliseconds> retry_interval, attempt_timeout, delivery_timeout;
 };
 
-/// A file that has these bytes and no name. @returns its descriptor; -1: there is no memory for it
+/// Makes a nameless file with these bytes. @returns its descriptor; -1: out of memory
 int file_of(const std::string& bytes) {
   const int fd = ::memfd_create("waybill-body", MFD_CLOEXEC);
   if (fd >= 0 && write_out(fd, bytes, -1).end == write_end::whole && ::lseek(fd, 0, SEEK_SET) == 0)
@@ -143,7 +143,7 @@ public:
   [[nodiscard]] int fd() const noexcept { return fd_; }
   /// 0: not known.
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
-  /// To read it once more. @returns whether that can be done: it is a file
+  /// Goes back to read the input again. @returns whether that worked: only a file allows it
   [[nodiscard]] bool rewind() const { return begin_ >= 0 && ::lseek(fd_, begin_, SEEK_SET) >= 0; }
 
 private:
@@ -170,7 +170,7 @@ producer_options options_of(const publish_settings& s) {
   options.retry.retries = s.attempts - 1;
   options.retry.interval = s.retry_interval.value_or(options.retry.interval);
   options.retry.attempt_timeout = s.attempt_timeout.value_or(options.retry.attempt_timeout);
-  // Retries that were asked for are not cut short by a bound that was not.
+  // The default delivery time-out must not cut short the retries that were asked for.
   const auto all_waits =
       options.retry.interval * options.retry.retries + options.retry.attempt_timeout;
   options.retry.delivery_timeout = s.delivery_timeout.value_or(
@@ -190,8 +190,8 @@ message_reader::options reader_options(const publish_settings& s, int fd) {
           .is_growing = s.growing};
 }
 
-/// A file of records is read before anything of it is sent: a mistake in its middle would leave
-/// half of it there. @throws client_error `bad_argument`: with that mistake
+/// A file of records is checked before anything is sent: a mistake in its middle would leave it
+/// half published. @throws client_error `bad_argument`: names that mistake
 void check_records(const publish_settings& s, const input_file& input) {
   if (!s.input.is_csv() || !input.rewind())
     return;
@@ -280,7 +280,7 @@ private:
       case line_reader::kind::line:
         if (s_.growing && !item.newline) {
           half_line_bytes_ = item.bytes.size();
-          return true; // it is the last one
+          return true; // this is the last line
         }
         take(std::move(item));
         break;
@@ -327,7 +327,7 @@ private:
     sender_->send(std::move(line));
   }
 
-  /// From this message on they are not the lines as they stand. @returns whether it can be sent
+  /// From here on, messages differ from their lines. @returns whether `first` can be sent
   bool begin_differing(const message_reader::item& first) {
     if (is_csv()) {
       state_->log.set_heading(reader_.header());
@@ -347,7 +347,7 @@ private:
     return true;
   }
 
-  /// As they were understood.
+  /// Shows how the given times were understood.
   void tell_times() {
     if (s_.deliver_at)
       c_.err.note(
@@ -360,7 +360,7 @@ private:
 
   [[nodiscard]] std::string noun() const { return is_csv() ? "record" : "line"; }
 
-  /// A line that no node takes, and that is not held in memory either.
+  /// Skips a line that no node takes, without holding it in memory.
   void pass_over(message_reader::item item) {
     if (!passing_over_) {
       sender_->finish();
@@ -394,7 +394,7 @@ private:
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
   }
 
-  /// What the node has under these numbers is then something else.
+  /// Whether the node has other messages under these batch numbers.
   [[nodiscard]] bool is_other_input() const {
     const auto stopped = state_->stopped();
     return stopped && (stopped->code == ec::number_reused || stopped->code == ec::bad_argument);
@@ -492,7 +492,7 @@ private:
   std::chrono::steady_clock::time_point start_;
   std::uint64_t lines_ = 0, without_key_ = 0, quoted_keys_ = 0, odd_keys_ = 0, spaced_keys_ = 0;
   bool was_told_ = false, is_as_it_stood_ = false;
-  std::size_t half_line_bytes_ = 0;           ///< that wait for the next run
+  std::size_t half_line_bytes_ = 0;           ///< bytes that wait for the next run
   std::atomic<std::uint64_t> bytes_read_ = 0; // read by the progress thread
   bool passing_over_ = false;
   std::string trouble_, likely_cause_;
@@ -515,7 +515,7 @@ void add_publish_command(CLI::App& app, context& c) {
   auto* key =
       command->add_option("-k,--key", s->key, "Key of every message: chooses the partition");
   add_input_options(*command, s->input, key, whole);
-  body->excludes("--csv"); // its body would be a record, and its key a column's
+  body->excludes("--csv"); // the body would be a record, and the key a column
   command->add_option("--header", s->headers, "A header of every message")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);

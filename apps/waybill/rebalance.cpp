@@ -12,7 +12,7 @@ struct rebalance_settings {
   bool dry = false;
 };
 
-/// Also where only the leader is another than it should be, or a replica is on its way.
+/// Includes partitions where only the leader is wrong, or where a replica is on its way.
 std::vector<partition_move> planned_moves(client& depot) {
   const auto nodes = depot.list_nodes();
   const auto placed = placed_partitions(depot.list_topics());

@@ -1,4 +1,4 @@
-// See receipts_file.hpp.
+// Checks a file of receipts, and cuts it to the part that a run can continue.
 #include "apps/waybill/receipts_file.hpp"
 
 #include "apps/waybill/outcomes.hpp"
@@ -14,7 +14,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// Whether these bytes may be the begin of a line of ours whose rest was never written.
+/// Whether these bytes may be the start of one of our lines whose rest was never written.
 bool may_be_torn(std::string_view bytes, const std::string& topic) {
   const auto begins = [&](std::string_view whole) {
     return bytes.starts_with(whole) || whole.starts_with(bytes);
@@ -45,7 +45,7 @@ result<std::uint64_t> keep_receipts(const std::string& path, const std::string& 
   std::uint64_t kept = 0, bytes = 0;
   std::string read;
   while (std::getline(in, read)) {
-    if (in.eof()) { // it lacks its newline
+    if (in.eof()) { // the line lacks its newline
       const auto written = written_part(read);
       if ((written.empty() && kept == 0) || !may_be_torn(bare_line(written), topic))
         return foreign_line(path, kept + 1, topic);

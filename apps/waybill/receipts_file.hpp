@@ -1,5 +1,4 @@
-// The file of receipts of a resumable publish: what an earlier run left in it is kept and
-// continued.
+// The file of receipts of a resumable publish. An earlier run's receipts are kept and continued.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -9,11 +8,11 @@
 
 namespace waybill::cli {
 
-/// Cuts the file behind its last whole receipt without a gap from the first line on; what is cut
-/// are a torn line and the marks for lines without a receipt, which are tried again.
-/// @returns how many receipts it holds; a file that does not exist: 0
-/// @errors `bad_argument`: it holds something else, or receipts of another topic; nothing is
-/// changed then. `not_found`: it cannot be read or cut
+/// Keeps the whole receipts that follow without a gap from the first line on, and cuts the rest.
+/// The cut removes a torn line, and the marks of lines without a receipt, which are tried again.
+/// @returns how many receipts the file holds; 0 if it does not exist
+/// @errors `bad_argument`: the file holds something else, or receipts of another topic, and stays
+///   unchanged. `not_found`: the file cannot be read or cut
 [[nodiscard]] result<std::uint64_t> keep_receipts(const std::string& path,
                                                   const std::string& topic);
 

@@ -1,4 +1,4 @@
-// See shell_command.hpp.
+// Starts a user's command in a shell, feeds it, and waits for it.
 #include "apps/waybill/shell_command.hpp"
 
 #include "apps/waybill/cluster/descriptor.hpp"
@@ -61,7 +61,7 @@ private:
 
 /// Linux: the longest NAME=VALUE, with the NUL behind it.
 constexpr std::size_t setting_bytes_max = 128 * 1024;
-/// A value of so many bytes is always there.
+/// A value of up to so many bytes is never left out.
 constexpr std::size_t short_value_bytes = 1'024;
 
 bool fits(const std::pair<std::string, std::string>& setting) {
@@ -69,7 +69,7 @@ bool fits(const std::pair<std::string, std::string>& setting) {
          setting.second.find('\0') == std::string::npos;
 }
 
-/// The settings that can be had, and our own environment but for what they replace.
+/// The settings that fit, and the variables of our own environment that they do not replace.
 std::vector<std::string> joined(const environment& more, std::size_t value_bytes_max) {
   std::vector<std::string> all;
   for (const auto& each : more)
@@ -92,7 +92,7 @@ std::vector<char*> pointers(std::vector<std::string>& to) {
   return all;
 }
 
-/// What the child is made of. `beside`, `errors`: -1: none. `told`: gets the error's number if the
+/// All that the child needs. `beside`, `errors`: -1: none. `told` gets the error's number if the
 /// shell cannot be started.
 struct beginning {
   int input, beside, errors, told;
@@ -100,7 +100,7 @@ struct beginning {
   char* const* environment;
 };
 
-/// Nothing here may allocate or lock: other threads of ours stood still at any point.
+/// Nothing here may allocate or lock: the fork stopped our other threads at arbitrary points.
 [[noreturn]] void become(const beginning& b) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -120,7 +120,7 @@ struct beginning {
 
 struct started {
   pid_t child = -1;
-  int error = 0; ///< why there is none
+  int error = 0; ///< why there is no child
 };
 
 /// What a command gets from us besides its words.
@@ -149,13 +149,13 @@ started start(const shell_command& what, const provision& with, std::vector<std:
   while ((bytes = ::read(told.get(), &why, sizeof why)) < 0 && errno == EINTR) {
   }
   if (bytes != sizeof why)
-    return {child, 0}; // the shell has its place, and closed our pipe by that
+    return {child, 0}; // the exec of the shell has closed our pipe
   while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
   }
   return {-1, why};
 }
 
-/// With as much of the settings as the system takes: the longest ones are left out first.
+/// Starts the command with as many settings as the system takes. The longest are left out first.
 pid_t start(const shell_command& what, const provision& with, const environment& more) {
   std::size_t longest = setting_bytes_max;
   for (;;) {
@@ -191,7 +191,7 @@ public:
   [[nodiscard]] int ours() const { return ours_.get(); }
   void has_started() { theirs_ = descriptor{}; }
 
-  /// @pre something can be read, or its end
+  /// @pre the pipe has bytes to read, or has ended
   void read_some() {
     std::array<char, 16 * 1024> bytes{};
     const auto count = ::read(ours_.get(), bytes.data(), bytes.size());
@@ -201,8 +201,8 @@ public:
       ours_ = descriptor{};
   }
 
-  /// What is there when the command has ended. Where it has left something running, that must not
-  /// end of writing to nobody.
+  /// Reads what is left when the command has ended. A process that the command left running must
+  /// not die of writing to a closed pipe.
   void finish() {
     pollfd asked{ours_.get(), POLLIN, 0};
     for (int reads = 0; ours_ && reads<reads_of_a_pipe&& ::poll(&asked, 1, 0)> 0; ++reads)
@@ -222,7 +222,7 @@ private:
           (void)write_out(STDERR_FILENO, {bytes.data(), static_cast<std::size_t>(count)}, -1);
       }}.detach();
     } catch (const std::system_error&) {
-      // The system has no room for another thread: what is left running is on its own.
+      // The system has no room for another thread: processes left running are on their own.
     }
   }
 
@@ -230,7 +230,7 @@ private:
   descriptor ours_, theirs_;
 };
 
-/// @returns whether it ended by itself in time
+/// @returns whether the child ended by itself in time
 bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, error_pipe& errors) {
   const descriptor handle{::pidfd_open(child, 0)};
   const auto until = std::chrono::steady_clock::now() + at_most.value_or(std::chrono::hours{0});
@@ -280,7 +280,7 @@ std::optional<command_failure> run(const shell_command& what, const std::string&
   const bool in_time = await(child, what.at_most, said);
   if (!in_time) {
     ::kill(-child, SIGKILL);
-    ::kill(child, SIGKILL); // it may not have a group of its own yet
+    ::kill(child, SIGKILL); // the child may not have its own group yet
   }
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {

@@ -1,6 +1,6 @@
-// A command of the user's, run by the shell once for each message: its input is a file in memory,
-// so that one which does not read it holds nobody up; it has a process group of its own, so that
-// Ctrl-C ends us cleanly and not the work.
+// A user's command, run by the shell once for each message. The input is a file in memory, so a
+// command that does not read it holds nobody up. The command has its own process group, so Ctrl-C
+// ends us cleanly and spares the work.
 #pragma once
 
 #include <chrono>
@@ -21,12 +21,13 @@ struct shell_command {
 
 using environment = std::vector<std::pair<std::string, std::string>>;
 
-/// What the command reads beside its input: a file in memory, whose name is in its environment.
+/// A file in memory that the command reads beside its input. The file's name is in the command's
+/// environment.
 struct attached_file {
   std::string variable, content;
 };
 
-/// The system has not started the command: that says nothing of the work.
+/// The system has not started the command. This says nothing about the work.
 struct not_started : std::runtime_error {
   using runtime_error::runtime_error;
 };
@@ -34,17 +35,18 @@ struct not_started : std::runtime_error {
 /// Why a command has not succeeded.
 struct command_failure {
   std::string words; ///< `exit status 3`, `ended by signal 9 (Killed)`, `took longer than 30s`
-  int status = -1;   ///< its exit status; -1: it has none
+  int status = -1;   ///< the exit status; -1: there is none
 };
 
 /// Gets what a command writes to its standard error, as it comes.
 using error_reader = std::function<void(std::string_view)>;
 
-/// Runs it and waits. Its output is ours. Any thread; several at once.
-/// @param more beside our own environment, and before it. What an environment cannot hold is not in
-/// it: a value with a NUL, one beyond 128 KiB, and the longest ones if all are too many together
-/// @param errors called by this thread; none: its standard error is ours, too. What it leaves
-/// running goes on to be read, and then goes to ours.
+/// Runs the command and waits. The command writes to our standard output. Any thread; several at
+/// once.
+/// @param more added to our own environment, and overrides it. Left out are a value with a NUL, a
+///   value beyond 128 KiB, and the longest values if all together are too large
+/// @param errors called by this thread; none: the command writes to our standard error. Processes
+///   that the command leaves running are still read, and that output goes to our standard error.
 /// @returns nothing after exit status 0
 /// @throws not_started
 [[nodiscard]] std::optional<command_failure> run(const shell_command& what,

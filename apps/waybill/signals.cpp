@@ -1,4 +1,4 @@
-// See signals.hpp.
+// The handler that turns SIGINT and SIGTERM into a request to stop.
 #include "apps/waybill/signals.hpp"
 
 #include "storage/model/assert.hpp"
@@ -29,7 +29,7 @@ void install() {
   WAYBILL_ASSERT(::pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0);
   struct sigaction action {};
   action.sa_handler = on_signal;
-  action.sa_flags = SA_RESETHAND; // the second one has its usual effect
+  action.sa_flags = SA_RESETHAND; // a second signal has its usual effect
   sigemptyset(&action.sa_mask);
   ::sigaction(SIGINT, &action, nullptr);
   ::sigaction(SIGTERM, &action, nullptr);

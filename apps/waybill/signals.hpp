@@ -1,5 +1,5 @@
-// SIGINT and SIGTERM ask for a clean stop; the second one ends the process at once. SIGPIPE is
-// ignored: a reader that went away is an error value of the write.
+// SIGINT and SIGTERM ask for a clean stop; a second signal ends the process at once. SIGPIPE is
+// ignored: a write to a reader that went away returns an error.
 #pragma once
 
 namespace waybill::cli::stop_signal {

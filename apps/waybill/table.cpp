@@ -1,4 +1,4 @@
-// See table.hpp.
+// Fits a table's columns to a terminal, and wraps or cuts its cells.
 #include "apps/waybill/table.hpp"
 
 #include "config/wrap.hpp"
@@ -24,7 +24,7 @@ std::size_t character_place(std::string_view text, std::size_t characters) {
   return at;
 }
 
-/// Up to a blank, or behind a sign within a name.
+/// A piece ends at a blank, or behind a punctuation mark within a name.
 std::size_t end_of_piece(std::string_view text, std::size_t columns) {
   const auto end = character_place(text, columns);
   if (const auto blank = text.rfind(' ', end); blank != std::string_view::npos && blank > 0)
@@ -33,7 +33,7 @@ std::size_t end_of_piece(std::string_view text, std::size_t columns) {
   return sign == std::string_view::npos || sign < end / 2 ? end : sign + 1;
 }
 
-/// What goes on this line; `left` is what goes on the next ones.
+/// Takes the piece for this line. `left` keeps the text for the next lines.
 std::string take_piece(std::string_view& left, std::size_t columns, overlong words) {
   if (columns_of(left) <= columns)
     return std::string{std::exchange(left, {})};
@@ -68,7 +68,8 @@ void table::drop_idle() {
   }
 }
 
-/// As wide as what is in them; where that is too much for a line, the widest words give way.
+/// Columns are as wide as their content. If the line gets too long, the widest columns of words
+/// give way.
 std::vector<std::size_t> table::widths() const {
   std::vector<std::size_t> widths;
   std::size_t line = 0;

@@ -1,5 +1,5 @@
-// A table for people: columns aligned, words to the left, numbers to the right, on lines that a
-// terminal of 80 columns has room for.
+// A table for people, on a terminal of 80 columns. Words are aligned to the left, numbers to the
+// right.
 #pragma once
 
 #include <cstdint>
@@ -9,11 +9,11 @@
 namespace waybill::cli {
 
 enum class align : std::uint8_t { left, right };
-/// What becomes of words that have no room on their line. Numbers, to the right, always stay whole.
+/// How words are treated that have no room on their line. Numbers, to the right, always stay whole.
 enum class overlong : std::uint8_t {
   goes_on,    ///< below, in their column
-  is_cut,     ///< with an ellipsis; before any others go on below
-  stays_whole ///< what is copied, such as an id: the line gets longer if need be
+  is_cut,     ///< with an ellipsis; done before other columns go on below
+  stays_whole ///< for text that is copied, such as an id: the line may get longer
 };
 
 class table {
@@ -27,7 +27,7 @@ public:
   /// @pre one cell per column
   void add(std::vector<std::string> cells);
   [[nodiscard]] bool empty() const noexcept { return rows_.empty(); }
-  /// Columns of numbers go that are `0` in every row, or not known (`?`).
+  /// Drops columns of numbers that are `0` or unknown (`?`) in every row.
   void drop_idle();
   /// The title line, if there are titles, and the rows, each with its newline; no blanks at the
   /// ends of lines.

@@ -1,4 +1,4 @@
-// See text.hpp.
+// Formats numbers, sizes and sentences, and makes bytes printable.
 #include "apps/waybill/text.hpp"
 
 #include <algorithm>

@@ -22,14 +22,14 @@ namespace waybill::cli {
 /// `1,2,3`.
 [[nodiscard]] std::string joined(const std::vector<std::string>& words, std::string_view between);
 [[nodiscard]] bool contains(const std::vector<std::string>& words, const std::string& word);
-/// With a capital letter at its begin, unless that is a name such as `orders/0`, and a full stop at
-/// its end.
+/// Adds a full stop, and a capital first letter unless the text begins with a name such as
+/// `orders/0`.
 [[nodiscard]] std::string sentence(std::string text);
 using waybill::is_utf8;
 using waybill::iso_time;
 [[nodiscard]] std::string base64(std::string_view bytes);
-/// One line of printable text, at most so many characters: control bytes and what is not UTF-8
-/// become escapes, so that a message cannot write to a terminal what its reader did not ask for.
+/// One line of printable text, of at most so many characters. Control bytes and invalid UTF-8
+/// become escapes, so a message cannot make a terminal do what its reader did not ask for.
 [[nodiscard]] std::string printable(std::string_view bytes, std::size_t characters_max);
 
 } // namespace waybill::cli

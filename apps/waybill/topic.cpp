@@ -30,7 +30,7 @@ std::uint64_t held(const topic_info& topic) {
   return sum;
 }
 
-/// Of the partition that has the fewest; 0: nobody can tell now.
+/// The replicas of the partition that has the fewest; 0: nobody can tell now.
 std::size_t least_replicas(const topic_info& topic) {
   std::size_t least = 0;
   for (const auto& p : topic.partitions)
@@ -47,14 +47,15 @@ std::string replicas_text(const topic_info& topic) {
                           (least < topic.replicas ? " of " + std::to_string(topic.replicas) : "");
 }
 
-/// Of the group that has most; a node that is older than this does not tell.
+/// The ready messages of the group that has most. An older node does not tell them.
 std::string ready_text(const topic_info& topic) {
   if (topic.backlog.empty())
     return "-";
   return grouped(std::ranges::max(topic.backlog, {}, &group_backlog::waiting).waiting);
 }
 
-/// `serving`, or how many partitions are not, and how many confirm nothing: they wait for replicas.
+/// `serving`, or how many partitions do not serve, and how many wait for replicas and confirm
+/// nothing.
 std::string serving_text(const topic_info& topic) {
   const auto waiting = std::ranges::count_if(topic.partitions, &partition_info::waiting);
   const auto idle =
@@ -72,7 +73,7 @@ retention_change retention_of(const topic_settings& s) {
   return {s.keep, s.retain_age, s.retain_bytes};
 }
 
-/// What the topic's topic_settings say beside the usual; empty: nothing.
+/// The topic's retention settings that differ from the usual ones; empty: none.
 std::string retention_text(const retention_change& r) {
   std::string text;
   const auto add = [&text](const std::string& line) { text += paragraph(line); };
@@ -136,7 +137,7 @@ status create(context& c, const topic_settings& s) {
   return status::done;
 }
 
-/// What waits for a time that retention by age does not wait for; empty: nothing.
+/// Tells of messages that wait for a time which retention by age does not wait for; empty: none.
 std::string taken_early(const topic_info& topic) {
   milliseconds longest{};
   for (const auto& p : topic.partitions)
@@ -151,7 +152,7 @@ std::string taken_early(const topic_info& topic) {
                    " after it was published.");
 }
 
-/// For who has just asked for others.
+/// The text for a user who has just asked for another number of replicas.
 std::string placed_text(const topic_info& topic) {
   const auto shows = "`waybill partition list " + topic.name + "` shows who is in sync";
   return paragraph("Each partition is to have " + counted(topic.replicas, "replica") + ": " +

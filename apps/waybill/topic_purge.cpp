@@ -1,5 +1,5 @@
-// `waybill topic purge`: a topic that is emptied and stays. What would go is told first, and no
-// more than that goes.
+// `waybill topic purge`: empties a topic and keeps it. The command first says which messages would
+// go, and removes no more than those.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/table.hpp"
@@ -35,7 +35,7 @@ struct purge_sums {
   }
 };
 
-/// @param up_to from a look: messages that came after it stay. None: this is that look
+/// @param up_to the result of a look: later messages stay. None: this call is that look
 std::vector<purged> purge_all(client& depot, const purge_settings& s, std::uint32_t partitions,
                               const std::vector<purged>* up_to) {
   std::vector<purged> all;
@@ -84,7 +84,7 @@ json purged_json(const purge_settings& s, const purge_sums& all) {
           {"groups", std::move(groups)}};
 }
 
-/// What a person is asked; empty: there is nothing to ask about.
+/// The question for the user; empty: there is nothing to ask about.
 std::string purge_question(const purge_settings& s, const purge_sums& all) {
   std::vector<std::string> parts;
   for (const auto& each : all.groups)

@@ -38,7 +38,8 @@ void show(const context& c, client& depot, const message_place& of) {
                       : trace_text(of.topic, of.id.partition, story));
 }
 
-/// A node looks for some seconds, and is asked to go on from there until there are enough.
+/// A node searches for some seconds at a time. The search is continued until enough messages are
+/// found.
 key_search find_newest(context& c, client& depot, const trace_settings& s,
                        std::uint32_t partition) {
   auto found = depot.find_messages(s.what, partition, *s.key, s.most);
@@ -57,7 +58,7 @@ key_search find_newest(context& c, client& depot, const trace_settings& s,
   return found;
 }
 
-/// @returns whether there is any
+/// @returns whether any message was found
 bool trace_key_in(context& c, client& depot, const trace_settings& s, std::uint32_t partition) {
   const auto found = find_newest(c, depot, s, partition);
   for (const auto offset : found.newest) {

@@ -1,4 +1,4 @@
-// See trace_text.hpp.
+// Words the steps of a message's trace.
 #include "apps/waybill/trace_text.hpp"
 
 #include "apps/waybill/command.hpp"
@@ -28,7 +28,7 @@ std::string look_up(const word_list& list, const std::string& what) {
   return found == list.end() ? words(what) : found->second; // a newer node's word
 }
 
-/// `{who}` and the like become what the step says.
+/// Replaces `{who}` and the like by the step's values.
 std::string filled(std::string text, const trace_step& s) {
   const auto put = [&text](std::string_view place, const std::string& value) {
     if (const auto at = text.find(place); at != std::string::npos)
@@ -90,7 +90,7 @@ std::string told(const trace_step& s) {
   return text;
 }
 
-/// Under what `who` of a step stands in JSON.
+/// The JSON field under which a step's `who` stands.
 const char* role_of(const trace_step& s) {
   return s.what == "received" ? "producer" : s.what == "stored" ? "node" : "consumer";
 }
@@ -144,8 +144,8 @@ std::string gaps(const message_trace& t) {
   return text;
 }
 
-/// Whether a group began behind a message: all that is told of both is that it was created. Where
-/// something may be missing, nobody knows.
+/// Whether a group began behind a message: the trace then tells only that the group was created. If
+/// steps may be missing, nobody knows.
 bool never_had_it(const message_trace& t, const group_standing& g) {
   const auto says_more = [&g](const trace_step& s) {
     return s.what == "left-out" || (s.group == g.group && s.what != "group-created");

@@ -53,7 +53,7 @@ void tell_changed(context& c, const updated_user& made, const std::string& url_t
   answer(c, object, (url.empty() ? made.token : url) + "\n");
 }
 
-/// What stands behind the token in a URL; empty: none is wanted.
+/// The part of a URL behind the token; empty: no URL is wanted.
 std::string url_tail_of(client& depot, const std::string& host) {
   if (host.empty())
     return {};
@@ -102,7 +102,7 @@ status remove_user(context& c, const user_settings& s) {
 
 // ---- Options
 
-/// Each time that it is given, with one value.
+/// An option that may be repeated, with one value each time.
 template <class Take>
 CLI::Option* add_each(CLI::App& command, const std::string& name, const std::string& about,
                       Take take) {
@@ -190,7 +190,7 @@ struct user_command {
   const char *name, *about, *footer;
 };
 
-/// @param prepare sets what the command itself says, before it runs
+/// @param prepare sets the command's own values, before the command runs
 CLI::App& add_changing(
     CLI::App& all, context& c, const user_settings_ptr& s, const user_command& what,
     void (*prepare)(user_settings&) = [](user_settings&) {}) {

@@ -162,7 +162,7 @@ std::vector<node_visit> visits_of(context& c, client& depot, const user_info& wh
   try {
     nodes = depot.list_nodes();
   } catch (const client_error& e) {
-    if (e.code() != ec::not_allowed) // else it sees those of the node that it has asked
+    if (e.code() != ec::not_allowed) // `not_allowed`: only the asked node's visits are shown
       throw;
   }
   std::vector<node_visit> all;

@@ -5,7 +5,7 @@
 
 namespace waybill::cli {
 
-/// Without its visits.
+/// The user, without the visits.
 [[nodiscard]] json user_json(const user_info& who);
 /// `shop may publish orders*, consume invoices/billing.`, with its newline.
 [[nodiscard]] std::string grants_sentence(const user_info& who);
@@ -16,7 +16,7 @@ struct node_visit {
   std::string node;
   visit_info visit;
 };
-/// Of all nodes; one that does not tell is named in a note.
+/// The visits at all nodes. A node that does not tell them is named in a note.
 [[nodiscard]] std::vector<node_visit> visits_of(context& c, client& depot, const user_info& who);
 
 } // namespace waybill::cli

@@ -60,7 +60,7 @@ struct answered {
   std::vector<replica_verdict> replicas{};
 };
 
-/// `on 2 of 3 replicas (node 3: unreachable)`; empty where there is one copy alone.
+/// `on 2 of 3 replicas (node 3: unreachable)`; empty if there is only one copy.
 std::string replicas_text(const std::vector<replica_verdict>& replicas) {
   if (replicas.size() < 2)
     return {};
@@ -115,7 +115,7 @@ answered ask(client& depot, const std::optional<receipt>& parsed, silent_partiti
       return {"unknown", e.what(), false};
     if (e.code() != ec::damaged && !retry_can_help(e.code()))
       throw;
-    if (e.code() == ec::unreachable) // no node is there: nobody could be asked about any of them
+    if (e.code() == ec::unreachable) // no node is there to ask about any receipt
       throw;
     silent.emplace(parsed->topic, parsed->partition);
     return {"not-asked", std::string{to_string(e.code())} + ": " + e.what(), false};
@@ -169,7 +169,8 @@ private:
     }
   }
 
-  /// All at once; then those one by one that were not told, for the reason.
+  /// Asks about all receipts at once. Those left unanswered are asked one by one, to learn the
+  /// reason.
   void verify_waiting(client& depot) {
     const auto texts = std::exchange(waiting_, {});
     std::vector<std::optional<receipt>> parsed;

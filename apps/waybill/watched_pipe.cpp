@@ -1,4 +1,4 @@
-// See watched_pipe.hpp.
+// Writes into a pipe or a local socket, and tracks how much the reader has taken.
 #include "apps/waybill/watched_pipe.hpp"
 
 #include <algorithm>
@@ -19,10 +19,10 @@ namespace {
 
 using clock = std::chrono::steady_clock;
 
-// What one page takes. A pipe of one page is writable when it is empty, and not before: so `poll`
-// tells that the reader has taken everything.
+// The size of one page. A pipe of one page is writable only when it is empty. So `poll` tells that
+// the reader has taken everything.
 constexpr std::size_t page_bytes = 4'096;
-// What has room tells nobody when it becomes empty: it is looked at again and again.
+// A pipe with room gives no event when it becomes empty, so it is checked again and again.
 constexpr std::chrono::microseconds first_nap{50}, longest_nap{10'000};
 
 constexpr short gone = POLLERR | POLLHUP | POLLNVAL;
@@ -54,7 +54,7 @@ bool watched_pipe::is_one(int fd) {
 watched_pipe::watched_pipe(int fd)
     : fd_{fd}, is_socket_{is_local_socket(fd)}, size_{::fcntl(fd, F_GETPIPE_SZ)} {
   if (size_ <= 0 || ::fcntl(fd_, F_SETPIPE_SZ, page_bytes) < 0)
-    size_ = 0; // it is full: all works, and a reader that leaves has taken more
+    size_ = 0; // the pipe is full: all works, but a reader that leaves has taken more
 }
 
 watched_pipe::~watched_pipe() {
@@ -72,7 +72,7 @@ bool watched_pipe::was_emptied() {
   int bytes = 0;
   if (::ioctl(fd_, SIOCOUTQ, &bytes) != 0 || bytes != 0)
     return false;
-  if (!has_reader() && option_of(fd_, SO_ERROR) != 0) // told once
+  if (!has_reader() && option_of(fd_, SO_ERROR) != 0) // the error is reported once
     is_lost_ = true;
   return !is_lost_;
 }
@@ -122,7 +122,7 @@ watched_pipe::turn watched_pipe::go_on(until what, std::chrono::milliseconds pat
                                        int stop_fd) {
   const auto end = clock::now() + patience;
   auto nap = first_nap;
-  // First a look: a reader that has gone is told before anything else.
+  // The first round only looks, so that a reader that has gone is reported before anything else.
   for (bool is_look = true;; is_look = false) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - clock::now()).count();
     pollfd watched[2] = {{fd_, POLLOUT, 0}, {stop_fd, POLLIN, 0}};

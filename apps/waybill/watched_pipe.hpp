@@ -1,8 +1,8 @@
-// The write end of a pipe, and what its reader has taken out of it. A reader may leave at any time,
-// and what lay in the pipe then was seen by nobody. It may also take out more than it uses: `head`
-// reads a block, prints two lines of it, and ends. So the pipe is one page small at first, and its
-// reader is given more only when it has taken what was there before. Some programs give a local
-// socket to those that they start, where others make a pipe: of that it is known when it is empty.
+// The write end of a pipe, and how much its reader has taken out. A reader may leave at any time,
+// and nobody has seen the bytes left in the pipe. A reader may also take more than it uses: `head`
+// reads a block, prints two lines of it, and ends. So the pipe holds one page at first, and the
+// reader gets more only after taking what was there. Some programs give their children a local
+// socket instead of a pipe. Of a socket, the writer knows when it is empty.
 #pragma once
 
 #include <chrono>
@@ -15,8 +15,8 @@ namespace waybill::cli {
 class watched_pipe {
 public:
   enum class until {
-    written, ///< all is in the pipe
-    taken    ///< and out of it again
+    written, ///< all bytes are in the pipe
+    taken    ///< and the reader has taken them out
   };
   enum class turn {
     done,
@@ -25,25 +25,26 @@ public:
     stopped,
     failed ///< `reason`
   };
-  /// From so many bytes on that the reader has taken, the pipe has the size that it came with.
+  /// Once the reader has taken so many bytes, the pipe gets its original size back.
   static constexpr std::uint64_t small_until = 1 << 20;
 
   [[nodiscard]] static bool is_one(int fd);
   /// @pre is_one(fd)
   explicit watched_pipe(int fd);
-  ~watched_pipe(); ///< the pipe has its size again, for whoever writes into it next
+  ~watched_pipe(); ///< restores the pipe's size for the next writer
   watched_pipe(const watched_pipe&) = delete;
   watched_pipe& operator=(const watched_pipe&) = delete;
 
   /// To be written by `go_on`, behind all that was added before.
   void add(std::string_view bytes) { waiting_ += bytes; }
-  /// What lies behind the first `end` bytes of all that was added is not written, if it is not yet.
+  /// Drops the bytes behind the first `end` of all that were added, unless they are written
+  /// already.
   void leave_out_behind(std::uint64_t end);
-  /// Writes what was added. `stopped`: it would have to wait, and `stop_fd` (-1: none) is readable.
-  /// `reader_gone`: it has not taken everything, and never will.
+  /// Writes the bytes that were added. `stopped`: the call would have to wait, and `stop_fd` (-1:
+  /// none) is readable. `reader_gone`: the reader has not taken everything, and never will.
   turn go_on(until what, std::chrono::milliseconds patience, int stop_fd);
-  /// Of all bytes that went into it by this object, the reader has taken so many. Never too many:
-  /// where somebody else writes into the same pipe, too few, until it is empty.
+  /// How many of this object's bytes the reader has taken. The count is never too high. If another
+  /// writer shares the pipe, the count is too low until the pipe is empty.
   [[nodiscard]] std::uint64_t taken();
   [[nodiscard]] std::uint64_t written() const noexcept { return written_; }
   [[nodiscard]] bool has_reader() const;
@@ -55,15 +56,15 @@ private:
   [[nodiscard]] bool is_done(until what);
   /// @returns false: `reason`
   bool write_some();
-  /// Of a socket. Its reader's end empties it as well: then what lay in it is lost.
+  /// For a socket. The reader's end also empties a socket, and the bytes in it are then lost.
   [[nodiscard]] bool was_emptied();
 
   int fd_;
   bool is_socket_;
-  bool is_lost_ = false; ///< its reader has left something there
-  int size_;             ///< that it came with; 0: it is that
+  bool is_lost_ = false; ///< the socket's reader has left bytes unread
+  int size_;             ///< the pipe's original size; 0: the pipe has that size now
   std::string waiting_;
-  std::size_t begin_ = 0; ///< of what is not written yet, in `waiting_`
+  std::size_t begin_ = 0; ///< of the unwritten bytes in `waiting_`
   std::uint64_t written_ = 0, taken_ = 0;
   std::string reason_;
 };

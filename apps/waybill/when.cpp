@@ -1,4 +1,4 @@
-// See when.hpp.
+// Parses, words and checks the times that options give.
 #include "apps/waybill/when.hpp"
 
 #include "apps/waybill/duration.hpp"

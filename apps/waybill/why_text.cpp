@@ -1,3 +1,4 @@
+// Words the findings of `waybill group why`.
 #include "apps/waybill/why_text.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -16,7 +17,7 @@ json time_json(wall_time at) { return at == wall_time{} ? json(nullptr) : json(i
 
 /// Partitions with the same cause and the same way out.
 struct same_finding {
-  const group_finding* most = nullptr; ///< the one with most messages
+  const group_finding* most = nullptr; ///< the finding with most messages
   std::size_t partitions = 0;
   std::uint64_t messages = 0;
 };
@@ -66,7 +67,7 @@ std::string why_text(const std::string& topic, const std::vector<group_finding>&
     text = "Nothing is stuck in its " + counted(flowing.size(), "partition") + ".\n";
   const auto letters =
       std::ranges::find_if(flowing, [](const auto* f) { return !f->command.empty(); });
-  if (letters != flowing.end()) // of one partition alone that was said
+  if (letters != flowing.end()) // the command was given for one partition only
     text += (partitions.size() == 1 ? "\n  " : "It has dead letters:\n\n  ") +
             printable((*letters)->command, reasons_max) + "\n";
   return text;

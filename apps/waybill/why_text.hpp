@@ -9,7 +9,7 @@
 
 namespace waybill::cli {
 
-/// What is the same in several partitions is told once. Fits 80 columns.
+/// A finding that several partitions share is told once. Fits 80 columns.
 [[nodiscard]] std::string why_text(const std::string& topic,
                                    const std::vector<group_finding>& partitions);
 [[nodiscard]] json why_json(const std::string& topic, const std::string& group,

@@ -1,4 +1,4 @@
-// See daemon_log.hpp.
+// Sets up the daemon's log for a terminal, a file or systemd's journal.
 #include "apps/waybilld/daemon_log.hpp"
 
 #include <spdlog/pattern_formatter.h>
@@ -14,8 +14,8 @@ namespace waybill {
 
 namespace {
 
-/// Whether standard error is systemd's journal: it has its own clock, and takes a line's severity
-/// from before it (sd-daemon(3)).
+/// Whether standard error is systemd's journal. The journal has its own clock, and reads a line's
+/// severity from a prefix (sd-daemon(3)).
 bool in_journal() {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nobody sets a variable
   const auto* stream = std::getenv("JOURNAL_STREAM");
@@ -50,7 +50,7 @@ void begin_log(const std::string& level) {
     pattern->add_flag<severity>('*').set_pattern("%*%v");
     spdlog::set_formatter(std::move(pattern));
   } else {
-    // As `waybill` writes times, so that both can be searched for the same moment.
+    // Times are written as `waybill` writes them, so one search finds a moment in both outputs.
     spdlog::set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %^%l%$ %v", spdlog::pattern_time_type::utc);
   }
   spdlog::set_level(spdlog::level::from_str(level));

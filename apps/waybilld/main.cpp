@@ -1,5 +1,5 @@
-// The program `waybilld`: reads its configuration, runs a node until it is told to stop, says why
-// it ends; and lets its service manager know how it stands.
+// The program `waybilld`: reads its configuration, runs a node until told to stop, and says why it
+// ends. The daemon also reports its state to its service manager.
 #include "apps/node/node.hpp"
 #include "apps/waybilld/daemon_log.hpp"
 #include "apps/waybilld/service_manager.hpp"
@@ -15,7 +15,7 @@ namespace {
 
 constexpr unsigned end_patience = 10; ///< seconds, for a node that has failed
 
-/// Signals are taken by one thread that waits for them; everybody else has them blocked.
+/// One thread waits for signals and takes them; all other threads block them.
 sigset_t stop_signals() {
   sigset_t set;
   sigemptyset(&set);
@@ -24,7 +24,7 @@ sigset_t stop_signals() {
   return set;
 }
 
-/// And the one by which `systemctl reload` has certificates read again.
+/// The stop signals, and the signal by which `systemctl reload` has certificates read again.
 sigset_t all_signals() {
   auto set = stop_signals();
   sigaddset(&set, SIGHUP);
@@ -41,13 +41,14 @@ void hide_secrets(std::span<char*> arguments) {
   }
 }
 
-/// Without a word to its service manager a daemon goes on: who cannot be told, was not asked for.
+/// The daemon goes on if its service manager cannot be told: nobody asked for such a manager.
 void told(const waybill::result<void>& outcome) {
   if (!outcome)
     waybill::write_log(waybill::log_level::warning, outcome.error().detail);
 }
 
-/// Nothing where nobody waits for it. Asks so often that one late answer is no reason to be ended.
+/// Null if no manager expects a watchdog. Asks so often that one late answer does not get the
+/// daemon ended.
 std::unique_ptr<waybill::watchdog> watch(waybill::node& running,
                                          const waybill::service_manager& manager) {
   if (!manager.patience())
@@ -59,25 +60,25 @@ std::unique_ptr<waybill::watchdog> watch(waybill::node& running,
       [](const std::string& line) { waybill::write_log(waybill::log_level::warning, line); }});
 }
 
-/// Until a signal or a failure of the node; then ends it. @returns the exit status
+/// Waits for a signal or a failure of the node, then ends the node. @returns the exit status
 int serve(waybill::node& running, const waybill::service_manager& manager) {
   using namespace waybill;
   auto watching = watch(running, manager);
   running.on_failure([](const failure&) { ::kill(::getpid(), SIGTERM); });
   const auto signals = all_signals();
-  const bool is_on_terminal = ::isatty(STDERR_FILENO) == 1; // then SIGHUP says that it was closed
+  const bool is_on_terminal = ::isatty(STDERR_FILENO) == 1; // there SIGHUP means a closed terminal
   for (int signal = 0; sigwait(&signals, &signal) == 0 && signal == SIGHUP && !is_on_terminal;)
     running.reload();
   told(manager.stopping("Answering what is in flight"));
   watching.reset();
   if (const auto why = running.failed()) {
     write_log(log_level::error, "the node has failed and ends: " + why->detail);
-    // What made it fail may keep it from ending in order, such as too little memory for a thread.
+    // The cause of the failure may prevent an orderly end, such as too little memory for a thread.
     ::alarm(end_patience);
     return 1;
   }
   write_log(log_level::info, "stopping: answering what is in flight");
-  // A second signal while stopping ends at once: what is confirmed is on the disk.
+  // A second signal while stopping ends the process at once: confirmed messages are on the disk.
   std::thread{[stops = stop_signals()] {
     int again = 0;
     sigwait(&stops, &again);

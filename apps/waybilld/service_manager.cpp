@@ -1,4 +1,4 @@
-// See service_manager.hpp.
+// Reads the service manager's variables, and sends it datagrams.
 #include "apps/waybilld/service_manager.hpp"
 
 #include <charconv>
@@ -28,7 +28,7 @@ std::optional<std::uint64_t> number(std::string_view text) {
   return error == std::errc{} && stop == end && !text.empty() ? std::optional{value} : std::nullopt;
 }
 
-/// systemd sets both for the process that it means; a child of that one inherits them.
+/// systemd sets both variables for the process that it means; that process's children inherit them.
 std::optional<milliseconds> watchdog_patience() {
   const auto whom = variable("WATCHDOG_PID");
   const auto microseconds = number(variable("WATCHDOG_USEC"));

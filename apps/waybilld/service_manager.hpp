@@ -1,7 +1,7 @@
-// What the daemon tells the service manager that started it, such as systemd: that it serves, that
-// it is well, that it stops. The words are those of sd_notify(3), a datagram to the socket that
-// NOTIFY_SOCKET names, whose form systemd promises to keep. They are spoken here without
-// libsystemd: it would be the daemon's only use of that library, on machines without systemd too.
+// The daemon's reports to the service manager that started it, such as systemd: serving, well,
+// stopping. A report is a datagram to the socket that NOTIFY_SOCKET names, in the form of
+// sd_notify(3), which systemd promises to keep. libsystemd is not used: the daemon would need that
+// library for this alone, even on machines without systemd.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 
 class service_manager {
 public:
-  /// As the environment says. Where no manager has said that it listens, telling does nothing.
+  /// The manager that the environment names. If no manager listens, reports do nothing.
   [[nodiscard]] static service_manager of_environment();
   /// @param socket a path, or `@` and an abstract name; empty: nobody listens
   /// @param patience how long the manager waits for `well` before it ends the process; none: for
@@ -24,9 +24,9 @@ public:
   service_manager(std::string socket, std::optional<milliseconds> patience)
       : socket_{std::move(socket)}, patience_{patience} {}
 
-  /// It serves now. `words`: what it does, for people.
+  /// The daemon serves now. `words`: its state, for people.
   [[nodiscard]] result<void> ready(const std::string& words) const;
-  /// It is as well as it was. Any thread.
+  /// The daemon is still well. Any thread.
   [[nodiscard]] result<void> well() const;
   [[nodiscard]] result<void> stopping(const std::string& words) const;
   [[nodiscard]] std::optional<milliseconds> patience() const noexcept { return patience_; }

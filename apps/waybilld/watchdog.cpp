@@ -1,4 +1,4 @@
-// See watchdog.hpp.
+// The thread that asks the node at intervals and reports good answers.
 #include "apps/waybilld/watchdog.hpp"
 
 #include <pthread.h>

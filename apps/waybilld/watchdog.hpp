@@ -1,5 +1,5 @@
-// Says again and again that the node is well, for as long as it is: only when everything in it has
-// answered. Whoever listens (the service manager) ends a process that it hears nothing of.
+// Reports again and again that the node is well, but only when every part of the node has answered.
+// The listener (the service manager) ends a process that stays silent.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -17,14 +17,14 @@ using std::chrono::milliseconds;
 
 struct watchdog_options {
   milliseconds interval; ///< from one question to the next, and how long an answer may take
-  /// Asks the node; a failure's words name who has not answered.
+  /// Asks the node; a failure names the part that has not answered.
   std::function<result<void>(milliseconds)> ask;
   std::function<void()> well; ///< called after each good answer
   /// A line for people, when answers begin to fail and when they are good again.
   std::function<void(const std::string&)> log;
 };
 
-/// All of its calls come from a thread of its own.
+/// The watchdog makes all its calls from a thread of its own.
 class watchdog {
 public:
   explicit watchdog(watchdog_options options);

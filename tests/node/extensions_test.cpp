@@ -353,8 +353,7 @@ TEST_CASE("thousands of batches pass an interceptor, each once and in order") {
   c.expect_balance();
 }
 
-// ---- The start
-// -----------------------------------------------------------------------------------
+// ---- The start ----------------------------------------------------------------------------------
 
 namespace {
 

@@ -1,5 +1,5 @@
-// What the fake depot remembers and decides; the rules of design section 6 and 7 in their plainest
-// form.
+// What the fake depot remembers and decides; the rules of docs/delivery.md and docs/publishing.md
+// in their plainest form.
 #include "tests/support/fake_depot_state.hpp"
 
 #include "storage/format.capnp.h"

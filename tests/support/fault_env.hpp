@@ -145,8 +145,7 @@ public:
   /// The write that crosses the end leaves what fitted.
   void limit_space(std::optional<std::uint64_t> bytes_left);
 
-  // ---- damage by hand; durable at once, also while the power is off
-  // ------------------------------
+  // ---- damage by hand; durable at once, also while the power is off -----------------------------
   void flip_bit(const std::string& path, std::uint64_t bit);
   void overwrite(const std::string& path, std::uint64_t offset, const std::string& bytes);
   void cut_file(const std::string& path, std::uint64_t size);

@@ -1,4 +1,4 @@
-// See arrivals.hpp.
+// Counts the messages of a measurement that have not arrived.
 #include "apps/waybill/bench/arrivals.hpp"
 
 namespace waybill::cli::bench {

@@ -1,4 +1,4 @@
-// Which messages of a measurement have arrived: each must, and those that come twice are counted.
+// Which messages of a measurement have arrived. Each must arrive, and duplicates are counted.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@ namespace waybill::cli::bench {
 /// Messages are numbered from 0 on, in the order in which they were sent.
 class arrivals {
 public:
-  /// @returns whether it is the first time
+  /// @returns whether the message arrives for the first time
   bool add(std::uint64_t number) {
     if (number >= seen_.size())
       seen_.resize(number + 1 + number / 2);
@@ -21,10 +21,10 @@ public:
     ++count_;
     return true;
   }
-  [[nodiscard]] std::uint64_t count() const noexcept { return count_; } ///< different ones
+  [[nodiscard]] std::uint64_t count() const noexcept { return count_; } ///< distinct messages
   [[nodiscard]] std::uint64_t duplicates() const noexcept { return duplicates_; }
-  /// Of the first `sent` numbers, those that have not arrived, but for the `unconfirmed` ones, of
-  /// which nobody knows whether they will.
+  /// How many of the first `sent` numbers have not arrived. The `unconfirmed` ones do not count,
+  /// since nobody knows whether they will arrive.
   [[nodiscard]] std::uint64_t missing(std::uint64_t sent,
                                       const std::vector<std::uint64_t>& unconfirmed) const;
 

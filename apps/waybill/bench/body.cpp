@@ -1,4 +1,4 @@
-// See body.hpp.
+// Makes the bodies of a measurement, and reads their stamps.
 #include "apps/waybill/bench/body.hpp"
 
 #include <algorithm>
@@ -10,7 +10,7 @@ namespace waybill::cli::bench {
 
 namespace {
 
-constexpr std::size_t places = 8u << 20; ///< of a text at which a body may begin
+constexpr std::size_t places = 8u << 20; ///< places in a text at which a body may begin
 
 /// Lines as a shop's log has them: words that come again, and numbers that do not.
 std::string text_of(std::size_t bytes, std::mt19937_64& random) {
@@ -51,7 +51,7 @@ body_maker::body_maker(std::size_t size, bodies made_of) : size_{size} {
 
 std::string_view body_maker::content_of(std::uint64_t number) const {
   const auto more = source_.size() - size_;
-  // Far from the one before, so that what is close in time is not alike by that.
+  // Far from the previous body's place, so that bodies close in time are not alike.
   const auto at = more == 0 ? 0 : number * 0x9e3779b97f4a7c15 % more;
   return std::string_view{source_}.substr(at, size_);
 }

@@ -10,7 +10,7 @@ namespace {
 using bench::plan;
 using bench::workload;
 
-/// A plan, and the options that have to become one.
+/// A plan, and the options that still have to be put into it.
 struct wanted {
   plan what;
   std::optional<milliseconds> span{}, warm_up{}, linger{};
@@ -22,7 +22,7 @@ status run(context& c, wanted w) {
   w.what.span = w.span.value_or(w.what.span);
   w.what.warm_up = w.warm_up.value_or(w.what.warm_up);
   w.what.linger = w.linger.value_or(w.what.linger);
-  // Random bytes do not get smaller: what would be measured then is nothing.
+  // Random bytes do not compress, so such a run would measure nothing.
   if (w.text || w.what.compress_level > 0)
     w.what.made_of = bench::bodies::text;
   const auto found = bench::measure(c, w.what, w.floor_dir);
@@ -72,7 +72,7 @@ void add_common(CLI::App& command, const std::shared_ptr<wanted>& w) {
       ->capture_default_str();
 }
 
-/// Of those workloads in which messages are under way together.
+/// For the workloads in which several messages are under way together.
 void add_window(CLI::App& command, const std::shared_ptr<wanted>& w) {
   add_number(command, "--window", w->what.window, 10'000'000,
              "Messages of a producer without a confirm, at most");

@@ -1,4 +1,4 @@
-// The parts of cost.hpp that look at nothing.
+// Computes a measurement's cost from two readings, without reading anything itself.
 #include "apps/waybill/bench/cost.hpp"
 
 #include <algorithm>

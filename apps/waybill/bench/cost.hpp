@@ -1,5 +1,6 @@
-// What a measurement costs, as differences between two looks: the node's processor time, memory and
-// syncs, this process's own processor time, and what of the machine went to neither.
+// The cost of a measurement, as the difference between two readings. A reading has the node's
+// processor time, memory and syncs, and this process's processor time. The machine's time that went
+// to neither process counts too.
 #pragma once
 
 #include "net/client/client.hpp"
@@ -16,7 +17,8 @@ struct machine_times {
   double busy = 0;
   double stolen = 0; ///< by the hypervisor
 };
-/// @param stat what /proc/stat says. Nothing: it says something else
+/// @param stat the content of /proc/stat
+/// @returns nothing if the content has another form
 [[nodiscard]] std::optional<machine_times> parse_machine_times(std::string_view stat,
                                                                double ticks_per_second);
 
@@ -24,29 +26,30 @@ struct reading {
   std::chrono::steady_clock::time_point at{};
   node_stats node;
   double client = 0;           ///< seconds of processor time of this process
-  machine_times machine{};     ///< of the one that this process runs on
+  machine_times machine{};     ///< of the machine that this process runs on
   bool shares_machine = false; ///< with the node
 };
-/// The one at the begin of what is measured: the node's memory peak counts from it on. Its time is
-/// that after the node was asked. @throws client_error
+/// The reading at the start of a measurement; the node's memory peak counts from here. The
+/// reading's time is taken after the node was asked. @throws client_error
 [[nodiscard]] reading read_before(client& depot);
-/// The one at the end. Its time is that before the node is asked. @throws client_error
+/// The reading at the end. Its time is taken before the node is asked. @throws client_error
 [[nodiscard]] reading read_after(client& depot);
 
 struct cost {
   double seconds = 0;            ///< of wall-clock time
   double server = 0;             ///< seconds of processor time of the node's process
-  double client = 0;             ///< and of this one
-  std::optional<double> other{}; ///< of neither; not known where the node is elsewhere
+  double client = 0;             ///< and of this process
+  std::optional<double> other{}; ///< of neither; unknown if the node runs elsewhere
   double stolen = 0;             ///< by the hypervisor
   std::uint64_t memory_peak_bytes = 0;
   std::uint64_t syncs = 0; ///< calls of fdatasync and fsync by the node's store
 };
 /// @errors `stopping`: the node was started again in between
 [[nodiscard]] result<cost> cost_between(const reading& before, const reading& after);
-/// The share of the machine (0 to 1) that went to others; not known where the node is elsewhere.
+/// The share of the machine (0 to 1) that went to other processes; unknown if the node runs
+/// elsewhere.
 [[nodiscard]] std::optional<double> noise_of(const cost& c, unsigned cores);
-/// Beyond it, others have worked so much that a figure says more about them.
+/// Above this share, a figure says more about the other processes than about the node.
 constexpr double noise_max = 0.12;
 
 } // namespace waybill::cli::bench

@@ -1,4 +1,4 @@
-// See disk_floor.hpp.
+// Measures how fast a disk appends and syncs.
 #include "apps/waybill/bench/disk_floor.hpp"
 
 #include "apps/waybill/bench/histogram.hpp"
@@ -64,7 +64,7 @@ result<std::vector<disk_floor>> measure_floor(const std::string& directory,
   const int fd = ::mkstemp(path.data());
   if (fd < 0)
     return io_failure(directory, "create a file");
-  ::unlink(path.c_str()); // gone with its descriptor, whatever happens
+  ::unlink(path.c_str()); // the file goes with its descriptor, whatever happens
   std::vector<disk_floor> floors;
   std::optional<failure> failed;
   for (const auto size : sizes) {

@@ -20,16 +20,16 @@ struct disk_floor {
   std::chrono::nanoseconds median{0};
 };
 
-/// Appends to a file of its own in `directory`, which is removed afterwards; takes about `span` for
-/// each size.
+/// Appends to a file of its own in `directory`, and removes the file afterwards. Takes about `span`
+/// for each size.
 [[nodiscard]] result<std::vector<disk_floor>> measure_floor(const std::string& directory,
                                                             const std::vector<std::size_t>& sizes,
                                                             std::chrono::milliseconds span);
-/// Of two measurements of the same sizes, as long as each other: before and after something else.
+/// The mean of two equally long measurements of the same sizes, taken before and after a run.
 [[nodiscard]] std::vector<disk_floor> mean_of(const std::vector<disk_floor>& one,
                                               const std::vector<disk_floor>& other);
-/// How much of the floor's speed was reached; nothing when it was passed, for then the floor was
-/// measured badly.
+/// The share of the floor's speed that was reached. Nothing if `speed` is above the floor: then the
+/// floor was measured badly.
 [[nodiscard]] std::optional<double> share_of_floor(double speed, double floor);
 [[nodiscard]] std::string floor_text(const std::vector<disk_floor>& floors);
 [[nodiscard]] json floor_json(const std::vector<disk_floor>& floors);

@@ -1,4 +1,4 @@
-// See histogram.hpp.
+// Sorts spans of time into buckets, and reads percentiles from them.
 #include "apps/waybill/bench/histogram.hpp"
 
 #include <algorithm>

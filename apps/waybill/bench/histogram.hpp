@@ -14,12 +14,12 @@ public:
   void add(span sample);
   void add(const histogram& other);
   [[nodiscard]] std::uint64_t count() const noexcept { return count_; }
-  /// The span that so many of the samples (0 to 1) do not exceed, rounded up to its bucket's end;
-  /// zero without samples.
+  /// The span that this share of the samples (0 to 1) does not exceed, rounded up to its bucket's
+  /// end. Zero without samples.
   [[nodiscard]] span percentile(double part) const;
 
 private:
-  // Buckets below 512 ns are single; above, each power of two is cut into 256.
+  // Below 512 ns each nanosecond has a bucket. Above, each power of two is cut into 256.
   static constexpr std::size_t buckets = 512 + 256 * 55;
   static std::size_t bucket_of(std::uint64_t ns) noexcept;
   static std::uint64_t end_of(std::size_t bucket) noexcept;

@@ -1,4 +1,4 @@
-// See load.hpp.
+// Sends a measurement's messages, and times their confirms.
 #include "apps/waybill/bench/load.hpp"
 
 #include "apps/waybill/command.hpp"
@@ -33,7 +33,7 @@ void load::run(const extent& e) {
        now = clock::now()) {
     auto at = now;
     if (plan_.rate > 0) {
-      // From the moment it was due on, so that a stall is charged to every message it delays.
+      // Timed from when the message was due, so a stall is charged to every message it delays.
       at = start + due_after(sent_ - first, plan_.rate);
       std::this_thread::sleep_until(at);
     }

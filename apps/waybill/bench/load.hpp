@@ -17,7 +17,7 @@ namespace waybill::cli::bench {
 
 class load {
 public:
-  /// Opens a producer of a connection of its own. @throws client_error
+  /// Opens a producer on a connection of its own. @throws client_error
   load(client depot, const std::string& topic, const plan& p, const body_maker& bodies);
   load(const load&) = delete;
   load& operator=(const load&) = delete;
@@ -25,7 +25,7 @@ public:
   /// Sends, and returns when the last message is confirmed or given up, or soon after a stop was
   /// asked for. May be called again: numbers go on. One thread at a time.
   void run(const extent& e);
-  /// What was measured so far is forgotten. Between runs.
+  /// Forgets what was measured so far. Call between runs.
   void forget();
 
   // ---- Any thread
@@ -39,11 +39,11 @@ public:
   [[nodiscard]] const std::vector<std::uint64_t>& unconfirmed() const noexcept {
     return outcome_.unconfirmed;
   }
-  /// Why the first of them was.
+  /// Why the first of those messages was given up.
   [[nodiscard]] const std::string& why() const noexcept { return outcome_.why; }
 
 private:
-  /// Written by whoever learns of a confirm: the library's thread, or the sender that waits.
+  /// Written by the thread that learns of a confirm: the library's thread, or the waiting sender.
   struct outcome {
     histogram spans;
     std::vector<std::uint64_t> unconfirmed;
@@ -55,7 +55,7 @@ private:
     outcome_.confirmed.fetch_add(1, std::memory_order_relaxed);
   }
   void give_up(std::uint64_t number, const std::string& why);
-  /// Returns when it is on its way, but for W2: when it is confirmed.
+  /// Returns when the message is on its way; for W2, when it is confirmed.
   void send(std::uint64_t number, clock::time_point at);
 
   const plan plan_;

@@ -1,4 +1,4 @@
-// See measurement.hpp.
+// Runs one measurement, from its topics to its row of figures.
 #include "apps/waybill/bench/measurement.hpp"
 
 #include "apps/waybill/bench/load.hpp"
@@ -16,11 +16,11 @@ namespace waybill::cli::bench {
 
 namespace {
 
-/// 1, 64 and 256 KiB: what a message alone, a few, and a whole group commit write.
+/// 1, 64 and 256 KiB: the writes of one message, of a few, and of a whole group commit.
 const std::vector<std::size_t> floor_sizes{1'024, 64 * 1'024, 256 * 1'024};
 constexpr milliseconds floor_span{500}; ///< for each size, before and again after
 
-/// A topic with a name that nobody else has, deleted at the end, however that comes.
+/// A topic with a unique name, deleted however the measurement ends.
 class own_topic {
 public:
   own_topic(context& c, client& depot, std::uint32_t partitions) : c_{c}, depot_{depot} {
@@ -45,7 +45,7 @@ private:
   std::string name_;
 };
 
-/// Who else wants the processors: the average of the last minute.
+/// The machine's load average of the last minute.
 double load_now() {
   double load = 0;
   return ::getloadavg(&load, 1) == 1 ? load : 0;
@@ -67,7 +67,7 @@ public:
     row_.what = plan_;
     row_.cores = std::max(1u, std::thread::hardware_concurrency());
     row_.load = load_now();
-    open(); // first, for a node that is not there is told at once
+    open(); // first, so that a missing node is reported at once
     c_.err.note("Measuring the disk in `" + floor_dir + "`, before and after.");
     row_.floors = floor_of(floor_dir);
     if (stop_signal::requested())
@@ -196,7 +196,7 @@ private:
   context& c_;
   const plan plan_;
   const body_maker bodies_;
-  client depot_; ///< for all but the messages
+  client depot_; ///< for everything but the messages
   std::list<own_topic> topics_;
   std::list<load> loads_;
   std::vector<producer> idle_;

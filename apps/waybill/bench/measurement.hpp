@@ -11,8 +11,8 @@ namespace waybill::cli::bench {
 
 struct measured {
   row figures;
-  /// Why the run is not whole, a sentence each; none: every message was confirmed, and delivered
-  /// where there is a consumer.
+  /// Why the run is incomplete, a sentence for each fault. Empty: every message was confirmed, and
+  /// delivered if there is a consumer.
   std::vector<std::string> faults;
 };
 

@@ -1,4 +1,4 @@
-// See plan.hpp.
+// The usual plan of each workload, the names of rows, and the pace of a run.
 #include "apps/waybill/bench/plan.hpp"
 
 namespace waybill::cli::bench {

@@ -1,4 +1,4 @@
-// What a measurement does: the workloads W1 to W4 of tests/peers, and what can be set about them.
+// The plan of a measurement: the workloads W1 to W4 of tests/peers, and their settings.
 #pragma once
 
 #include "apps/waybill/duration.hpp"
@@ -17,7 +17,7 @@ enum class workload : std::uint8_t {
   fan_in      ///< W4: several producers, a topic and a connection each
 };
 
-/// What bodies are made of.
+/// The content of bodies.
 enum class bodies : std::uint8_t {
   random, ///< bytes that no layer below can make smaller
   text    ///< lines as a log has them, no two bodies alike
@@ -33,20 +33,20 @@ struct plan {
   int compress_level = 0;                  ///< of batches, with zstd; 0: not at all
   std::uint32_t partitions = 1;            ///< of each topic
   std::uint32_t producers = 1;             ///< each with a topic
-  std::uint32_t idle = 0;                  ///< sessions of producers that are open and say nothing
+  std::uint32_t idle = 0;                  ///< idle producer sessions that are kept open
   std::uint32_t prefetch = 1'000;          ///< messages that the consumer holds, at most
   std::uint32_t rate = 0;                  ///< messages a second; 0: as fast as it goes
-  milliseconds linger{2};                  ///< how long a batch waits for company
-  milliseconds warm_up{0};                 ///< publishing that is not counted, before
-  milliseconds span{8'000};                ///< of publishing; what is under way then is waited for
-  std::uint64_t messages_min = 0;          ///< go on until there were so many, for 30 s at most
-  std::optional<std::uint64_t> messages{}; ///< so many instead, however long it takes
+  milliseconds linger{2};                  ///< how long a batch waits for more messages
+  milliseconds warm_up{0};                 ///< uncounted publishing before the measurement
+  milliseconds span{8'000};                ///< of publishing; messages under way are awaited
+  std::uint64_t messages_min = 0;          ///< go on until so many were sent, 30 s at most
+  std::optional<std::uint64_t> messages{}; ///< send so many instead, however long it takes
 };
 
-/// As the workload is meant, where nothing else is asked for: what tests/peers does with others.
+/// A workload's default plan: the one that tests/peers runs against other brokers.
 [[nodiscard]] plan usual_plan(workload what);
 [[nodiscard]] bool has_consumer(workload what) noexcept;
-/// The name of its rows: `W1-publish-1KiB`; what is not as usual is added: `…-window-4000`.
+/// The name of the plan's rows: `W1-publish-1KiB`. Unusual settings are added: `…-window-4000`.
 [[nodiscard]] std::string row_name(const plan& p);
 
 /// How long a run goes on.
@@ -55,13 +55,14 @@ struct extent {
   std::uint64_t messages_min = 0;
   std::optional<std::uint64_t> messages{};
 };
-/// Whether to send another message, `sent` having gone in `passed`. With `messages` just so many;
-/// else for the span, and beyond it until there are `messages_min`, for 30 s at most.
+/// Whether to send another message, after `sent` messages in the time `passed`. With `messages`,
+/// exactly so many are sent. Otherwise sending lasts for the span, and then until `messages_min` is
+/// reached, for 30 s at most.
 [[nodiscard]] bool goes_on(const extent& e, std::uint64_t sent, std::chrono::nanoseconds passed);
-/// When a message is due that goes out at `rate` a second; the first one at once.
+/// When a message is due at `rate` messages a second. The first one is due at once.
 [[nodiscard]] std::chrono::nanoseconds due_after(std::uint64_t number, std::uint32_t rate);
 
-/// A number and a time stand at the begin of a body where somebody will look for them.
+/// A body begins with a number and a time if a reader will look for them.
 constexpr std::size_t stamp_bytes = 16;
 
 } // namespace waybill::cli::bench

@@ -1,4 +1,4 @@
-// Looking at the node, this process and this machine. See cost.hpp.
+// Takes the readings of cost.hpp from the node, this process and this machine.
 #include "apps/waybill/bench/cost.hpp"
 
 #include <fstream>

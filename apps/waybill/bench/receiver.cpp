@@ -1,4 +1,4 @@
-// See receiver.hpp.
+// Receives, checks and acknowledges the messages of a measurement.
 #include "apps/waybill/bench/receiver.hpp"
 
 namespace waybill::cli::bench {
@@ -6,7 +6,7 @@ namespace waybill::cli::bench {
 namespace {
 
 constexpr std::chrono::seconds patience{60};
-constexpr milliseconds look_again{20}; ///< whether all is there
+constexpr milliseconds look_again{20}; ///< to see whether all have arrived
 
 consume_options options_of(std::uint32_t prefetch) {
   consume_options o;

@@ -1,4 +1,4 @@
-// The consumer of a measurement: takes each message, looks whether it is one that was sent,
+// The consumer of a measurement. The consumer checks that each message is one that was sent,
 // acknowledges it, and measures how long it was under way.
 #pragma once
 
@@ -21,11 +21,12 @@ public:
   receiver(const receiver&) = delete;
   receiver& operator=(const receiver&) = delete;
 
-  /// Returns when so many different messages as `expect` told have arrived and their
-  /// acknowledgements are committed, or when none has come for 60 s.
-  /// @throws client_error `damaged`: a message that was not sent so
+  /// Returns when the number of distinct messages given to `expect` has arrived and their
+  /// acknowledgements are committed. Also returns when no message has come for 60 s.
+  /// @throws client_error `damaged`: a message differs from what was sent
   void run();
-  /// Nothing more is sent, and so many are known to be there. From another thread.
+  /// Says that sending has ended, and that the topic is known to hold so many messages. Called from
+  /// another thread.
   void expect(std::uint64_t messages) noexcept { expected_ = messages; }
 
   /// Any thread.

@@ -1,4 +1,4 @@
-// See row.hpp.
+// Writes a measurement's row as JSON and as text.
 #include "apps/waybill/bench/row.hpp"
 
 #include "apps/waybill/table.hpp"
@@ -28,7 +28,7 @@ double megabytes_per_second(const row& r) {
 double in_ms(histogram::span span) { return static_cast<double>(span.count()) / 1e6; }
 double in_mb(std::uint64_t bytes) { return static_cast<double>(bytes) / (1 << 20); }
 
-/// For each message; nothing without messages.
+/// `whole` per message; nothing without messages.
 std::optional<double> share(double whole, const row& r) {
   if (r.messages == 0)
     return std::nullopt;
@@ -39,14 +39,14 @@ std::optional<double> syncs_each(const row& r) {
   return share(static_cast<double>(r.spent.syncs), r);
 }
 
-/// How much of the disk's speed in writes of 256 KiB the bodies reach.
+/// The bodies' speed as a share of the disk's speed in writes of 256 KiB.
 std::optional<double> of_large_floor(const row& r) {
   if (r.floors.empty())
     return std::nullopt;
   return share_of_floor(megabytes_per_second(r), r.floors.back().megabytes_per_second);
 }
 
-/// How many times the median of a write of 1 KiB the median is.
+/// The median latency as a multiple of the median of a 1 KiB write.
 std::optional<double> times_small_floor(const row& r) {
   if (r.floors.empty() || r.latency.count() == 0)
     return std::nullopt;

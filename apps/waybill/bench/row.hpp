@@ -1,5 +1,5 @@
-// One measurement as it is told: a row with the fields that the rows of tests/peers have, and some
-// of our own; and the same for people.
+// The result of one measurement, as JSON and as text for people. A row has the fields of the rows
+// of tests/peers, and some more.
 #pragma once
 
 #include "apps/waybill/bench/cost.hpp"
@@ -18,7 +18,7 @@ namespace waybill::cli::bench {
 struct deliveries {
   std::uint64_t duplicates = 0;
   std::uint64_t missing = 0;   ///< confirmed, and never delivered
-  std::uint64_t late_acks = 0; ///< when the lease was somebody else's
+  std::uint64_t late_acks = 0; ///< acks sent when the lease was somebody else's
   double publish_seconds = 0;  ///< until the last confirm
 };
 
@@ -37,7 +37,7 @@ struct row {
 /// @param version of the node and this program, which are one release
 [[nodiscard]] json row_json(const row& r, const std::string& version);
 [[nodiscard]] std::string row_text(const row& r);
-/// What makes the figures doubtful, a sentence each.
+/// Reasons to doubt the figures, a sentence each.
 [[nodiscard]] std::vector<std::string> doubts(const row& r);
 
 } // namespace waybill::cli::bench

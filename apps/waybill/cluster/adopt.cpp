@@ -1,4 +1,4 @@
-// See adopt.hpp.
+// Runs `waybill cluster adopt`, and waits for the adopted partitions' leaders.
 #include "apps/waybill/cluster/adopt.hpp"
 
 #include "apps/waybill/partition_moves.hpp"
@@ -112,8 +112,8 @@ std::string to_text(const adoption_info& told) {
 
 bool is_hindered(const adopted_topic_info& topic) { return !topic.hindrance.empty(); }
 
-/// Until each leads that has a sound copy.
-/// @returns those that do not
+/// Waits until each partition with a sound copy has a leader.
+/// @returns the partitions that have none
 std::vector<std::string> wait_for_leaders(context& c, client& depot, const adoption_info& told) {
   const auto end = steady::now() + c.timeout.value_or(leads_within);
   for (;;) {
@@ -124,7 +124,7 @@ std::vector<std::string> wait_for_leaders(context& c, client& depot, const adopt
       std::vector<partition_info> now;
       try {
         now = depot.describe_topic(topic.name).partitions;
-      } catch (const client_error& e) { // the node has not heard of it yet
+      } catch (const client_error& e) { // the node has not heard of the topic yet
         if (e.code() != ec::unknown_topic)
           throw;
       }

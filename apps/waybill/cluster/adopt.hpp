@@ -1,5 +1,5 @@
-// `waybill cluster adopt`: copies that no node serves, since ZooKeeper has no record of them, taken
-// in again. Of any cluster, not only of one on this machine.
+// `waybill cluster adopt`: takes in copies that no node serves because ZooKeeper has no record of
+// them. Works on any cluster, not only one on this machine.
 #pragma once
 
 #include "apps/waybill/command.hpp"

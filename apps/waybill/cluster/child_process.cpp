@@ -1,4 +1,4 @@
-// See child_process.hpp.
+// Starts, signals and reaps a child process.
 #include "apps/waybill/cluster/child_process.hpp"
 
 #include <cerrno>
@@ -16,21 +16,21 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-/// What the new process needs, made before it is: it may not allocate.
+/// All that the new process needs, prepared before the fork: the child may not allocate.
 struct prepared {
   std::vector<char*> words{};
   const char* works_in; ///< none: null
   int input, output;
-  int failed; ///< is told why it could not become the program; closed when it has
+  int failed; ///< gets the reason if the exec fails; closed by a successful exec
   pid_t parent;
 };
 
-/// Nothing here may allocate or lock: other threads of ours stood still at any point.
+/// Nothing here may allocate or lock: the fork stopped our other threads at arbitrary points.
 [[noreturn]] void become(const prepared& p) {
   ::setpgid(0, 0);
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != p.parent)
-    ::_exit(127); // it ended before we had asked to be told
+    ::_exit(127); // the parent ended before we had asked for its death signal
   ::signal(SIGPIPE, SIG_DFL);
   ::dup2(p.input, STDIN_FILENO);
   ::dup2(p.output, STDOUT_FILENO);
@@ -77,7 +77,7 @@ result<child_process> child_process::start(const launch& what) {
   if (!made.handle_)
     return cannot_start(what, std::strerror(errno));
   failed = descriptor{};
-  // Until it is that program, a signal to it would run our own handlers: so this waits for it.
+  // Waits for the exec: until then, a signal to the child would run our own handlers.
   int why = 0;
   ssize_t told = 0;
   do
@@ -113,7 +113,7 @@ void child_process::signal(int number) const noexcept {
 void child_process::pause() const noexcept {
   signal(SIGSTOP);
   siginfo_t unused;
-  // WNOWAIT: an end is left for `ended` to find.
+  // WNOWAIT: the exit status is left for `ended` to find.
   while (pid_ != 0 &&
          ::waitid(P_PID, static_cast<id_t>(pid_), &unused, WSTOPPED | WEXITED | WNOWAIT) < 0 &&
          errno == EINTR) {

@@ -1,4 +1,4 @@
-// A process that ends with ours, however ours ends: the kernel kills it when the thread that
+// A process that ends with ours, however ours ends. The kernel kills the child when the thread that
 // started it is gone.
 #pragma once
 
@@ -15,31 +15,31 @@ namespace waybill::cli::cluster {
 
 struct launch {
   std::vector<std::string> words; ///< the program's path, and its arguments
-  std::filesystem::path works_in; ///< empty: where we work
-  std::filesystem::path log;      ///< all that it says is appended there
+  std::filesystem::path works_in; ///< empty: our working directory
+  std::filesystem::path log;      ///< all output is appended to this file
 };
 
 /// `exit status 1`, `signal 9, Killed`.
 [[nodiscard]] std::string words_of_end(int status);
 
-/// It has a process group of its own, so that Ctrl-C reaches us alone. From one thread, which goes
-/// on for as long as the process shall.
+/// The child has its own process group, so that Ctrl-C reaches only us. Use from one thread, which
+/// must live as long as the child shall.
 class child_process {
 public:
-  /// @errors `not_allowed`: why it cannot be started
+  /// @errors `not_allowed`: why the process cannot be started
   [[nodiscard]] static result<child_process> start(const launch& what);
   child_process(child_process&& other) noexcept;
   child_process& operator=(child_process&& other) noexcept;
-  ~child_process(); ///< kills it if it runs
+  ~child_process(); ///< kills the process if it runs
 
-  /// Until `ended` has told its end, no other process can have the same.
+  /// No other process can have this id until `ended` has reported the end.
   [[nodiscard]] pid_t pid() const noexcept { return pid_; }
-  /// Readable once it has ended: for `poll`.
+  /// Readable once the process has ended: for `poll`.
   [[nodiscard]] int descriptor_of_end() const noexcept { return handle_.get(); }
   void signal(int number) const noexcept;
-  /// SIGSTOP; returns when all of it stands still, or when it has ended.
+  /// Sends SIGSTOP. Returns when the whole process stands still, or has ended.
   void pause() const noexcept;
-  /// How it ended, as `waitpid` tells it. Nothing while it runs. Told once.
+  /// How the process ended, as `waitpid` reports it. Nothing while it runs. Reported once.
   [[nodiscard]] std::optional<int> ended() noexcept;
 
 private:

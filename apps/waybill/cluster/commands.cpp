@@ -21,7 +21,7 @@ struct target {
   std::string name;
 };
 
-/// What is done to one process, and how that is told.
+/// An action on one process, and the words that report it.
 struct action {
   const char* name;
   const char* about;

@@ -1,4 +1,4 @@
-// See control.hpp. A packet of JSON each way.
+// Both ends of a cluster's control socket: one packet of JSON goes each way.
 #include "apps/waybill/cluster/control.hpp"
 
 #include <algorithm>
@@ -15,9 +15,9 @@ namespace {
 using std::filesystem::path;
 
 constexpr std::size_t packet_bytes_max = 128 * 1024;
-constexpr std::size_t callers_max = 64; ///< more of them wait to be let in
+constexpr std::size_t callers_max = 64; ///< further callers wait to be accepted
 
-/// The socket's address. A path in it may have 107 bytes: so it is named by way of the open
+/// The socket's address. Its path may have only 107 bytes, so the path goes through the open
 /// directory, however deep that lies.
 sockaddr_un address_in(const descriptor& directory) {
   sockaddr_un at{};
@@ -35,7 +35,7 @@ descriptor open_socket(int more_flags) {
   return descriptor{::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | more_flags, 0)};
 }
 
-/// Nothing: it has gone, or said nothing that can be read.
+/// Nothing: the peer has gone, or sent nothing readable.
 std::optional<json> receive(const descriptor& from) {
   std::string packet(packet_bytes_max, '\0');
   const auto size = ::recv(from.get(), packet.data(), packet.size(), 0);
@@ -97,7 +97,7 @@ result<control_server> control_server::open(const path& directory) {
   const auto place = open_directory(directory);
   auto listening = open_socket(SOCK_NONBLOCK);
   const auto at = address_in(place);
-  ::unlink(at.sun_path); // of a run that was killed
+  ::unlink(at.sun_path); // left by a run that was killed
   if (::bind(listening.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 ||
       ::listen(listening.get(), callers_max) != 0)
     return failure{ec::not_allowed, "No socket can be made in `" + directory.string() +
@@ -124,7 +124,7 @@ void control_server::look() {
     pollfd spoke{each.connection.get(), POLLIN, 0};
     if (::poll(&spoke, 1, 0) <= 0)
       continue;
-    // One that has asked says no more: what can be read is that it has gone.
+    // A caller sends one request only. If its socket is readable again, the caller has gone.
     each.wants = each.wants ? std::nullopt : receive_request(each.connection);
     if (!each.wants)
       each.connection = descriptor{};
@@ -133,7 +133,7 @@ void control_server::look() {
 }
 
 void control_server::answer(caller& to, const result<json>& with) {
-  // Whoever has gone meanwhile does not want to know.
+  // A caller that has gone meanwhile needs no answer.
   if (with)
     static_cast<void>(send(to.connection, {{"processes", *with}}));
   else

@@ -1,5 +1,6 @@
-// How other commands speak to the one that runs a cluster: a socket in the cluster's directory. So
-// a signal is sent by the parent of a process alone, who knows that it is the one that was meant.
+// A socket in the cluster's directory, by which other commands speak to the command that runs the
+// cluster. So only a process's parent signals it, and the parent knows that it hits the right
+// process.
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
@@ -15,35 +16,35 @@
 
 namespace waybill::cli::cluster {
 
-/// What a command wants of the processes of a cluster.
+/// A command's request about the processes of a cluster.
 struct request {
   std::string action; ///< "list", "kill", "pause", "resume", "stop", "start"
   std::string name{}; ///< of the process; empty with "list"
 };
 
 /// Asks, and waits for the answer: an object for each process that the request was about.
-/// @errors `not_found`: no cluster runs there, or it has no such process; `timed_out`;
-/// `not_allowed`: it was not done, and why
+/// @errors `not_found`: no cluster runs there, or the cluster has no such process; `timed_out`;
+///   `not_allowed`: why the request was not carried out
 [[nodiscard]] result<json> ask(const std::filesystem::path& directory, const request& what,
                                milliseconds patience);
 
-/// The other end. Whoever has connected waits until it is answered.
+/// The server's end. A caller that has connected waits until it is answered.
 class control_server {
 public:
   struct caller {
     descriptor connection;
-    std::optional<request> wants{}; ///< nothing: it has not asked yet
-    bool begun = false;             ///< for whoever answers: what it wants is under way
+    std::optional<request> wants{}; ///< nothing: the caller has not asked yet
+    bool begun = false;             ///< for the answering code: the request is under way
   };
 
   /// @pre nobody else runs a cluster in the directory
   [[nodiscard]] static result<control_server> open(const std::filesystem::path& directory);
-  /// What to `poll` for.
+  /// Adds the descriptors to `poll` for.
   void add_to(std::vector<pollfd>& watched) const;
-  /// Takes in who connects, who asks and who has gone.
+  /// Accepts new callers, reads their requests, and drops callers that have gone.
   void look();
   [[nodiscard]] std::vector<caller>& callers() noexcept { return callers_; }
-  /// Hangs up on the caller after it.
+  /// Answers, and then hangs up on the caller.
   static void answer(caller& to, const result<json>& with);
 
 private:

@@ -1,4 +1,4 @@
-// See directory.hpp.
+// Locks a cluster's directory, and reads and writes the plan in it.
 #include "apps/waybill/cluster/directory.hpp"
 
 #include "apps/waybill/json.hpp"
@@ -28,7 +28,7 @@ failure no_use(const path& what, const std::string& why) {
   return {ec::not_allowed, "`" + what.string() + "` cannot be used: " + why + "."};
 }
 
-/// As a whole or not at all: a run that is broken off leaves the file that was there.
+/// Writes the whole file or nothing: a run that is broken off leaves the old file.
 result<void> write_file(const path& file, const std::string& text) {
   const path draft = file.string() + ".new";
   std::ofstream out{draft, std::ios::trunc};
@@ -46,7 +46,7 @@ result<directory_lock> directory_lock::take(const path& directory) {
   std::filesystem::create_directories(directory, error);
   if (error)
     return no_use(directory, error.message());
-  // Without O_CLOEXEC: the processes of the cluster hold it as well.
+  // Without O_CLOEXEC: the processes of the cluster hold the lock as well.
   descriptor held{::open((directory / "lock").c_str(), O_RDWR | O_CREAT, 0666)};
   if (!held)
     return no_use(directory, std::strerror(errno));

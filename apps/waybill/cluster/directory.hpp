@@ -1,4 +1,4 @@
-// The directory of a cluster: who uses it, and what is remembered there from one run to the next.
+// The directory of a cluster: its lock, and the plan that is remembered there between runs.
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
@@ -9,8 +9,8 @@
 
 namespace waybill::cli::cluster {
 
-/// One `waybill cluster up` at a time has a directory. Every process that it starts inherits the
-/// lock: it is free only when all of them have ended.
+/// Only one `waybill cluster up` at a time holds a directory. Every process that the command starts
+/// inherits the lock. So the lock is free only when all of them have ended.
 class directory_lock {
 public:
   /// Makes the directory where there is none. Waits for a moment for processes that are about to
@@ -23,8 +23,8 @@ private:
   descriptor held_;
 };
 
-/// The plan with which the directory was used last; nothing: it never was.
-/// @errors `damaged`: there is one that cannot be read
+/// The plan with which the directory was used last; nothing: it was never used.
+/// @errors `damaged`: the plan cannot be read
 [[nodiscard]] result<std::optional<plan>> remembered_plan(const std::filesystem::path& directory);
 /// Writes down the plan, and the files that ZooKeeper reads.
 [[nodiscard]] result<void> remember(const plan& p);

@@ -1,4 +1,4 @@
-// See member.hpp.
+// Starts, stops and restarts one process of a cluster.
 #include "apps/waybill/cluster/member.hpp"
 
 #include "apps/waybill/cluster/ports.hpp"
@@ -16,13 +16,13 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-constexpr milliseconds first_pause{500}; ///< before it is started again; doubled with each fall
+constexpr milliseconds first_pause{500}; ///< before a restart; doubled with each fall
 constexpr milliseconds longest_pause{10'000};
-constexpr std::chrono::seconds steady_after{30}; ///< who ran so long has not fallen in a row
+constexpr std::chrono::seconds steady_after{30}; ///< a run this long ends a series of falls
 constexpr std::chrono::seconds stop_patience{30};
 constexpr milliseconds probe_interval{50};
 
-/// The last line that begins one: those that are set in belong to the trace of an exception.
+/// The log's last line that is not indented. Indented lines belong to the trace of an exception.
 std::string last_line(const std::filesystem::path& log) {
   constexpr std::streamoff tail_bytes = 16'384;
   std::ifstream in{log, std::ios::ate | std::ios::binary};
@@ -65,7 +65,7 @@ void member::stop(instant now) {
   if (state_ == member_state::ending && stays_down_)
     return;
   process_->signal(SIGTERM);
-  process_->signal(SIGCONT); // one that is paused would never hear of it
+  process_->signal(SIGCONT); // a paused process would never get the signal
   state_ = member_state::ending;
   stays_down_ = true;
   due_ = now + stop_patience;
@@ -90,14 +90,14 @@ void member::resume() {
   if (state_ != member_state::paused)
     return;
   process_->signal(SIGCONT);
-  state_ = member_state::starting; // until it is seen to listen
+  state_ = member_state::starting; // until the process is seen to listen
 }
 
 std::optional<std::string> member::look(instant now) {
   const auto status = process_ ? process_->ended() : std::nullopt;
   if (status) {
     process_.reset();
-    // Who is told to end before it has begun ends by the signal itself.
+    // A process that is told to end before it has begun ends by the signal itself.
     ended_cleanly_ = WIFSIGNALED(*status) ? WTERMSIG(*status) == SIGTERM
                                           : WEXITSTATUS(*status) == how_.clean_status;
     fell(words_of_end(*status), now);

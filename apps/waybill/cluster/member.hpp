@@ -1,5 +1,5 @@
-// One process of a cluster as its supervisor sees it: what it is to do, what it does, and when it
-// is started again.
+// One process of a cluster as its supervisor sees it: the wanted state, the actual state, and the
+// time of its restart.
 #pragma once
 
 #include "apps/waybill/cluster/child_process.hpp"
@@ -16,11 +16,11 @@ using instant = std::chrono::steady_clock::time_point;
 
 enum class member_state : std::uint8_t {
   stopped,    ///< until `start`
-  starting,   ///< it runs, and does not listen yet
-  running,    ///< it listens
+  starting,   ///< runs, and does not listen yet
+  running,    ///< listens
   paused,     ///< until `resume`
-  ending,     ///< it was told to end, and still runs
-  restarting, ///< it has ended, and is started again in a moment
+  ending,     ///< was told to end, and still runs
+  restarting, ///< has ended, and is started again in a moment
 };
 [[nodiscard]] std::string name_of(member_state s);
 
@@ -28,20 +28,20 @@ class member {
 public:
   explicit member(process_plan how) : how_{std::move(how)} {}
 
-  /// Each does nothing where it is so already, or where there is no process for it.
+  /// Each call does nothing if the member is in that state already, or has no process to act on.
   void start(instant now);
-  /// For good: SIGTERM, and SIGKILL when it takes too long.
+  /// Stops for good: SIGTERM, and SIGKILL if the process takes too long.
   void stop(instant now);
   void kill();
   void pause();
   void resume();
 
-  /// Finds out what has become of it, and starts it again when it is time.
-  /// @returns a sentence for people when it has ended by itself, or by a signal of somebody's
+  /// Checks on the process, and starts it again when that is due.
+  /// @returns a sentence for people if the process has ended by itself, or by somebody's signal
   [[nodiscard]] std::optional<std::string> look(instant now);
   /// When to look again although nothing has happened.
   [[nodiscard]] std::optional<instant> next_look(instant now) const;
-  /// Readable when it ends; -1: there is no process.
+  /// Readable when the process ends; -1: there is no process.
   [[nodiscard]] int descriptor_of_end() const;
 
   [[nodiscard]] const process_plan& plan() const noexcept { return how_; }
@@ -49,11 +49,12 @@ public:
   [[nodiscard]] bool has_process() const noexcept { return process_.has_value(); }
   [[nodiscard]] std::optional<pid_t> pid() const;
   [[nodiscard]] std::uint64_t restarts() const noexcept { return restarts_; }
-  /// How often it has ended in a row without having listened.
+  /// How often in a row the process has ended without having listened.
   [[nodiscard]] std::uint32_t failed_starts() const noexcept { return failed_starts_; }
-  /// Whether the last time it did so when it was asked to, in time and as it should.
+  /// Whether the process last ended on request, in time and in the expected way.
   [[nodiscard]] bool ended_cleanly() const noexcept { return ended_cleanly_; }
-  /// How it ended the last time; when it had not listened, with the last line of its log.
+  /// How the process ended the last time. If it had not listened, the last line of its log is
+  /// added.
   [[nodiscard]] const std::string& last_end() const noexcept { return last_end_; }
 
 private:
@@ -63,11 +64,11 @@ private:
   process_plan how_;
   std::optional<child_process> process_;
   member_state state_ = member_state::stopped;
-  bool stays_down_ = false;   ///< while it is ending: it was stopped
-  bool killed_by_us_ = false; ///< its end is no sign that it is ill
+  bool stays_down_ = false;   ///< while ending: the member was stopped
+  bool killed_by_us_ = false; ///< then the end is no sign of a fault
   bool ended_cleanly_ = true;
-  instant started_{}, due_{}; ///< `due_`: of its next start, or of the end of our patience
-  std::uint32_t falls_ = 0;   ///< in a row, by itself
+  instant started_{}, due_{}; ///< `due_`: the next start, or the end of our patience
+  std::uint32_t falls_ = 0;   ///< how often in a row the process ended by itself
   std::uint32_t failed_starts_ = 0;
   std::uint64_t restarts_ = 0;
   std::string last_end_;

@@ -1,4 +1,4 @@
-// See plan.hpp.
+// Derives the processes, ports and configuration files of a cluster from its plan.
 #include "apps/waybill/cluster/plan.hpp"
 
 #include <algorithm>
@@ -7,7 +7,7 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-// Debian's package names what else it needs in its own manifest, but for the log.
+// The manifest of Debian's package names all other classes needed, except those for the log.
 constexpr const char* zookeeper_classes =
     "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar";
 
@@ -15,12 +15,12 @@ constexpr const char* zookeeper_classes =
 
 process_plan plan_of_zookeeper(const plan& p, const programs& with) {
   process_plan made{.name = "zookeeper"};
-  // Its files are named from where it works: it reads paths as Latin-1.
+  // ZooKeeper reads paths as Latin-1, so its files are named relative to its working directory.
   made.works_in = p.directory / made.name;
   made.data = made.works_in / "data";
   made.log = p.directory / (made.name + ".log");
   made.port = p.base_port;
-  made.clean_status = 143; // as Java has it: 128, and the signal's number
+  made.clean_status = 143; // Java's convention: 128 plus the signal's number
   made.words = {with.java,
                 "-Xmx64m",
                 "-XX:+UseSerialGC",

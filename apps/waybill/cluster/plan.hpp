@@ -1,4 +1,4 @@
-// What a cluster on this machine consists of: its directory, its ports, its processes. Nothing here
+// The plan of a cluster on this machine: its directory, its ports, its processes. Nothing here
 // touches any of them.
 #pragma once
 
@@ -9,18 +9,18 @@
 
 namespace waybill::cli::cluster {
 
-constexpr std::uint16_t nodes_max = 9; ///< a cluster's ports end in what their node is called
+constexpr std::uint16_t nodes_max = 9; ///< a node's ports end in the node's name
 constexpr std::uint16_t ports_per_cluster = 30;
 
-/// ZooKeeper listens on `base_port`; node N on `base_port` + N for clients, on `base_port` + 10 + N
-/// for the other nodes, and on `base_port` + 20 + N for HTTP. All of them on loopback.
+/// ZooKeeper listens on `base_port`. Node N listens for clients on `base_port` + N, and for other
+/// nodes on `base_port` + 10 + N. Its HTTP port is `base_port` + 20 + N. All ports are on loopback.
 struct plan {
   std::filesystem::path directory; ///< absolute
   std::uint16_t nodes = 3;         ///< 1 to `nodes_max`, named "1", "2", …
   std::uint16_t base_port = 0;
 };
 
-/// What the processes are made of.
+/// The programs that the processes run.
 struct programs {
   std::filesystem::path java, waybilld;
   std::vector<std::string> settings{}; ///< of every node, `KEY=VALUE`
@@ -29,12 +29,12 @@ struct programs {
 struct process_plan {
   std::string name;                 ///< "zookeeper", or the node's id
   std::vector<std::string> words{}; ///< the program's path, and its arguments
-  std::filesystem::path works_in{}; ///< empty: where we work
+  std::filesystem::path works_in{}; ///< empty: our working directory
   std::filesystem::path data{}, log{};
-  std::uint16_t port = 0;       ///< where clients connect; it has started when it listens there
+  std::uint16_t port = 0;       ///< for clients; the process has started once it listens here
   std::uint16_t nodes_port = 0; ///< where the other nodes connect; 0: none do
   std::uint16_t http_port = 0;  ///< where health and metrics are; 0: nowhere
-  int clean_status = 0;         ///< its exit status after SIGTERM
+  int clean_status = 0;         ///< the exit status after SIGTERM
 };
 
 [[nodiscard]] process_plan plan_of_zookeeper(const plan& p, const programs& with);
@@ -47,14 +47,14 @@ struct process_plan {
 [[nodiscard]] std::string loopback(std::uint16_t port);
 /// Where clients find node 1, node 2, ….
 [[nodiscard]] std::vector<std::string> servers_of(const plan& p);
-/// With commas between, as `--server` takes them.
+/// The servers joined by commas, as `--server` takes them.
 [[nodiscard]] std::string joined_servers(const plan& p);
 [[nodiscard]] std::vector<std::uint16_t> ports_of(const plan& p);
 
 /// The files that ZooKeeper reads: `zoo.cfg`, and `log4j.properties` beside it.
 [[nodiscard]] std::string zookeeper_configuration(const plan& p);
 [[nodiscard]] std::string zookeeper_logging();
-/// With which its nodes close their records to the machine's other users.
+/// The secret with which the nodes close their records to the machine's other users.
 [[nodiscard]] std::filesystem::path secret_file_of(const plan& p);
 
 } // namespace waybill::cli::cluster

@@ -1,4 +1,4 @@
-// See ports.hpp.
+// Probes ports on loopback, and claims a range of them for a cluster.
 #include "apps/waybill/cluster/ports.hpp"
 
 #include <arpa/inet.h>
@@ -11,8 +11,8 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-// Behind those of a single node, and below those that the system gives to clients (from 32768 on):
-// one of these could be taken just while its node is started again.
+// Above the ports of a single node, and below those that the system gives to clients (from 32768
+// on). A client could take such a port just while its node restarts.
 constexpr std::uint16_t first_base = 7'420;
 constexpr std::uint16_t last_base = 32'700;
 
@@ -26,7 +26,7 @@ sockaddr_in loopback_at(std::uint16_t port) {
 
 bool is_free(std::uint16_t port) {
   const descriptor probe{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  // Connections of a node that has just ended do not keep the next one from its port.
+  // Connections of a node that has just ended do not keep the next node from the port.
   const int yes = 1;
   ::setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   const auto at = loopback_at(port);
@@ -34,8 +34,8 @@ bool is_free(std::uint16_t port) {
          ::listen(probe.get(), 1) == 0;
 }
 
-/// A name that one process at a time can have, and that ends with it. It is not in the file system:
-/// it is known as far as the ports are, in one network namespace.
+/// A name that only one process at a time can hold, and that ends with the process. The name is not
+/// in the file system: like the ports, it belongs to one network namespace.
 descriptor claim(std::uint16_t base_port) {
   descriptor held{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   const auto name = "waybill-cluster-" + std::to_string(base_port);
@@ -56,7 +56,8 @@ bool listens(std::uint16_t port) {
   const auto connect = [&] {
     return ::connect(probe.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
   };
-  // The first call begins; on loopback the answer is there at once, and the second one tells it.
+  // The first call begins to connect. On loopback the answer comes at once, and the second call
+  // reports it.
   return connect() || connect();
 }
 

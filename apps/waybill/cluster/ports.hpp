@@ -10,15 +10,14 @@ namespace waybill::cli::cluster {
 /// Whether somebody listens there, on loopback.
 [[nodiscard]] bool listens(std::uint16_t port);
 
-/// A cluster's ports are its own as long as this lives. Between the look at a port and the moment
-/// in which a process listens there lie seconds: another cluster that looks meanwhile sees the
-/// claim.
+/// A cluster's ports are reserved as long as this object lives. Seconds pass between checking a
+/// port and a process listening there. Another cluster that checks meanwhile sees the claim.
 class port_claim {
 public:
   /// @errors `not_allowed`: one of `p`'s ports is taken, and which
   [[nodiscard]] static result<port_claim> take(const plan& p);
-  /// The first that are free; `p.base_port` becomes theirs.
-  /// @errors `not_found`: there are none
+  /// Claims the first free ports, and sets `p.base_port` to them.
+  /// @errors `not_found`: no ports are free
   [[nodiscard]] static result<port_claim> find(plan& p);
 
 private:

@@ -1,4 +1,4 @@
-// See programs.hpp.
+// Finds the programs that a cluster on this machine runs.
 #include "apps/waybill/cluster/programs.hpp"
 
 #include <algorithm>
@@ -30,7 +30,7 @@ std::optional<path> on_the_path(const std::string& name) {
   return std::nullopt;
 }
 
-/// Installed, both lie in one folder; in a build each has its own.
+/// Installed, both programs lie in one folder. In a build each has its own folder.
 std::optional<path> beside_us(const std::string& name) {
   std::error_code unknown;
   const auto here = std::filesystem::read_symlink("/proc/self/exe", unknown).parent_path();

@@ -6,8 +6,7 @@
 
 namespace waybill::cli::cluster {
 
-/// @param waybilld the one to run; empty: the one that belongs to this program, beside it, else the
-/// one of $PATH
+/// @param waybilld the daemon to run; empty: the one beside this program, else the one in $PATH
 /// @errors `not_found`: what is missing, and what to install
 [[nodiscard]] result<programs> find_programs(const std::filesystem::path& waybilld);
 

@@ -1,4 +1,4 @@
-// See status.hpp.
+// Gathers and prints what `waybill cluster status` shows.
 #include "apps/waybill/cluster/status.hpp"
 
 #include "apps/waybill/backlog.hpp"
@@ -16,7 +16,7 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-constexpr std::size_t lines_max = 10; ///< of each list, so that all of it is one screen
+constexpr std::size_t lines_max = 10; ///< of each list, so that all fits one screen
 
 struct node_alarm {
   std::string node;
@@ -26,7 +26,7 @@ struct node_alarm {
 struct findings {
   std::vector<node_load> nodes;
   std::size_t partitions = 0;
-  /// With their topics' names. Those that wait are led, and confirm nothing.
+  /// Partitions with their topics' names. A waiting partition has a leader, but confirms nothing.
   std::vector<std::pair<std::string, partition_info>> offline, waiting, under_replicated;
   std::map<std::string, std::size_t> wanted; ///< replicas of each partition, by topic
   std::vector<node_alarm> alarms;

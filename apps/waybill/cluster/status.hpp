@@ -1,5 +1,5 @@
-// `waybill cluster status`: on one screen whether a cluster is well. Of any cluster, not only of
-// one on this machine.
+// `waybill cluster status`: shows on one screen whether a cluster is well. Works on any cluster,
+// not only one on this machine.
 #pragma once
 
 #include "apps/waybill/command.hpp"

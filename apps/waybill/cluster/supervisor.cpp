@@ -1,4 +1,4 @@
-// See supervisor.hpp.
+// The loop that watches a cluster's processes and answers its control socket.
 #include "apps/waybill/cluster/supervisor.hpp"
 
 #include "apps/waybill/text.hpp"
@@ -32,7 +32,7 @@ json row(const member& m) {
 
 enum class progress : std::uint8_t { done, under_way, failed };
 
-/// How far a request has come that has begun, as its process shows.
+/// How far a begun request has come, judged by the state of its process.
 progress progress_of(const std::string& action, member_state s) {
   using enum member_state;
   if (s == ending)
@@ -78,7 +78,7 @@ void supervisor::turn(std::initializer_list<int> others, std::optional<instant> 
   const auto wait = until
                         ? std::max(std::chrono::ceil<milliseconds>(*until - now()), milliseconds{0})
                         : milliseconds{-1};
-  // A signal interrupts it; what that asks for is readable among `others`.
+  // A signal interrupts the poll. The signal's request is readable among `others`.
   ::poll(watched.data(), watched.size(), static_cast<int>(wait.count()));
   look();
 }
@@ -180,7 +180,7 @@ bool supervisor::stop() {
     nodes.push_back(&each);
   const std::vector<member*> zookeeper{nodes.front()};
   nodes.erase(nodes.begin());
-  const bool clean = end(nodes); // they take leave of ZooKeeper
+  const bool clean = end(nodes); // the nodes sign off from ZooKeeper
   return end(zookeeper) && clean;
 }
 

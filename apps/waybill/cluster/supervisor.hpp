@@ -1,5 +1,5 @@
-// Runs the processes of a cluster: ZooKeeper first, then the nodes; starts again what ends; does
-// what other commands ask for.
+// Runs the processes of a cluster: ZooKeeper first, then the nodes. Restarts a process that ends,
+// and carries out the requests of other commands.
 #pragma once
 
 #include "apps/waybill/cluster/control.hpp"
@@ -10,15 +10,15 @@
 
 namespace waybill::cli::cluster {
 
-/// From one thread, the one that made it. Destroyed, it kills what still runs.
+/// Use only from the thread that made the supervisor. The destructor kills all that still runs.
 class supervisor {
 public:
   /// Starts ZooKeeper. `note`: takes sentences for people.
   supervisor(const plan& p, const programs& with, control_server control,
              std::function<void(const std::string&)> note);
 
-  /// Waits until something happens, one of `others` is readable, or it is `until`; and deals with
-  /// what is its own.
+  /// Waits until something happens, one of `others` is readable, or `until` has come. Then handles
+  /// the supervisor's own events.
   void turn(std::initializer_list<int> others = {}, std::optional<instant> until = {});
   /// Whether every process listens.
   [[nodiscard]] bool all_listen() const;
@@ -28,13 +28,13 @@ public:
   [[nodiscard]] std::string summary() const;
 
   /// Ends everything: the nodes, and when they have ended, ZooKeeper.
-  /// @returns whether all of it ended cleanly
+  /// @returns whether all processes ended cleanly
   bool stop();
 
 private:
   void look();
   void answer_callers();
-  /// Nothing: it is not done yet.
+  /// Nothing: the request is not done yet.
   std::optional<result<json>> answer(control_server::caller& to);
   static void begin(const std::string& action, member& who);
   member* find(const std::string& name);

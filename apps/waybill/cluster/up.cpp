@@ -1,4 +1,4 @@
-// See up.hpp.
+// Plans a cluster on this machine, starts it, and runs it until a stop.
 #include "apps/waybill/cluster/up.hpp"
 
 #include "apps/waybill/cluster/directory.hpp"
@@ -28,7 +28,7 @@ plan plan_for(const std::filesystem::path& directory, const up_options& o) {
   return p;
 }
 
-/// Those that were asked for; else the same as before; else free ones.
+/// The ports that were asked for; else the same as before; else free ones.
 port_claim claim_ports(context& c, plan& p, const up_options& o) {
   if (o.base_port) {
     p.base_port = *o.base_port;

@@ -1,5 +1,5 @@
-// `waybill cluster up`: from an empty directory, or one that was used before, to a cluster that
-// answers, and to its end.
+// `waybill cluster up`: starts a cluster in an empty or used directory, waits until the cluster
+// answers, and runs it to its end.
 #pragma once
 
 #include "apps/waybill/command.hpp"
@@ -19,7 +19,8 @@ struct up_options {
   std::vector<std::string> settings{};      ///< of every node, `KEY=VALUE`
 };
 
-/// Returns when a stop was asked for and all has ended. @throws client_error why it was not done
+/// Returns when a stop was asked for and all processes have ended.
+/// @throws client_error why the cluster could not be run
 status up(context& c, const up_options& o);
 
 /// The value. @throws client_error why there is none

@@ -1,4 +1,4 @@
-// See wholeness.hpp.
+// Asks the nodes of a cluster whether all of them serve together.
 #include "apps/waybill/cluster/wholeness.hpp"
 
 #include "net/client/client.hpp"
@@ -19,7 +19,7 @@ result<void> is_whole(const std::vector<std::string>& servers) {
     client_options options;
     options.name = "waybill-cluster";
     options.connect_timeout = options.call_timeout = answer_within;
-    options.log = [](const std::string&) {}; // that one does not answer yet is no news
+    options.log = [](const std::string&) {}; // a node that does not answer yet is no news
     try {
       static_cast<void>(client{server, std::move(options)}.list_topics());
     } catch (const client_error& e) {

@@ -16,7 +16,7 @@ namespace waybill::cli::cluster {
 /// @errors what is missing, in a sentence
 [[nodiscard]] result<void> is_whole(const std::vector<std::string>& servers);
 
-/// Asks again and again, in a thread of its own, until the cluster is whole or this is destroyed.
+/// Asks again and again, in its own thread, until the cluster is whole or this object is destroyed.
 class wholeness {
 public:
   explicit wholeness(std::vector<std::string> servers);
@@ -27,7 +27,7 @@ public:
   /// Readable once the cluster is whole: for `poll`.
   [[nodiscard]] int descriptor_of_yes() const noexcept { return yes_.get(); }
   [[nodiscard]] bool yes() const;
-  /// What was missing when it asked last.
+  /// What was missing at the last check.
   [[nodiscard]] std::string missing() const;
 
 private:
