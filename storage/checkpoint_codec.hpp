@@ -1,6 +1,5 @@
-// What a new copy of a partition is begun from, as it travels from a leader to a follower. The
-// entries that go with it: storage/entries_codec. Source: docs/design.md, section 4 ("A replica too
-// far behind").
+// The checkpoint, dropped ranges and dead letters that begin a new copy, as a leader sends them to
+// a follower. Entries are in storage/model/entries_codec. Source: docs/replication.md.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -13,8 +12,8 @@
 
 namespace waybill {
 
-// Each with a checksum of its own: unlike entries, these are in no chain that would tell whether
-// they came as they were sent. All decoders' @errors `damaged`.
+// Each encoding has its own checksum: unlike entries, these values are in no chain that would
+// reveal damage. All decoders' @errors `damaged`.
 
 [[nodiscard]] std::string encode_checkpoint(const checkpoint& c);
 [[nodiscard]] result<checkpoint> decode_checkpoint(std::string_view bytes);

@@ -53,7 +53,7 @@ result<std::unique_ptr<data_directory>> data_directory::open(const level_context
   return opened;
 }
 
-/// A directory whose begin was cut off by a power failure has parts of ours and no FORMAT.
+/// A directory whose set-up was cut off by a power failure has some of our files and no FORMAT.
 result<void> data_directory::look_for_strangers() const {
   constexpr std::array<std::string_view, 6> ours{"journal", "state",      "LOCK",
                                                  "HOLDER",  "FORMAT.new", "lost+found"};
@@ -61,7 +61,7 @@ result<void> data_directory::look_for_strangers() const {
     return {};
   std::vector<std::string> names;
   if (!levels_.env()->GetChildren(path_, &names).ok())
-    return {}; // it is not there, or cannot be used: creating and locking it will tell
+    return {}; // missing or unusable: creating and locking the directory will tell
   std::ranges::sort(names);
   for (const auto& name : names)
     if (name != "." && name != ".." && std::ranges::find(ours, name) == ours.end())
@@ -91,7 +91,7 @@ result<void> data_directory::take_lock() {
                                            " (" + status.ToString() +
                                            "): stop it, or give this node a directory of its own"};
   }
-  // For people alone: whether the directory is held is known from the lock.
+  // For people only: the lock alone decides whether the directory is held.
   leveldb::WriteStringToFile(&env, describe_process(), holder);
   return {};
 }
@@ -115,7 +115,7 @@ result<void> data_directory::read_format() {
   return failure{ec::damaged, path_ + "/FORMAT does not say what this directory is"};
 }
 
-/// The directory's own name, and those of the directories above it: some of them may be new.
+/// Syncs the names of the directory and its ancestors, because some of them may be new.
 result<void> data_directory::sync_names() const {
   for (auto end = path_.size(); end != std::string::npos; end = path_.rfind('/', end - 1)) {
     if (end == 0)

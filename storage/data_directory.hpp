@@ -1,6 +1,6 @@
-// The data directory itself: one process at a time, and a format that this program knows.
-// `LOCK` is locked while the store is open; `HOLDER` names the process that holds it; `FORMAT`,
-// written last when a directory is begun, says that what belongs there is there.
+// The data directory itself: one process at a time, and a format that this program knows. `LOCK` is
+// locked while the store is open; `HOLDER` names the process that holds the lock. `FORMAT` is
+// written last into a new directory, and says that the directory is complete.
 #pragma once
 
 #include "storage/level.hpp"
@@ -17,9 +17,9 @@ namespace waybill {
 
 class data_directory {
 public:
-  /// Creates it where it is missing, locks it, and reads its format. One that holds other files,
-  /// and no `FORMAT`, is somebody else's: it is not touched.
-  /// @errors `bad_argument` (somebody else's), `directory_held`, `version_unsupported`, `damaged`,
+  /// Creates the directory if missing, locks it, and reads its format. A directory with other files
+  /// and no `FORMAT` is foreign, and is not touched.
+  /// @errors `bad_argument` (foreign), `directory_held`, `version_unsupported`, `damaged`,
   /// `storage_failed`
   [[nodiscard]] static result<std::unique_ptr<data_directory>> open(const level_context& levels,
                                                                     const std::string& path);
@@ -29,7 +29,7 @@ public:
 
   [[nodiscard]] std::string journal() const { return path_ + "/journal"; }
   [[nodiscard]] std::string state() const { return path_ + "/state"; }
-  /// Whether it was begun and finished: its small store has to be there then.
+  /// True if the directory was set up completely: its small store must then exist.
   [[nodiscard]] bool has_format() const { return has_format_; }
   /// @errors `storage_failed`
   [[nodiscard]] result<void> write_format();

@@ -1,4 +1,4 @@
-// See disk_reads.hpp.
+// The Env that reads tables by system calls and reports unreadable files as corruption.
 #include "storage/disk_reads.hpp"
 
 #include <leveldb/env.h>
@@ -20,7 +20,7 @@ using leveldb::Status;
 
 std::string text_of(int error) { return std::generic_category().message(error); }
 
-/// What LevelDB is told of an attempt to read.
+/// The status that LevelDB gets for a read.
 Status judged(const std::string& path, const Status& status) {
   if (status.ok() || status.IsCorruption() || is_any_of(shortages, status))
     return status;
@@ -54,7 +54,7 @@ private:
 
 class read_table final : public leveldb::RandomAccessFile {
 public:
-  /// @param descriptor open; kept if there is a share left for it, else each read opens its own
+  /// @param descriptor open; kept if the share allows, else each read opens its own
   read_table(std::string path, int descriptor, descriptor_share& share)
       : path_{std::move(path)}, share_{share}, kept_{share.take() ? descriptor : -1} {
     if (kept_ < 0)
@@ -69,7 +69,7 @@ public:
   read_table(const read_table&) = delete;
   read_table& operator=(const read_table&) = delete;
 
-  /// All of it, or an error: LevelDB asks for nothing that was not written.
+  /// Reads all `bytes`, or fails: LevelDB asks only for bytes that were written.
   Status Read(std::uint64_t offset, std::size_t bytes, leveldb::Slice* read,
               char* scratch) const override {
     *read = {};
@@ -142,18 +142,18 @@ class disk_reads_env final : public leveldb::EnvWrapper {
 public:
   disk_reads_env(leveldb::Env* below, tables_read_by how) : EnvWrapper{below}, how_{how} {}
 
-  /// A table that is gone is damage too: as NotFound it would pass for a key that is not there.
+  /// A missing table is damage too: NotFound would be taken for a missing key.
   Status NewRandomAccessFile(const std::string& path, leveldb::RandomAccessFile** file) override {
     const auto opened = how_ == tables_read_by::calls ? open_table(path, file)
                                                       : target()->NewRandomAccessFile(path, file);
     if (opened.ok())
-      *file = new judged_table{path, *file}; // its user's to delete
+      *file = new judged_table{path, *file}; // the caller deletes it
     return judged(path, opened);
   }
   Status NewSequentialFile(const std::string& path, leveldb::SequentialFile** file) override {
     const auto opened = target()->NewSequentialFile(path, file);
     if (opened.ok())
-      *file = new judged_file{path, *file}; // its user's to delete
+      *file = new judged_file{path, *file}; // the caller deletes it
     return opened.IsNotFound() ? opened : judged(path, opened);
   }
   Status GetChildren(const std::string& path, std::vector<std::string>* names) override {

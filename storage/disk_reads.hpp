@@ -1,14 +1,12 @@
-// What a database is told when it reads: an Env between LevelDB and the one that works. Here alone
-// is decided which answers of a disk mean damage.
+// An Env between LevelDB and the working Env. Only this Env decides which read errors mean damage.
 //
-// A file that is gone or cut short, a sector that cannot be read, a permission that was taken away:
-// LevelDB hears `Corruption` of each, and whoever asked it `damaged` (`read_failure` in level.hpp),
-// which concerns the partitions that lie there and nobody else. A lack of descriptors or memory
-// says nothing of the disk, and passes. Any other IOError is of a write: LevelDB writes when it
-// opens a database, also one that is only to be read.
+// LevelDB gets `Corruption` for a missing or short file, an unreadable sector or a lost permission.
+// Its caller gets `damaged` (`read_failure` in level.hpp), which concerns only the partitions
+// stored there. A lack of descriptors or memory is temporary, and says nothing of the disk. Any
+// other IOError comes from a write: LevelDB writes when it opens a database, even for reading.
 //
-// On a real file system tables are read by calls. LevelDB's own Env maps them into memory, where
-// what cannot be read is no answer but a signal (SIGBUS) that ends the process.
+// On a real file system, tables are read by system calls. LevelDB's own Env maps them into memory,
+// where a read error is a signal (SIGBUS) that ends the process.
 #pragma once
 
 #include <cerrno>
@@ -23,12 +21,13 @@ class Status;
 
 namespace waybill {
 
-/// Who reads tables: this Env from the disk, or the one below, whose files may lie elsewhere.
+/// This Env reads tables from the disk, or leaves that to the Env below, whose files may lie
+/// elsewhere.
 enum class tables_read_by : std::uint8_t { calls, env_below };
 
-/// Whether it is one of these errors of the system (`errno`): an Env hands over the text alone.
+/// True if the status is one of these `errno` values. An Env hands over only the error's text.
 [[nodiscard]] bool is_any_of(std::initializer_list<int> errors, const leveldb::Status& status);
-/// What the process may lack at one moment, and have at the next.
+/// Temporary shortages of the process.
 inline constexpr std::initializer_list<int> shortages{EMFILE, ENFILE, ENOMEM};
 
 /// @param below outlives what is returned

@@ -1,4 +1,4 @@
-// See early_writeback.hpp.
+// The Env that starts the writeback of LevelDB's tables piece by piece.
 #include "storage/early_writeback.hpp"
 
 #include <leveldb/env.h>
@@ -11,8 +11,8 @@
 namespace waybill {
 namespace {
 
-/// A table's file. LevelDB keeps its descriptor to itself, hence a second one; what goes wrong on
-/// the disk is still told to the first by its sync, as each descriptor is told of it by itself.
+/// A table's file. LevelDB hides its descriptor, so this class opens a second one. LevelDB's sync
+/// still sees disk errors, because the kernel reports them to each descriptor.
 class table_file final : public leveldb::WritableFile {
 public:
   table_file(const std::string& path, leveldb::WritableFile* below)
@@ -36,7 +36,7 @@ public:
   leveldb::Status Sync() override { return below_->Sync(); }
 
 private:
-  /// Refused (a file system without it, no descriptor to spare): nothing is lost but time.
+  /// A refusal (no support in the file system, no descriptor to spare) costs only time.
   void begin_writeback() {
     waiting_ = 0;
     if (descriptor_ >= 0)
@@ -61,7 +61,7 @@ public:
   leveldb::Status NewWritableFile(const std::string& path, leveldb::WritableFile** file) override {
     auto opened = target()->NewWritableFile(path, file);
     if (opened.ok() && path.ends_with(".ldb"))
-      *file = new table_file{path, *file}; // its user's to delete
+      *file = new table_file{path, *file}; // the caller deletes it
     return opened;
   }
 };

@@ -1,10 +1,9 @@
-// Has the disk begin with a table while LevelDB still writes it: an Env between LevelDB and the
-// real file system.
+// An Env between LevelDB and the real file system, which starts a table's writeback while LevelDB
+// still writes the table.
 //
-// A table is written in one go and synced at its end. Left to itself the kernel keeps it all in
-// memory until then, and starts with the whole of it at once; a journal's `fdatasync` that comes
-// meanwhile waits behind it. Begun in pieces, what is left for the end is one piece. What is
-// synced, and when, does not change: this only asks for what the sync would do anyhow.
+// A table is written in one go and synced at its end. By default the kernel keeps the whole table
+// in memory until then, and a journal's `fdatasync` may wait behind all of it. With early writeback
+// only one piece is left for the end. This does not change what is synced, or when.
 #pragma once
 
 #include <cstdint>

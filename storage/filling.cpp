@@ -1,7 +1,7 @@
-// Filling a copy from a leader's checkpoint. Its entries go into the journal like all others, and
-// its dead letters into the small store under its own name; but only a record that says `filling`
-// stands for it, and with that nothing of it counts. One write puts checkpoint, dropped ranges and
-// name in its place. Source: docs/design.md, section 4 ("A replica too far behind").
+// Fills a copy from a leader's checkpoint. The copy's entries go into the journal as usual, and its
+// dead letters into the small store under its own name. None of this counts while the copy's record
+// says `filling`. One write replaces that record by checkpoint, dropped ranges and name. Source:
+// docs/replication.md.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"
@@ -33,7 +33,7 @@ result<void> store_impl::begin_filling(partition_id partition, copy_id copy, che
                             half == fillings_.end() ? nullptr : &half->second.index}) {
     if (!ended)
       continue;
-    WAYBILL_ASSERT(ended->copy != copy); // its name is at its end
+    WAYBILL_ASSERT(ended->copy != copy); // an ended copy's name is never reused
     batch.end_copy(partition, ended->copy, next_sequence_, now());
   }
   WAYBILL_ASSERT(!letters_of_ended_.contains({partition, copy}));
@@ -98,7 +98,7 @@ result<void> store_impl::fill_letters(partition_id partition,
   }
   if (auto room = check_room(batch.bytes()); !room)
     return room;
-  // What waits in memory is written with the record that finishes it, at the latest.
+  // Pending letters are written at the latest with the record that finishes the filling.
   if (auto kept = poisoned_by(state_->add_pending(std::move(batch))); !kept)
     return kept;
   for (const auto& change : letters) {

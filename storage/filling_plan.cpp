@@ -1,4 +1,4 @@
-// Holding what comes for a new copy against its checkpoint.
+// Checks the entries and dead letters for a new copy against its checkpoint.
 #include "storage/filling_plan.hpp"
 
 #include "storage/model/bytes.hpp"
@@ -9,7 +9,7 @@
 namespace waybill {
 namespace {
 
-/// What is wrong with the books of a log of which the checkpoint is the end; nothing: they fit.
+/// Why the dropped books do not fit a log that ends at the checkpoint; nothing: they fit.
 std::optional<std::string> objection_to(const dropped_books& books, const checkpoint& up_to) {
   std::uint64_t messages = 0;
   const dropped_range* last = nullptr;
@@ -23,8 +23,8 @@ std::optional<std::string> objection_to(const dropped_books& books, const checkp
       return "entries behind the checkpoint were dropped";
     const auto needed =
         std::ranges::upper_bound(up_to.needed, offsets.first, {}, &offset_range::end);
-    const bool has_messages =
-        offsets.first < offsets.end; // acks alone may go from amid needed ones
+    // Entries without messages may be dropped amid needed ones.
+    const bool has_messages = offsets.first < offsets.end;
     if (has_messages && needed != up_to.needed.end() && needed->first < offsets.end)
       return "message " + std::to_string(std::max(needed->first, offsets.first).value) +
              " was dropped, though the checkpoint says that it is needed";
@@ -37,7 +37,7 @@ std::optional<std::string> objection_to(const dropped_books& books, const checkp
   return std::nullopt;
 }
 
-/// Why the entry cannot stand behind `at`; nothing: it can.
+/// Why the entry cannot follow `at`; nothing: it can.
 std::optional<std::string> objection_to(const entry& e, const filling_plan::place& at,
                                         log_index most) {
   const log_index next{at.last.index.value + 1};

@@ -1,6 +1,6 @@
-// What a copy that is being filled from a leader's checkpoint still lacks: live entries and dead
-// letters, held against the checkpoint and the books of what was dropped. No I/O. Source:
-// docs/design.md, section 4 ("A replica too far behind").
+// Tracks the live entries and dead letters that a copy still lacks while it is filled from a
+// leader's checkpoint. They are checked against the checkpoint and the dropped ranges. No I/O.
+// Source: docs/replication.md.
 #pragma once
 
 #include "storage/store.hpp"
@@ -15,19 +15,20 @@ namespace waybill {
 
 class filling_plan {
 public:
-  /// How far the log is there: its last entry, or the end of the dropped range behind it.
+  /// The log's end so far: its last entry, or the end of the dropped range after that entry.
   struct place {
-    log_position last; ///< of a dropped range the epoch is not known: that of the entry before it
+    /// A dropped range has no known epoch, so the epoch is that of the entry before the range.
+    log_position last;
     message_offset next_offset;
     wall_time last_stamp{};
-    std::size_t ranges = 0; ///< dropped ones that lie before
+    std::size_t ranges = 0; ///< dropped ranges before this place
   };
 
   /// @errors `damaged`: the checkpoint and the books contradict each other
   [[nodiscard]] static result<filling_plan> make(partition_id partition, checkpoint up_to,
                                                  dropped_books dropped);
 
-  /// Where the log stands with these entries behind it. @errors `damaged`: they do not follow it
+  /// The log's end after these entries. @errors `damaged`: the entries do not continue the log
   [[nodiscard]] result<place> follow(std::span<const entry> entries) const;
   void advance(const place& to) { place_ = to; }
 
@@ -35,8 +36,8 @@ public:
   [[nodiscard]] bool holds(const std::string& group, message_offset offset) const;
   void settle_letter(const std::string& group, message_offset offset);
 
-  /// Where the log ends once it is all there. @errors `damaged`: what is missing, or that the chain
-  /// does not lead to the checkpoint
+  /// The end of the complete log. @errors `damaged`: something is missing (the detail names it), or
+  /// the chain does not lead to the checkpoint
   [[nodiscard]] result<place> end() const;
   [[nodiscard]] const checkpoint& up_to() const { return up_to_; }
   [[nodiscard]] const dropped_books& dropped() const { return dropped_; }
@@ -44,7 +45,7 @@ public:
 private:
   filling_plan(partition_id partition, checkpoint up_to, dropped_books dropped);
   [[nodiscard]] failure refuse(const std::string& why) const;
-  /// Over the dropped range that begins behind `at`, if one does.
+  /// Moves `at` over the dropped range that follows it, if there is one.
   [[nodiscard]] result<void> cross(place& at) const;
 
   partition_id partition_;

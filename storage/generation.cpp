@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view table_key = "\xffT";
 constexpr std::string_view last_sequence_key = "\xffL";
-constexpr std::uint64_t kept_bytes_max = 8u << 20; ///< what an empty batch may hold on to
+constexpr std::uint64_t kept_bytes_max = 8u << 20; ///< the most memory that an empty batch keeps
 
 leveldb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -102,7 +102,7 @@ void open_generations::opened(const generation_ptr& which) {
 }
 
 std::vector<generation_ptr> open_generations::used_longest_ago(std::size_t count) const {
-  // Copies of the times: readers change them meanwhile, and no order can be made of what moves.
+  // Sorts copies of the times: readers change the originals meanwhile.
   std::vector<std::pair<std::uint64_t, generation_ptr>> by_use;
   for (const auto& each : open_)
     if (auto alive = each.lock()) {
@@ -164,7 +164,7 @@ result<void> generation::open_existing() noexcept {
   // LevelDB would say "does not exist (create_if_missing is false)", which helps nobody.
   if (!levels_.has_database(path_)) {
     if (const auto listed = levels_.children(path_); !listed)
-      return listed.error(); // a disk that cannot be read has not lost it
+      return listed.error(); // an unreadable disk does not mean a lost generation
     return failure{ec::damaged, name() + " is missing"};
   }
   leveldb::DB* database = nullptr;
@@ -206,7 +206,7 @@ result<void> generation::write(generation_batch& batch) {
     leveldb::WriteOptions options;
     options.sync = true;
     const auto status = database.Write(options, &batch.level());
-    if (status.IsCorruption()) // met while it merged tables: since then it begins no write
+    if (status.IsCorruption()) // LevelDB met damage while merging tables, and begins no write since
       return unreadable(status);
     if (!status.ok())
       return write_failure(status, name());
@@ -285,7 +285,7 @@ result<void> generation::scan(
     for (each->SeekToFirst(); each->Valid(); each->Next()) {
       const auto key = each->key();
       if (key.size() > 0 && static_cast<unsigned char>(key[0]) == 0xff)
-        break; // the table and its kin
+        break; // the table, its pages and the last sequence number
       if (key.size() != 8)
         return failure{ec::damaged, name() + " holds a key that is not a sequence number"};
       const auto sequence = byte_reader{{key.data(), key.size()}}.u64();

@@ -1,6 +1,6 @@
 // One generation of the journal: a LevelDB database whose keys are sequence numbers, and, once it
 // is sealed, its table of contents. Opened when it is needed, closed when others are needed more.
-// Source: docs/design.md, section 5 ("Journal", "Index").
+// Source: docs/storage.md.
 #pragma once
 
 #include "storage/level.hpp"
@@ -35,7 +35,8 @@ public:
   ~generation_batch();
   generation_batch(const generation_batch&) = delete;
   generation_batch& operator=(const generation_batch&) = delete;
-  /// Empties it, and keeps its memory for the next changes, unless these were unusually large.
+  /// Empties the batch. Keeps its memory for the next changes, unless the batch was unusually
+  /// large.
   void clear();
   void put(std::uint64_t sequence, std::string_view encoded_entry);
   void remove(std::uint64_t sequence);
@@ -52,7 +53,7 @@ private:
   std::uint64_t bytes_ = 0;
 };
 
-/// Keeps at most so many generations open; the one used longest ago is closed first.
+/// Keeps at most `most` generations open; the least recently used is closed first.
 class open_generations {
 public:
   explicit open_generations(std::uint64_t most) : most_{most} {}
@@ -68,18 +69,18 @@ private:
   std::vector<std::weak_ptr<generation>> open_;
 };
 
-/// Whether LevelDB's cache takes in what is read. It goes by what is there either way.
+/// Whether a read fills LevelDB's cache. Either way the read uses what is cached already.
 enum class caching : std::uint8_t { fill, pass_by };
 
 /// Any thread may read; writing belongs to the storage writer.
 class generation : public std::enable_shared_from_this<generation> {
 public:
-  /// Begins an empty one. @errors `storage_failed`: also when something is there already
+  /// Creates an empty generation. @errors `storage_failed`: also when something is there already
   [[nodiscard]] static result<generation_ptr> create(const level_context& levels,
                                                      open_generations& open,
                                                      const std::string& journal,
                                                      std::uint64_t number);
-  /// One that exists; opened at once, so that damage is found now.
+  /// Opens an existing generation at once, so that damage is found now.
   [[nodiscard]] static result<generation_ptr> existing(const level_context& levels,
                                                        open_generations& open,
                                                        const std::string& journal,
@@ -93,31 +94,31 @@ public:
   [[nodiscard]] std::string name() const;
   [[nodiscard]] std::uint64_t last_used() const { return last_used_; }
 
-  /// Whether something in it could not be read since it was opened.
+  /// True if a read has failed since the generation was opened.
   [[nodiscard]] bool is_hurt() const { return is_hurt_; }
 
   /// Writes and syncs. @errors `storage_failed`: what is on the disk is unknown; `damaged`,
   /// `overloaded`: nothing was written
   [[nodiscard]] result<void> write(generation_batch& batch);
   /// An entry's bytes. @errors `damaged`: missing or unreadable; `not_found`: the generation was
-  /// destroyed, and what it held lies elsewhere or was dropped
+  /// destroyed, and its entries were moved or dropped
   [[nodiscard]] result<std::string> entry_bytes(std::uint64_t sequence,
                                                 caching how = caching::fill);
   [[nodiscard]] result<page> read_page(const page_summary& summary);
-  /// Nothing: it is not sealed.
+  /// Nothing: the generation is not sealed.
   [[nodiscard]] result<std::optional<table_of_contents>> read_table();
   [[nodiscard]] result<std::uint64_t> read_last_sequence();
   /// All entries in the order of their sequence numbers.
   [[nodiscard]] result<void>
   scan(const std::function<result<void>(std::uint64_t sequence, std::string_view bytes)>& visit);
-  /// Closes it unless somebody reads it just now; the next reader opens it again.
+  /// Closes the database unless a reader is using it; the next reader opens it again.
   void close_if_idle();
-  /// Waits for its readers, then removes it from the disk; whoever reads it later gets `not_found`.
+  /// Waits for readers, then removes the generation from the disk. Later reads get `not_found`.
   [[nodiscard]] result<void> destroy();
 
 private:
-  // An exception that passes through LevelDB, for want of memory, leaves behind it what nobody
-  // gives back: `noexcept` ends the process, which begins anew.
+  // An out-of-memory exception that passes through LevelDB leaves resources held for good.
+  // `noexcept` ends the process instead, which then starts again.
   template <class F>
   auto with_database(F use) noexcept -> decltype(use(std::declval<leveldb::DB&>()));
   [[nodiscard]] result<void> open_existing() noexcept;
@@ -138,9 +139,9 @@ private:
 
 /// `journal/000007`.
 [[nodiscard]] std::string generation_path(const std::string& journal, std::uint64_t number);
-/// The number of a directory's name; nothing when it is not a generation's.
+/// The generation number in a directory's name; nothing for any other name.
 [[nodiscard]] std::optional<std::uint64_t> generation_number(const std::string& name);
-/// Removes what is left of a generation that nobody has open. @errors `storage_failed`
+/// Removes the remains of a generation that is not open. @errors `storage_failed`
 [[nodiscard]] result<void> destroy_generation(const level_context& levels, const std::string& path);
 
 } // namespace waybill

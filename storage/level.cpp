@@ -45,7 +45,7 @@ leveldb::Options level_context::journal_options() const {
   options.info_log = logger_.get();
   options.block_cache = cache_.get();
   options.paranoid_checks = true;
-  options.compression = leveldb::kNoCompression; // bodies come compressed, if anybody wants that
+  options.compression = leveldb::kNoCompression; // producers compress, if they want to
   options.block_size = 64u << 10;
   options.write_buffer_size = write_buffer_bytes_;
   options.max_file_size = 64u << 20;
@@ -65,17 +65,18 @@ leveldb::Options level_context::state_options() const {
 
 void level_context::make_directories(const std::string& path) const {
   for (auto slash = path.find('/', 1); slash != std::string::npos;
+       // May exist; opening reveals other failures.
        slash = path.find('/', slash + 1))
-    env()->CreateDir(path.substr(0, slash)); // fails where it exists; who opens it sees the rest
+    env()->CreateDir(path.substr(0, slash));
   env()->CreateDir(path);
 }
 
 result<void> level_context::sync_directory(const std::string& path) const {
   if (!real_)
     return {};
-  // LevelDB syncs its own directories with each manifest; this is for the names of the directories
-  // themselves. A file system that cannot do it (EINVAL) has no such notion; a directory that we
-  // may not read was made by somebody else.
+  // LevelDB syncs its own directories with each manifest; this sync is for the directories' own
+  // names. EINVAL: the file system does not sync directories. A directory that we may not read was
+  // not made by us.
   const int directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (directory >= 0)
     syncs_.add(1);
@@ -122,7 +123,7 @@ failure write_failure(const leveldb::Status& status, const std::string& where) {
 }
 
 failure read_failure(const leveldb::Status& status, const std::string& where) {
-  if (is_any_of({ENOSPC, EDQUOT}, status)) // it had to be opened first, which takes some
+  if (is_any_of({ENOSPC, EDQUOT}, status)) // opening the database needs space
     return {ec::disk_full,
             where + " cannot be read (" + status.ToString() + "): make room on the disk"};
   if (is_any_of(shortages, status))

@@ -37,21 +37,21 @@ public:
   [[nodiscard]] leveldb::Env* env() const noexcept { return syncs_.env(); }
   /// Calls of `fdatasync` and `fsync` so far, of files and of directories. Any thread.
   [[nodiscard]] std::uint64_t sync_calls() const noexcept { return syncs_.calls(); }
-  /// Large blocks, no compression, everything checked. Opens what exists, and only that.
+  /// Large blocks, no compression, everything checked. Never creates a database.
   [[nodiscard]] leveldb::Options journal_options() const;
   [[nodiscard]] leveldb::Options state_options() const;
   /// Creates the directory and those above it, where they are missing.
   void make_directories(const std::string& path) const;
-  /// Makes the names in a directory last, on a real file system; an Env of a test has its own
-  /// rules. @errors `storage_failed`
+  /// Makes a directory's names durable on a real file system; a test's Env has its own rules.
+  /// @errors `storage_failed`
   [[nodiscard]] result<void> sync_directory(const std::string& path) const;
-  /// Names in a directory, without `.` and `..`; none when it does not exist. @errors
-  /// `storage_failed`: it cannot be read, which says nothing of what is in it
+  /// Names in a directory, without `.` and `..`; none when it does not exist.
+  /// @errors `storage_failed`: the directory cannot be read, so its content is unknown
   [[nodiscard]] result<std::vector<std::string>> children(const std::string& path) const;
-  /// Whether a database was once begun there and still has its CURRENT file.
+  /// True if a database was created at `path` and still has its CURRENT file.
   [[nodiscard]] bool has_database(const std::string& path) const;
 
-  /// For whoever only wanted to read: `storage_failed` has to end the writer too. Any thread.
+  /// Records a reader's `storage_failed`, which must end the writer too. Any thread.
   failure note(failure why) const;
   /// The first `storage_failed` that was noted.
   [[nodiscard]] std::optional<failure> failed() const;
@@ -70,9 +70,9 @@ private:
 
 /// After a write: always `storage_failed`, for what is on the disk is then unknown.
 [[nodiscard]] failure write_failure(const leveldb::Status& status, const std::string& where);
-/// After opening or reading: `damaged` is what cannot be read or trusted (disk_reads.hpp decides);
-/// `overloaded`, `disk_full`: something is lacking at this moment, and the same may succeed later;
-/// `storage_failed`: opening took a write, which failed.
+/// After opening or reading. `damaged`: the data cannot be read or trusted (disk_reads.hpp
+/// decides). `overloaded`, `disk_full`: a temporary shortage, so a repeat may succeed.
+/// `storage_failed`: opening needed a write, which failed.
 [[nodiscard]] failure read_failure(const leveldb::Status& status, const std::string& where);
 
 } // namespace waybill

@@ -1,4 +1,4 @@
-// What was lost: what tables of contents still know of it, and lists for people.
+// Lost messages: their places in the tables of contents, and the lists for people.
 #include "storage/store_impl.hpp"
 
 #include <leveldb/env.h>
@@ -70,7 +70,7 @@ result<void> store_impl::read_lost(const lost_file& which,
   auto status = levels_.env()->NewSequentialFile(which.path, &opened);
   const std::unique_ptr<leveldb::SequentialFile> file{opened};
   std::vector<char> room(64u << 10);
-  std::string text; // what was read of the line that is not whole yet
+  std::string text; // the incomplete line read so far
   leveldb::Slice piece;
   while (status.ok()) {
     status = file->Read(room.size(), &piece, room.data());

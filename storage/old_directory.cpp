@@ -1,3 +1,4 @@
+// Reads a data directory that was put aside, through temporary copies of its databases.
 #include "storage/old_directory.hpp"
 
 #include "storage/generation.hpp"
@@ -38,8 +39,8 @@ private:
   fs::path path_;
 };
 
-/// LevelDB writes into a database that it opens. So it gets one of its own: the tables, which never
-/// change, are links there, and the rest is small and copied. @returns its path
+/// LevelDB writes into a database that it opens, so it gets a copy. Tables never change and are
+/// linked; the other files are small and are copied. @returns the copy's path
 fs::path borrow(const fs::path& database, const temporary_folder& into) {
   const auto path = into.path() / database.filename();
   fs::create_directory(path);
@@ -66,7 +67,7 @@ bool is_in_use(const fs::path& directory) {
 
 class old_reader {
 public:
-  /// One whose database does not open is first put together again, of what is left of it.
+  /// A database that does not open is first repaired from its remains.
   void read_generation(const fs::path& from, std::uint64_t number) {
     const temporary_folder folder;
     const auto path = borrow(from, folder);
@@ -111,8 +112,7 @@ private:
           {{e.index, e.written, e.hash}, {e.first_offset, end_offset(e)}, std::nullopt});
   }
 
-  /// What it lists was there, also where its entry is damaged. @returns whether there is a whole
-  /// one
+  /// A listed entry existed, even if it is damaged now. @returns whether the table is whole
   bool read_table(generation& from) {
     const auto table = from.read_table();
     if (!table || !*table)

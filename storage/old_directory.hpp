@@ -1,5 +1,5 @@
-// Which messages lie in a data directory that was put aside: broken, or replaced by a backup. Reads
-// what can be read, and leaves the directory as it is. Bytes: docs/format.md.
+// Lists the messages in a data directory that was put aside: broken, or replaced by a backup. Reads
+// what can be read, and changes nothing. Bytes: docs/format.md.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -14,19 +14,18 @@
 namespace waybill {
 
 struct old_directory {
-  /// Entries with messages, ascending by index; two of one index: one is of a copy that had ended.
+  /// Entries with messages, ascending by index. If two share an index, one is of an ended copy.
   std::map<partition_id, std::vector<log_place>> logs;
   /// The topics' records that a single node keeps itself, by key; a cluster has them in ZooKeeper.
   std::vector<std::pair<std::string, std::string>> topics;
-  /// What a node of a cluster knows of its copies' topics, likewise.
+  /// A cluster node's records of its copies' topics, by key.
   std::vector<std::pair<std::string, std::string>> known_topics;
-  /// Folders in it that could not be read, or not wholly.
+  /// Folders that could not be read in full.
   std::vector<std::string> unread;
 };
 
 /// Needs room for a write buffer or two in the system's folder for temporary files.
-/// @errors `bad_argument`: it is no data directory; `directory_held`: a node uses it;
-/// `storage_failed`
+/// @errors `bad_argument`: not a data directory; `directory_held`: a node uses it; `storage_failed`
 [[nodiscard]] result<old_directory> read_old_directory(const std::filesystem::path& path);
 
 } // namespace waybill

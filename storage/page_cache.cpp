@@ -1,4 +1,4 @@
-// Which pages stay in memory, and how a look at the index gets those that do not.
+// Keeps recently used pages in memory, and loads the pages that a lookup misses.
 #include "storage/page_cache.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// Pages of sealed generations' tables in memory, bounded in bytes; the one used longest ago goes
-// first.
+// A cache of the pages of sealed generations' tables. It is bounded in bytes and evicts the least
+// recently used page.
 #pragma once
 
 #include "storage/generation.hpp"
@@ -16,7 +16,7 @@
 namespace waybill {
 
 using page_ptr = std::shared_ptr<const page>;
-/// A page by where it is and what it holds: a number can be given out again after a truncation.
+/// Names a page by place and content, because a truncation can free a page number for reuse.
 struct page_place {
   std::uint64_t generation = 0;
   std::uint32_t number = 0;
@@ -30,7 +30,7 @@ public:
   explicit page_cache(std::uint64_t bytes_max) : bytes_max_{bytes_max} {}
   [[nodiscard]] page_ptr find(page_place place);
   void put(page_place place, page_ptr content);
-  /// Forgets all of a generation that is destroyed.
+  /// Forgets the pages of a destroyed generation.
   void forget_generation(std::uint64_t number);
   [[nodiscard]] std::uint64_t bytes() const;
 
@@ -48,13 +48,13 @@ private:
   std::uint64_t bytes_ = 0;
 };
 
-/// The pages that one look at the index uses. A page that is not in memory is only noted, for it
-/// must not be read under the index's lock; `load_missing` reads it, and the look begins again.
-/// What was found stays until the view ends, so a look must be one that needs few pages.
+/// The pages that one index lookup uses. A page must not be read under the index's lock, so a miss
+/// is only noted. `load_missing` then reads the page, and the lookup starts again. Found pages stay
+/// until the view ends, so a lookup must need few pages.
 class page_view {
 public:
   explicit page_view(page_cache& cache) : cache_{cache} {}
-  /// Null: not in memory; the look must give up.
+  /// Null: the page is not in memory, and the lookup must give up.
   [[nodiscard]] const page* find(const generation_ptr& where, const page_summary& summary);
   [[nodiscard]] bool misses() const { return static_cast<bool>(missing_from_); }
   void begin() { missing_from_.reset(); }
@@ -63,8 +63,8 @@ public:
 
 private:
   page_cache& cache_;
-  std::vector<std::pair<page_place, page_ptr>>
-      held_; ///< so that a small cache cannot starve a look
+  /// So that a small cache cannot starve a lookup.
+  std::vector<std::pair<page_place, page_ptr>> held_;
   generation_ptr missing_from_;
   page_summary missing_;
 };

@@ -1,6 +1,6 @@
-// What is in memory of one partition: where its entries lie, what was dropped, what its newest
-// checkpoint says. Finding needs pages of sealed tables; where one is not in memory, an answer is
-// worthless and `pages.misses()`. Source: docs/design.md, section 5 ("Index").
+// One partition's index in memory: the places of its entries, its dropped ranges, its newest
+// checkpoint. Lookups need pages of sealed tables. If a page is not in memory, `pages.misses()` is
+// true and the answer is void. Source: docs/storage.md.
 #pragma once
 
 #include "storage/page_cache.hpp"
@@ -29,7 +29,7 @@ struct located {
 struct partition_index {
   partition_id id;
   copy_id copy;
-  std::uint64_t first_sequence = 0; ///< what lies before it belonged to an ended copy
+  std::uint64_t first_sequence = 0; ///< earlier entries belonged to an ended copy
   log_position last;                ///< the log's synced end
   message_offset next_offset;
   wall_time last_stamp{};

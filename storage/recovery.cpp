@@ -14,7 +14,7 @@
 namespace waybill {
 namespace {
 
-/// Of the directory as a whole: only a person can go on from here.
+/// A failure of the whole directory, which needs a person.
 failure refusal(const failure& why) {
   if (why.code == ec::damaged)
     return {why.code,
@@ -84,9 +84,8 @@ result<void> recovery::open_state() {
   return directory.write_format();
 }
 
-/// A record of a destroyed generation goes at the first start that finds no trace of it: opening
-/// the small store has synced all names by then, so that no power cut brings files back that nobody
-/// knows.
+/// A destroyed generation's record goes at the first start that finds none of its files. Opening
+/// the small store has synced all names by then, so a power cut cannot bring back unrecorded files.
 result<void> recovery::finish_destructions() {
   state_batch done;
   for (auto each = state_.generations.begin(); each != state_.generations.end();) {
@@ -132,8 +131,8 @@ result<void> recovery::remove_unrecorded() {
   return {};
 }
 
-/// A generation that was opened ahead of its time is not recorded, and holds nothing. One that
-/// holds something was recorded, so the small store is older than the journal.
+/// A generation that was prepared in advance is unrecorded and empty. A generation with content was
+/// recorded once, so the small store is older than the journal.
 result<void> recovery::remove_prepared(const std::string& path, std::uint64_t number) {
   auto& levels = store_.levels_;
   bool holds_something = false;
@@ -208,7 +207,7 @@ std::uint64_t recovery::first_sequence_of(partition_id id) const {
 
 void recovery::damage(partition_index& index, failure why) {
   if (index.damage)
-    return; // the first is the one that people need
+    return; // people need the first damage
   index.damage = std::move(why);
   store_.log("partition " + name_of(index.id) + " does not serve: " + index.damage->detail);
 }
@@ -230,7 +229,7 @@ result<void> recovery::load_generation(std::uint64_t number, const generation_re
   if (!where)
     return lose_generation(number, record, where.error());
   const auto lose = [&](const failure& why) {
-    (*where)->close_if_idle(); // if it concerns nobody it is removed
+    (*where)->close_if_idle(); // the generation is removed if it concerns no copy
     return lose_generation(number, record, why);
   };
   auto table = (*where)->read_table();
@@ -246,7 +245,7 @@ result<void> recovery::load_generation(std::uint64_t number, const generation_re
   return lose({ec::damaged, (*where)->name() + " has lost its table of contents"});
 }
 
-/// Whom the loss of a sealed generation concerns is recorded; that of the active one concerns all.
+/// A lost sealed generation concerns the partitions in its record; a lost active one concerns all.
 result<void> recovery::lose_generation(std::uint64_t number, const generation_record& record,
                                        const failure& why) {
   if (record.state != generation_state::sealed || why.code != ec::damaged)
@@ -280,7 +279,8 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
   for (auto& [id, pages] : table.partitions) {
     for (const auto& each : pages)
       sealed.bytes += each.bytes;
-    // A generation holds entries of one copy alone: those of an ended one leave the index with it.
+    // A generation holds entries of only one copy of a partition. An ended copy's entries leave the
+    // index with the copy.
     if (pages.empty() || pages.back().last_sequence < first_sequence_of(id))
       continue;
     auto& index = partition_of(id);
@@ -344,7 +344,7 @@ result<void> recovery::visit_active(active_scan& scan, std::uint64_t sequence,
     const failure why{ec::damaged, "the entry with sequence number " + std::to_string(sequence) +
                                        " in " + scan.where->name() +
                                        " is damaged: " + e.error().detail};
-    // Whose it was can only be said when it names the chain that it continues.
+    // A damaged entry's partition is known only if the entry names the chain that it continues.
     for (const auto& [id, last] : scan.last)
       if (entry_continues(bytes, id, last)) {
         damage(partition_of(id), why);
@@ -399,11 +399,11 @@ result<void> recovery::begin_active() {
   return {};
 }
 
-/// Half a checkpoint is none: a copy that was being filled ends, and its name with it.
+/// Half a checkpoint is useless: a copy that was being filled ends, and its name is retired.
 result<void> recovery::end_fillings() {
   store_.letters_of_ended_ = std::move(state_.letters_of_ended);
   for (const auto& [id, copy] : state_.copies)
-    if (copy) // names are random and never come twice; if one did, its letters would be a loss
+    if (copy) // random names never repeat, but a repeat must not cost a live copy its letters
       store_.letters_of_ended_.erase({id, copy->copy});
   if (state_.fillings.empty())
     return {};

@@ -1,7 +1,6 @@
-// Opening a store: what the small store says, what lies in the journal, and whether the two agree.
-// Trusts nothing: every table and page is checked, the active generation is scanned, every
-// partition's chain is followed from its first entry to its last. Source: docs/design.md,
-// section 5.
+// Opens a store: reads the small store and the journal, and checks that they agree. Recovery trusts
+// nothing. It checks every table and page, scans the active generation, and follows every
+// partition's chain from first entry to last. Source: docs/storage.md.
 #pragma once
 
 #include "storage/store_impl.hpp"
@@ -76,8 +75,7 @@ private:
   std::optional<std::pair<std::uint64_t, generation_record>> half_sealed_;
 };
 
-/// Whether bytes that are no whole entry still name this partition, and `last` as what they
-/// continue.
+/// True if a broken entry's bytes still name this partition and continue `last`.
 [[nodiscard]] bool entry_continues(std::string_view bytes, partition_id partition,
                                    const log_position& last);
 

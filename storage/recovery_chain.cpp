@@ -10,8 +10,7 @@
 namespace waybill {
 
 bool entry_continues(std::string_view bytes, partition_id partition, const log_position& last) {
-  // What the entry must have begun with is encoded and compared as bytes, so that the layout stays
-  // in one file.
+  // Encodes the expected header and compares bytes, so that the layout stays in one file.
   if (bytes.size() < entry_header_bytes)
     return false;
   entry expected;
@@ -49,7 +48,7 @@ log_index recovery::follow_chain(partition_index& index) {
   hash128 hash;
   for (const auto& run : runs) {
     if (run.entries.last <= covered)
-      continue; // equal copies of what was seen: left by a crash while a generation was emptied
+      continue; // duplicates, left by a crash while a generation was emptied
     if (run.entries.first.value > covered.value + 1) {
       damage(index, hole_at(index.id, log_index{covered.value + 1}));
       return covered;

@@ -36,7 +36,7 @@ std::string of_letters(const partition_id& partition, copy_id copy) {
 
 std::string of_dead_letters(const partition_id& partition, copy_id copy, const std::string& group) {
   auto key = of_letters(partition, copy) + group;
-  byte_writer{key}.u8(0); // no name contains it, so no group's keys are another's prefix
+  byte_writer{key}.u8(0); // names have no zero, so no group's key is another's prefix
   return key;
 }
 

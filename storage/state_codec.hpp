@@ -9,7 +9,7 @@
 
 namespace waybill::state_key {
 
-/// The first byte of a key says what it is of; numbers on disk keep their meaning.
+/// The first byte of a key is its kind; numbers on disk keep their meaning.
 enum kind : char {
   copy = 'c',
   filling = 'f',
@@ -27,9 +27,9 @@ enum kind : char {
 [[nodiscard]] std::string of_generation(std::uint64_t number);
 [[nodiscard]] std::string of_sequence();
 [[nodiscard]] std::string of_record(const std::string& key);
-/// All dead letters of a copy; a group follows.
+/// The key prefix of a copy's dead letters; a group follows.
 [[nodiscard]] std::string of_letters(const partition_id& partition, copy_id copy);
-/// All dead letters of a group; an offset follows.
+/// The key prefix of a group's dead letters; an offset follows.
 [[nodiscard]] std::string of_dead_letters(const partition_id& partition, copy_id copy,
                                           const std::string& group);
 [[nodiscard]] std::string of_dead_letter(const partition_id& partition, copy_id copy,
@@ -43,7 +43,7 @@ namespace waybill {
 [[nodiscard]] std::string encode_state(const checkpoint& c);
 [[nodiscard]] std::string encode_state(const dropped_books& d);
 [[nodiscard]] std::string encode_state(const generation_record& g);
-/// For each of these. Nothing: not such a value.
+/// Decodes any of these types. Nothing: the bytes are no such value.
 template <class T>
 [[nodiscard]] std::optional<T> decode_state(std::string_view bytes);
 template <>

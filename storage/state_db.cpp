@@ -15,7 +15,7 @@ namespace waybill {
 namespace {
 
 constexpr std::uint64_t pending_bytes_max = 4u << 20;
-/// What one step of removing an ended copy's dead letters reads, about, and removes.
+/// Rough bounds for one step of removing an ended copy's dead letters.
 constexpr std::uint64_t removed_bytes_max = 4u << 20;
 constexpr std::size_t removed_letters_max = 1'000;
 
@@ -140,7 +140,7 @@ result<std::unique_ptr<state_db>> state_db::open(const level_context& levels,
   options.create_if_missing = presence == state_presence::created_if_missing;
   if (!options.create_if_missing && !levels.has_database(path)) {
     if (const auto listed = levels.children(path); !listed)
-      return listed.error(); // a disk that cannot be read has not lost it
+      return listed.error(); // an unreadable disk does not mean a lost store
     return failure{ec::damaged, "the small store (" + path +
                                     ") is missing, and with it what this node promised"};
   }
@@ -174,7 +174,7 @@ result<stored_state> state_db::load() const noexcept {
       with_letters.insert({partition, copy_id{name.u64()}});
     }
     if (what == state_key::record || what == state_key::dead_letter)
-      continue; // read when somebody asks
+      continue; // read on demand
     const auto frame = each->value();
     std::string_view bytes;
     const bool good = unframe(key, {frame.data(), frame.size()}, bytes);
@@ -200,7 +200,7 @@ result<stored_state> state_db::load() const noexcept {
       const auto partition = name.partition();
       auto& until = all.ended[partition];
       until = std::max(until, byte_reader{bytes}.u64());
-      // In the order of the keys, all letters were seen by now.
+      // Keys are ordered, so all dead letters were seen by now.
       if (const copy_name ended{partition, copy_id{name.u64()}}; with_letters.contains(ended))
         all.letters_of_ended.insert(ended);
       break;
@@ -362,7 +362,8 @@ result<std::vector<dead_letter>> state_db::dead_letters(partition_id partition, 
   std::map<std::string, std::optional<std::string>> pending;
   std::unique_ptr<leveldb::Iterator> each;
   {
-    std::lock_guard lock{pending_mutex_}; // both at one moment: a change is in one or in both
+    // One lock for both views, so that a change is in at least one.
+    std::lock_guard lock{pending_mutex_};
     for (auto it = pending_.lower_bound(first);
          it != pending_.end() && it->first.starts_with(prefix); ++it)
       pending.insert(*it);

@@ -1,6 +1,6 @@
 // The small store of a data directory: copies, promised epochs, checkpoints, dropped ranges, dead
-// letters, the list of generations, and the records of others. Every value is framed with a version
-// and a checksum. Source: docs/design.md, section 5 ("State").
+// letters, the list of generations, and other parts' records. Every value is framed with a version
+// and a checksum. Source: docs/storage.md.
 #pragma once
 
 #include "storage/level.hpp"
@@ -33,7 +33,8 @@ struct copy_name {
   friend auto operator<=>(const copy_name&, const copy_name&) = default;
 };
 
-/// Which partitions had entries in a generation when it was sealed: whom its loss would concern.
+/// A partition's entries in a generation when it was sealed. Tells which partitions a lost
+/// generation concerns.
 struct generation_part {
   partition_id partition;
   index_range entries;
@@ -50,9 +51,9 @@ struct generation_record {
 class state_batch {
 public:
   void put_copy(partition_id partition, const copy_record& record);
-  /// Ends a copy: what is known of it goes, a dated record stays.
+  /// Ends a copy: removes its state and leaves a dated record.
   void end_copy(partition_id partition, copy_id copy, std::uint64_t next_sequence, wall_time when);
-  /// A copy that is being filled: not there for anybody until `put_filled`, and ended like others.
+  /// A copy that is being filled is invisible until `put_filled`, and is ended like any copy.
   void put_filling(partition_id partition, const copy_record& record);
   void put_filled(partition_id partition, const copy_record& record, const checkpoint& up_to,
                   const dropped_books& dropped);
@@ -77,14 +78,14 @@ private:
   std::uint64_t bytes_ = 0;
 };
 
-/// All that is read at start. What concerns one partition alone fails for that partition alone.
+/// Everything that is read at start. A damaged record of one partition fails only that partition.
 struct stored_state {
   std::map<partition_id, result<copy_record>> copies;
   std::map<partition_id, result<epoch>> promised;
   std::map<partition_id, result<checkpoint>> checkpoints;
   std::map<partition_id, result<dropped_books>> dropped;
-  std::map<partition_id, std::uint64_t> ended;  ///< entries before it belong to ended copies
-  std::map<partition_id, copy_record> fillings; ///< that were under way: nothing of them counts
+  std::map<partition_id, std::uint64_t> ended;  ///< earlier entries belong to ended copies
+  std::map<partition_id, copy_record> fillings; ///< unfinished fillings, which are void
   std::set<copy_name> letters_of_ended;         ///< copies that have ended and left dead letters
   std::map<std::uint64_t, generation_record> generations;
   std::uint64_t last_sequence = 0;
@@ -92,7 +93,7 @@ struct stored_state {
 
 enum class state_presence : std::uint8_t { required, created_if_missing };
 
-/// Any thread. What calls LevelDB is `noexcept`, as in a generation.
+/// Any thread. Members that call LevelDB are `noexcept`, as in a generation.
 class state_db {
 public:
   /// @errors `damaged`: missing though it is required, or not to be trusted; `storage_failed`
@@ -104,14 +105,13 @@ public:
   [[nodiscard]] result<stored_state> load() const noexcept;
   /// Writes and syncs. @errors `storage_failed`
   [[nodiscard]] result<void> commit(const state_batch& batch);
-  /// Keeps changes of dead letters in memory, where readers see them, until the next
-  /// `commit_with_pending`; commits them by itself when they are many. LevelDB syncs only the
-  /// newest of its logs, so an unsynced write before a synced one could still be lost; in memory it
-  /// cannot be half there.
+  /// Keeps dead-letter changes in memory, visible to readers, until the next `commit_with_pending`.
+  /// Commits them early when they are many. LevelDB syncs only its newest log, so an unsynced write
+  /// before a synced one could still be lost. Changes in memory cannot be half written.
   [[nodiscard]] result<void> add_pending(state_batch batch);
   /// The pending changes and then the batch, in one synced write.
   [[nodiscard]] result<void> commit_with_pending(const state_batch& batch);
-  /// Some of the dead letters that an ended copy has left. @returns whether there were any
+  /// Removes some of an ended copy's dead letters. @returns whether there were any
   [[nodiscard]] result<bool> remove_letters(const copy_name& ended) noexcept;
 
   [[nodiscard]] result<std::optional<checkpoint>> read_checkpoint(partition_id partition) const;

@@ -65,8 +65,8 @@ result<void> store_impl::poisoned_by(result<void> outcome) {
 }
 
 result<void> store_impl::check_room(std::uint64_t bytes) const {
-  // Room for what LevelDB writes besides: the buffers that it is about to turn into tables. An
-  // ENOSPC inside LevelDB is for good, so it must not come to that.
+  // Reserves room for the buffers that LevelDB is about to turn into tables. LevelDB never recovers
+  // from ENOSPC, so that error must not happen.
   const auto reserve = 3 * options_.write_buffer_bytes + (8u << 20);
   const auto free = disk_free();
   if (!free)

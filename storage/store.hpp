@@ -1,12 +1,11 @@
-// A node's data directory: the journal of all entries of all its partitions, and the small store of
-// what they amount to (epochs promised, checkpoints, dead letters, the embedded coordinator's
-// records). Everything that touches LevelDB is behind this class. Source: docs/design.md,
-// section 5.
+// A node's data directory: the journal of all its partitions' entries, and the small store. The
+// small store holds promised epochs, checkpoints, dead letters and the embedded coordinator's
+// records. Everything that touches LevelDB is behind this class. Source: docs/storage.md.
 //
-// Threads: `open` and everything marked [writer] belong to one thread, the storage writer's. What
-// is marked [any] may be called from any thread at any time, also while the writer writes. A call
-// marked [writer] that answers `storage_failed` ends the store: what is on the disk is unknown,
-// every later [writer] call answers `storage_failed` too, and nothing is ever retried.
+// Threads: `open` and calls marked [writer] belong to the storage writer's thread. Calls marked
+// [any] may come from any thread at any time, also during a write. A [writer] call that answers
+// `storage_failed` ends the store, because the disk's content is unknown. Every later [writer] call
+// answers `storage_failed` too, and nothing is ever retried.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -43,28 +42,28 @@ struct store_options {
   std::uint64_t open_generations_max = 16;
   std::uint64_t tables_bytes_max = 64u << 20;
   std::uint64_t empty_below_percent = 10;
-  /// So much of the journal's end stays although it is dead: it tells what happened to messages.
-  /// Not while less than `history_free_min` is free on the disk.
+  /// This many bytes at the journal's end stay even when dead: they tell what happened to messages.
+  /// They may go while less than `history_free_min` is free on the disk.
   std::uint64_t history_bytes = 0;
   std::uint64_t history_free_min = 0;
   leveldb::Env* env = nullptr; ///< null: LevelDB's default; tests put the fault Env here
   /// Bytes free on the directory's disk; null: as its file system says. Any thread.
   std::function<std::uint64_t()> disk_free{};
-  /// A line for people: what recovery found and did (a cut tail, a finished destruction). May be
+  /// Takes a line for people about recovery's work (a cut tail, a finished destruction). May be
   /// null.
   std::function<void(const std::string&)> log;
 };
 
-/// What a checkpoint says: the partition's state, and which messages some group may still need.
+/// A checkpoint: the partition's state, and the messages that some group may still need.
 struct checkpoint {
   partition_snapshot state;
   /// Offsets below `state.next_offset` that must stay: not settled by every group, or all of them
-  /// when there is no group. Ascending, disjoint. Entries at or below `state.at` whose messages all
-  /// lie outside are dead, and so is every entry at or below it that carries no messages.
+  /// when there is no group. Ascending, disjoint. An entry at or below `state.at` is dead unless it
+  /// carries one of these messages.
   std::vector<offset_range> needed;
 };
 
-/// A dead letter to keep or to remove, in the order in which the log says so.
+/// A dead letter to keep or to remove. Changes apply in log order.
 struct dead_letter_put {
   partition_id partition;
   std::string group;
@@ -77,7 +76,7 @@ struct dead_letter_removed {
 };
 using letter_change = std::variant<dead_letter_put, dead_letter_removed>;
 
-/// One group commit. All of it is on disk, synced, when `write` returns well.
+/// One group commit. All of it is synced to disk when `write` succeeds.
 struct write_set {
   /// Per partition consecutive, from the log's last index + 1 on.
   std::vector<entry> entries;
@@ -87,7 +86,7 @@ struct write_set {
   std::vector<std::pair<partition_id, epoch>> promises;
 };
 
-/// What dropping has taken away from one partition; synced before anything is destroyed.
+/// Entries that were dropped from one partition. The range is synced before anything is destroyed.
 struct dropped_range {
   index_range entries;
   hash128 before;       ///< the chain just before the first: `previous` of the first dropped entry
@@ -101,14 +100,14 @@ struct dropped_books {
 
 /// An entry's place in a log as the tables of contents have it, whether or not it can be read.
 struct log_place {
-  /// Entries that are in no table, though nobody dropped them.
+  /// Entries that are in no table, though they were not dropped.
   struct hole {
     index_range entries;
-    offset_range offsets; ///< from the end of what lies before them to what lies behind
+    offset_range offsets; ///< from the end of the entry before the hole to the entry after it
   };
   log_position at;
-  offset_range offsets;             ///< empty: it carries no messages
-  std::optional<hole> lacks_before; ///< just before it
+  offset_range offsets;             ///< empty: the entry carries no messages
+  std::optional<hole> lacks_before; ///< a hole just before the entry
 };
 
 /// A list for people, in the folder `lost-receipts`.
@@ -126,12 +125,11 @@ struct recovered_partition {
   log_position last;                              ///< the log's end; index 0 when empty
   message_offset next_offset;                     ///< after the log's last message
   wall_time last_stamp{};
-  /// A hole, a checksum or chain that does not match, a missing checkpoint: this copy does not
-  /// serve.
+  /// Set if this copy does not serve: a hole, a wrong checksum or chain, a missing checkpoint.
   std::optional<failure> damage;
 };
 
-/// Keeps destruction waiting while somebody walks through the log.
+/// Holds destruction back while a reader walks through the log.
 class store_pin {
 public:
   virtual ~store_pin() = default;
@@ -166,81 +164,81 @@ public:
   /// Ends a copy for good, by a dated, synced record; its entries are dropped with their
   /// generations.
   [[nodiscard]] virtual result<void> end_copy(partition_id partition) = 0;
-  /// Writes all of it, synced, or fails. May seal the active generation and go on in the next.
-  /// @errors `storage_failed`, `disk_full` (nothing of it was written; the store goes on)
+  /// Writes and syncs the whole set, or fails. May seal the active generation and go on in the
+  /// next.
+  /// @errors `storage_failed`, `disk_full` (nothing was written; the store goes on)
   [[nodiscard]] virtual result<void> write(const write_set& what) = 0;
-  /// Drops the log after `keep`, which must not be below a checkpoint's position. Synced on return,
-  /// from the top down through sealed generations, then writes `replacement` (may be empty).
+  /// Drops the log after `keep`, from the top down through sealed generations, then writes
+  /// `replacement` (may be empty). Synced on return. `keep` must not be below a checkpoint's
+  /// position.
   [[nodiscard]] virtual result<void> truncate(partition_id partition, log_index keep,
                                               std::span<const entry> replacement) = 0;
-  /// In the order given, not synced: the next checkpoint's sync covers it, and replaying repeats
-  /// it.
+  /// Applies the changes in order, unsynced: the next checkpoint syncs them, and a replay repeats
+  /// them.
   [[nodiscard]] virtual result<void> write_dead_letters(std::span<const letter_change> changes) = 0;
-  /// Synced. From then on what the checkpoint says is dead may be dropped.
+  /// Synced. From then on, entries that the checkpoint makes dead may be dropped.
   [[nodiscard]] virtual result<void>
   write_checkpoints(std::span<const std::pair<partition_id, checkpoint>> checkpoints) = 0;
-  /// Appends to a file of the data directory for people, `lost-receipts/NAME`; synced. The store
-  /// goes on if it fails. Any thread, but one for each name. @returns its path
+  /// Appends to `lost-receipts/NAME`, a file for people in the data directory; synced. A failure
+  /// does not end the store. Any thread, but one for each name. @returns the file's path
   [[nodiscard]] virtual result<std::string> append_lost(const std::string& name,
                                                         std::string_view lines) = 0;
-  /// Removes that file, if there is one: it is written anew. Threads as above.
+  /// Removes that file, if any, so that it can be written anew. Threads as above.
   virtual void remove_lost(const std::string& name) { (void)name; }
-  /// One bounded step of tidying: destroys a dead generation, or empties one that is nearly dead.
-  /// The long part of a destruction runs on a thread of the store's own. @returns whether there is
-  /// more
+  /// One bounded step of tidying: destroys a dead generation, or empties a nearly dead one. The
+  /// long part of a destruction runs on the store's own thread. @returns whether more work remains
   [[nodiscard]] virtual result<bool> tidy() = 0;
 
-  // A copy that is filled from a leader's checkpoint, because the leader has dropped entries before
-  // it. Until `finish_filling` it is not there for anybody: all other calls answer
-  // `unknown_partition`, and after a crash or a restart it has never been. Other partitions go on
-  // meanwhile. A call that answers `damaged` has written nothing, and the filling can only be
-  // abandoned or begun anew.
+  // A copy is filled from a leader's checkpoint when the leader has dropped earlier entries. Until
+  // `finish_filling` the copy is invisible: all other calls answer `unknown_partition`, and a crash
+  // or restart discards it. Other partitions go on meanwhile. A call that answers `damaged` has
+  // written nothing, and the filling can only be abandoned or begun anew.
 
-  /// Begins to fill a copy under a fresh name; synced. A copy that lives here, or was being filled,
-  /// ends by the same record: its name is at its end. @param dropped what the leader had dropped,
-  /// up to the checkpoint. @errors `damaged`: the two contradict each other; `disk_full`. Then what
-  /// lives here lives on
+  /// Begins to fill a copy under a fresh name; synced. The same record ends the partition's present
+  /// copy, live or being filled, and retires its name. After an error the present copy stays.
+  /// @param dropped the ranges that the leader had dropped, up to the checkpoint
+  /// @errors `damaged`: `up_to` and `dropped` contradict each other; `disk_full`
   [[nodiscard]] virtual result<void> begin_filling(partition_id partition, copy_id copy,
                                                    checkpoint up_to, dropped_books dropped) = 0;
-  /// The next live entries up to the checkpoint: consecutive, but for the dropped ranges. Synced
-  /// like `write`. @errors `damaged`: one is missing, or not of this chain; `disk_full`,
-  /// `unknown_partition`: it is not being filled
+  /// Writes the next live entries up to the checkpoint: consecutive, except for dropped ranges.
+  /// Synced like `write`. @errors `damaged`: an entry is missing, or not of this chain;
+  /// `disk_full`; `unknown_partition`: the partition is not being filled
   [[nodiscard]] virtual result<void> fill(partition_id partition,
                                           std::span<const entry> entries) = 0;
-  /// Dead letters that the checkpoint holds, in any order; others are passed over, for the log
-  /// after it brings them. One that is `removed` was held at the checkpoint, and by now an entry
-  /// after it has taken it away: it has no body any more, and is not missed. @errors like `fill`
+  /// Writes dead letters that the checkpoint holds, in any order. Other dead letters are skipped,
+  /// because the log after the checkpoint brings them. A `removed` letter was held at the
+  /// checkpoint, but a later entry has taken it away. It has no body, and does not count as
+  /// missing. @errors like `fill`
   [[nodiscard]] virtual result<void> fill_letters(partition_id partition,
                                                   std::span<const letter_change> letters) = 0;
-  /// Makes all of it the partition's copy, by one synced record: a log that ends at the checkpoint,
-  /// and goes on with `write`. @errors `damaged`: an entry or a dead letter is missing, or the
-  /// chain does not lead to the checkpoint; `disk_full`, `unknown_partition`
+  /// Makes the filled copy the partition's copy, by one synced record. Its log ends at the
+  /// checkpoint and goes on with `write`. @errors `damaged`: an entry or a dead letter is missing,
+  /// or the chain does not lead to the checkpoint; `disk_full`, `unknown_partition`
   [[nodiscard]] virtual result<void> finish_filling(partition_id partition) = 0;
-  /// Ends it; what was written is dropped like that of an ended copy. @errors `unknown_partition`
+  /// Ends the filling; its data is dropped like an ended copy's. @errors `unknown_partition`
   [[nodiscard]] virtual result<void> abandon_filling(partition_id partition) = 0;
 
   // ---- [any] -----------------------------------------------------------------------------------
-  /// Entries from the first one that exists at or after `from`, in index order, over dropped
-  /// ranges, until `bytes_max` of bodies are exceeded (at least one entry, if there is one) or the
-  /// log ends. Entries not yet synced are not seen. @errors `damaged`: a hole or a bad entry,
-  /// named; `unknown_partition`, `storage_failed`
+  /// Synced entries at or after `from`, in index order, skipping dropped ranges. Stops when the
+  /// bodies exceed `bytes_max` or the log ends. Returns at least one entry, if there is one.
+  /// @errors `damaged`: a hole or a bad entry, named; `unknown_partition`, `storage_failed`
   [[nodiscard]] virtual result<std::vector<entry>> read(partition_id partition, log_index from,
                                                         std::size_t bytes_max) const = 0;
   /// The entry with this message; nothing when it was dropped or is not there yet.
   [[nodiscard]] virtual result<std::optional<entry>> entry_with(partition_id partition,
                                                                 message_offset offset) const = 0;
-  /// The same, for who looks at much and rarely twice: LevelDB's cache stays as it is.
+  /// Like `entry_with`, but leaves LevelDB's cache alone: for readers that read much, and rarely
+  /// twice.
   [[nodiscard]] virtual result<std::optional<entry>> glance_at(partition_id partition,
                                                                message_offset offset) const {
     return entry_with(partition, offset);
   }
-  /// Also of a copy that does not serve, if this entry can be read. @errors as `read`
+  /// Works also on a copy that does not serve, if this entry can be read. @errors as `read`
   [[nodiscard]] virtual result<std::optional<entry>> entry_at(partition_id partition,
                                                               log_index index) const = 0;
-  /// What the tables of contents know from `from` on, ascending, `most` places: also of a copy that
-  /// does not serve, behind what it lacks. Where nothing is missing before `from`, holes are told
-  /// with their offsets. A page that cannot be read is a hole. A store without tables knows
-  /// nothing.
+  /// Up to `most` places from the tables of contents, ascending from `from`. Works also on a copy
+  /// that does not serve, past its holes. Holes come with their offsets if nothing is missing
+  /// before `from`. An unreadable page is a hole. A store without tables returns nothing.
   /// @errors `unknown_partition`, `storage_failed`
   [[nodiscard]] virtual result<std::vector<log_place>>
   places(partition_id partition, log_index from, std::size_t most) const {
@@ -255,28 +253,28 @@ public:
   [[nodiscard]] virtual result<recovered_partition> current(partition_id partition) const = 0;
   /// The highest epoch that was ever promised here, also with a copy that has ended; 0: none.
   [[nodiscard]] virtual epoch promised(partition_id partition) const = 0;
-  /// The newest checkpoint as it was written; nothing: there is none. Who fills another copy from
-  /// it pins the store first: then `dropped` goes no further. @errors `unknown_partition`
+  /// The newest checkpoint as written; nothing: there is none. To fill another copy from it, pin
+  /// the store first, so that `dropped` does not advance. @errors `unknown_partition`
   [[nodiscard]] virtual result<std::optional<checkpoint>>
   newest_checkpoint(partition_id partition) const = 0;
   [[nodiscard]] virtual result<dropped_books> dropped(partition_id partition) const = 0;
-  /// A group's dead letters from offset `from` on, ascending, `most` and about `bytes_max` at most.
+  /// A group's dead letters, ascending from offset `from`: at most `most`, and about `bytes_max`.
   [[nodiscard]] virtual result<std::vector<dead_letter>>
   dead_letters(partition_id partition, const std::string& group, message_offset from,
                std::size_t most, std::size_t bytes_max) const = 0;
-  /// For who fills another copy: the dead letters of a checkpoint that was written, as
-  /// `fill_letters` takes them, from the one numbered `from` (the first is 0) on, about `bytes_max`
-  /// of bodies and at least one, if there is one. Those that are not held any more, because an
-  /// entry after the checkpoint took them, are `removed`. @errors `bad_argument`: it is not written
-  /// yet, so nobody can tell whether one that is missing went or is still to come
+  /// A written checkpoint's dead letters, as another copy's `fill_letters` takes them. Starts at
+  /// number `from` (the first is 0). Returns about `bytes_max` of bodies, and at least one letter
+  /// if any is left. Letters that an entry after the checkpoint has taken away are `removed`.
+  /// @errors `bad_argument`: the checkpoint is not written yet, so a missing letter may be gone or
+  /// still to come
   [[nodiscard]] virtual result<std::vector<letter_change>>
   checkpoint_letters(partition_id partition, const checkpoint& of, std::size_t from,
                      std::size_t bytes_max) const = 0;
-  /// What lies in `lost-receipts`: people remove it when they have dealt with it.
+  /// The files in `lost-receipts`. People remove a file when they have dealt with it.
   [[nodiscard]] virtual result<std::vector<lost_file>> lost_files() const {
     return std::vector<lost_file>{};
   }
-  /// Hands over one line after the other, without their ends. @errors `storage_failed`
+  /// Calls `line` for each line of the file, without the line end. @errors `storage_failed`
   [[nodiscard]] virtual result<void>
   read_lost(const lost_file& which, const std::function<void(std::string_view)>& line) const {
     (void)which, (void)line;
@@ -286,11 +284,10 @@ public:
   /// All records whose key begins with `prefix`, by key.
   [[nodiscard]] virtual result<std::vector<std::pair<std::string, std::string>>>
   records(const std::string& prefix) const = 0;
-  /// While the answer lives, nothing is destroyed or emptied: what `read` and `dropped` tell
-  /// agrees.
+  /// While the pin lives, no generation is destroyed or emptied, so `read` and `dropped` agree.
   [[nodiscard]] virtual std::unique_ptr<store_pin> pin() const = 0;
   [[nodiscard]] virtual store_statistics statistics() const = 0;
-  /// The same without `table_bytes`, which takes a walk over all partitions.
+  /// `statistics` without `table_bytes`, which takes a walk over all partitions.
   [[nodiscard]] virtual store_statistics counters() const { return statistics(); }
   /// Bytes free on the directory's file system.
   [[nodiscard]] virtual result<std::uint64_t> disk_free() const = 0;

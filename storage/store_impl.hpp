@@ -1,7 +1,7 @@
 // The store behind `storage/store.hpp`: generations, the index over them, the small store, and the
-// one writer that changes them. Cut by what is done: store.cpp writes, store_read.cpp reads,
-// seal.cpp seals, truncate.cpp truncates, tidy.cpp drops, filling.cpp fills copies from a leader's
-// checkpoint, recovery.cpp opens. Source: docs/design.md, section 5.
+// one writer that changes them. store.cpp writes, store_read.cpp reads, seal.cpp seals,
+// truncate.cpp truncates, tidy.cpp drops, filling.cpp fills copies from a leader's checkpoint,
+// recovery.cpp opens. Source: docs/storage.md.
 #pragma once
 
 #include "storage/data_directory.hpp"
@@ -30,11 +30,11 @@ struct sealed_generation {
   generation_ptr where;
   std::uint64_t first_sequence = 0;
   std::uint64_t end_sequence = 0;
-  std::uint64_t bytes = 0;            ///< of its entries, dead ones included
-  std::set<partition_id> partitions;  ///< those whose living copies have entries in it
-  bool check = true;                  ///< something has changed since it was last found to be alive
-  std::uint64_t needed_when_kept = 0; ///< messages that groups needed when it was: unless there are
-                                      ///< fewer now, it is still alive
+  std::uint64_t bytes = 0;           ///< of its entries, dead ones included
+  std::set<partition_id> partitions; ///< partitions whose living copies have entries here
+  bool check = true; ///< something has changed since the generation was last found alive
+  /// Messages that groups needed at that check. The generation stays alive until they need fewer.
+  std::uint64_t needed_when_kept = 0;
 };
 
 /// Where a log ends: its last entry, and the offset after its last message.
@@ -43,11 +43,11 @@ struct log_end {
   message_offset next_offset;
 };
 
-/// A copy that is not there yet for anybody.
+/// A copy that is still invisible.
 struct filling {
   filling_plan plan;
   copy_record record;
-  partition_index index; ///< only where its entries lie; the rest follows when it is whole
+  partition_index index; ///< only the entries' places; the rest follows when the copy is whole
 };
 
 class store_impl final : public store {
@@ -112,7 +112,7 @@ public:
 private:
   friend class recovery;
 
-  /// Pins outlive the store if they must, so what they count in is shared.
+  /// Pins may outlive the store, so their counter is shared.
   struct pins {
     std::mutex mutex; ///< held during a step of tidying
     std::size_t count = 0;
@@ -121,7 +121,7 @@ private:
   /// One piece of a partition's log, found under the lock and then read without it.
   struct stretch {
     std::vector<located> entries;
-    std::optional<failure> bad; ///< what comes next cannot be read
+    std::optional<failure> bad; ///< the next entry cannot be read
   };
   /// Where a log shall end.
   struct cut_place {
@@ -130,18 +130,18 @@ private:
   };
   /// What a sealed generation still holds.
   struct verdict {
-    bool keep = false;        ///< neither dead nor nearly: leave it
-    bool read_pages = false;  ///< finding out took reading
+    bool keep = false;        ///< neither dead nor nearly dead
+    bool read_pages = false;  ///< the verdict needed pages to be read
     std::uint64_t needed = 0; ///< messages that groups need
     std::uint64_t live_bytes = 0;
-    std::vector<std::pair<partition_id, table_entry>> live; ///< up to one step's worth of it
+    std::vector<std::pair<partition_id, table_entry>> live; ///< at most one step's worth
   };
 
   // ---- store.cpp: the writer's common parts
   /// For the dates of copies.
   [[nodiscard]] static wall_time now();
   [[nodiscard]] result<void> usable() const;
-  /// From here on nothing is written any more. @returns `why`
+  /// Ends all writing. @returns `why`
   failure poison(failure why);
   [[nodiscard]] result<void> poisoned_by(result<void> outcome);
   [[nodiscard]] result<void> check_room(std::uint64_t bytes) const;
@@ -151,28 +151,31 @@ private:
   [[nodiscard]] result<void> write_small(const write_set& what);
   /// Puts entries into a batch under the next sequence numbers. @returns the first of these
   std::uint64_t put_entries(generation_batch& batch, std::span<const entry> entries);
-  /// The active generation alone has to take what is written. @errors `storage_failed`
+  /// Only the active generation takes writes, so any failure here is final.
+  /// @errors `storage_failed`
   [[nodiscard]] result<void> write_active(generation_batch& batch);
   /// One group commit of entries that were checked. @errors `storage_failed`: the store has ended
   [[nodiscard]] result<void> append(std::span<const entry> entries);
-  /// After the sync: readers may see them.
+  /// Makes synced entries visible to readers.
   void index_entries(std::span<const entry> entries, std::uint64_t first_sequence);
   void log(const std::string& line) const;
-  /// Of a copy that lives here or is being filled. @pre there is one
+  /// The index of a copy that lives here or is being filled. @pre there is such a copy
   [[nodiscard]] partition_index& index_of(partition_id partition);
   [[nodiscard]] const partition_index& index_of(partition_id partition) const;
-  /// Of all of these.
+  /// The indexes of all such copies.
   [[nodiscard]] std::vector<const partition_index*> indexes() const;
-  /// A copy has ended, and that is on the disk: its entries concern nobody any more.
+  /// Releases the entries of a copy whose end is on the disk.
   /// @pre `mutex_` is held
   void let_go_of(const partition_index& ended);
-  /// Makes it last that a copy is at its end. @errors `storage_failed`: the store has ended
+  /// Records a copy's end durably. @errors `storage_failed`: the store has ended
   [[nodiscard]] result<void> record_end(partition_id partition, copy_id copy);
-  /// @errors `unknown_partition`: no copy of it is being filled; what ended the store
+  /// @errors `unknown_partition`: the partition is not being filled; the failure that ended the
+  /// store
   [[nodiscard]] result<filling*> filling_of(partition_id partition);
 
   // ---- seal.cpp
-  /// Or hurt: a sealed one that cannot be read concerns only who lies there, also at a start.
+  /// Also seals a hurt generation: once sealed, its damage concerns only its own partitions, also
+  /// at a start.
   [[nodiscard]] result<void> seal_if_due();
   [[nodiscard]] result<void> seal();
   table_of_contents build_table(generation_batch& batch) const;
@@ -187,7 +190,7 @@ private:
                                         std::span<const entry> replacement);
   [[nodiscard]] result<cut_place> place_of_cut(const partition_index& index, log_index keep) const;
   void end_log_at(partition_index& index, const cut_place& place);
-  /// A log that was cut in part, and cannot be cut further. @returns `why` as `damaged`
+  /// Gives up a log that was cut in part and cannot be cut further. @returns `why` as `damaged`
   failure give_up(partition_index& index, const failure& why);
 
   // ---- tidy.cpp
@@ -223,7 +226,8 @@ private:
   /// The first place at or after `next`, and what is missing between `from` and it.
   [[nodiscard]] std::optional<log_place> place_after(const partition_index& index, log_index from,
                                                      log_index next, page_view& pages) const;
-  /// Where to go on when a page at or behind `next` cannot be read; nothing: all can.
+  /// The index to go on from when a page at or after `next` is unreadable; nothing: all are
+  /// readable.
   [[nodiscard]] std::optional<log_index> behind_bad_page(partition_id partition,
                                                          log_index next) const;
   /// For the writer alone. @errors `damaged`, `storage_failed`
@@ -239,7 +243,7 @@ private:
   std::map<partition_id, recovered_partition> recovered_;
   std::shared_ptr<pins> pins_ = std::make_shared<pins>();
 
-  /// Guards what follows. Only the writer changes it, so the writer alone may read without it.
+  /// Guards the members below. Only the writer changes them, so only the writer may read unlocked.
   mutable std::mutex mutex_;
   std::map<partition_id, partition_index> partitions_;
   std::map<partition_id, filling> fillings_; ///< never of a partition that is in `partitions_`
@@ -250,7 +254,8 @@ private:
   std::vector<std::string> worker_said_; ///< for the log, which only the writer calls
 
   // The writer's alone.
-  generation_batch batch_; ///< of `write`: growing a new one each time costs a copy of all it gets
+  /// Reused by `write`: growing a new batch each time would copy all its content.
+  generation_batch batch_;
   std::uint64_t next_sequence_ = 1;
   std::uint64_t active_first_sequence_ = 1;
   std::uint64_t active_bytes_ = 0;
@@ -259,10 +264,10 @@ private:
   std::future<result<generation_ptr>> next_;
   std::optional<failure> poisoned_;
 
-  worker worker_; ///< last, so that its thread ends before what it uses
+  worker worker_; ///< last, so that its thread ends before the members it uses
 };
 
-/// Where a chain breaks off, as people are told.
+/// The failure that tells people where a chain breaks off.
 [[nodiscard]] failure hole_at(partition_id partition, log_index index);
 /// The first index of [from, to] that was not dropped; nothing: all were.
 [[nodiscard]] std::optional<log_index> first_not_dropped(const partition_index& index,

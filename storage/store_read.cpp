@@ -1,4 +1,4 @@
-// Reading, from any thread: what is asked is found under the index's lock, and read without it.
+// Reading, from any thread: entries are found under the index's lock, and read without it.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"
@@ -26,7 +26,7 @@ std::optional<log_index> first_not_dropped(const partition_index& index, log_ind
                                            log_index to) {
   if (from > to)
     return std::nullopt;
-  const auto* gone = index.dropped_at(from); // adjacent ranges are one, so one must hold all
+  const auto* gone = index.dropped_at(from); // adjacent ranges are merged, so one must cover all
   if (!gone)
     return from;
   if (gone->entries.last < to)
@@ -136,11 +136,11 @@ result<std::vector<entry>> store_impl::read(partition_id partition, log_index fr
     for (const auto& each : found->entries) {
       auto content = fetch(partition, each);
       if (!content && content.error().code == ec::not_found)
-        break; // it moved, or was dropped, since it was found: look again
+        break; // the entry was moved or dropped meanwhile: look again
       if (!content && entries.empty())
         return content.error();
       if (!content)
-        return entries; // who goes on from here is told
+        return entries; // the next read from here reports the error
       from = log_index{content->index.value + 1};
       bytes += content->body.size();
       entries.push_back(std::move(*content));
@@ -339,7 +339,8 @@ result<std::vector<letter_change>> store_impl::checkpoint_letters(partition_id p
       auto held = dead_letters(partition, group.group, next->first, 1, 1);
       if (!held)
         return held.error();
-      // All before the one that was found are gone; it may itself have died after the checkpoint.
+      // All letters before the found one are gone. The found letter may have died after the
+      // checkpoint.
       const auto found = held->empty() ? std::nullopt : std::optional{held->front().offset};
       for (; next != group.dead_letters.end() && (!found || next->first < *found); ++next)
         all.emplace_back(dead_letter_removed{partition, group.group, next->first});

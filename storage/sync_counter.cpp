@@ -1,4 +1,4 @@
-// See sync_counter.hpp.
+// The Env and the files that count syncs.
 #include "storage/sync_counter.hpp"
 
 #include <leveldb/env.h>
@@ -23,7 +23,7 @@ public:
 
 private:
   sync_counter& counter_;
-  const std::uint64_t calls_; ///< that one sync costs
+  const std::uint64_t calls_; ///< calls per sync
   const std::unique_ptr<leveldb::WritableFile> below_;
 };
 
@@ -48,7 +48,7 @@ private:
     const bool is_manifest = path.find("MANIFEST-", path.rfind('/') + 1) != std::string::npos;
     if (opened.ok())
       *file =
-          new counted_file{counter_, is_manifest ? manifest_ : 1, *file}; // its user's to delete
+          new counted_file{counter_, is_manifest ? manifest_ : 1, *file}; // the caller deletes it
     return opened;
   }
 

@@ -1,5 +1,5 @@
-// Counts the syncs that a data directory costs: an Env between LevelDB and the one that works,
-// which sees every file that LevelDB or the store writes.
+// Counts the syncs that a data directory costs. Its Env lies between LevelDB and the working Env,
+// and sees every file that LevelDB or the store writes.
 #pragma once
 
 #include <atomic>
@@ -15,8 +15,8 @@ namespace waybill {
 /// Any thread. Outlives the files that were opened through its Env.
 class sync_counter {
 public:
-  /// How many calls the Env below makes for one sync of LevelDB's MANIFEST: on a real file system
-  /// it syncs the directory as well.
+  /// The calls that the Env below makes for one sync of LevelDB's MANIFEST. A real file system's
+  /// Env syncs the directory as well.
   enum class manifest_costs : std::uint8_t { one = 1, two = 2 };
   sync_counter(leveldb::Env* below, manifest_costs manifest);
   ~sync_counter();
@@ -24,7 +24,7 @@ public:
   sync_counter& operator=(const sync_counter&) = delete;
 
   [[nodiscard]] leveldb::Env* env() const noexcept;
-  /// What was synced past the Env.
+  /// Counts syncs that bypassed the Env.
   void add(std::uint64_t calls) noexcept { calls_.fetch_add(calls, std::memory_order_relaxed); }
   /// Calls of `fdatasync` and `fsync` so far, those that failed included.
   [[nodiscard]] std::uint64_t calls() const noexcept {

@@ -194,7 +194,7 @@ std::vector<std::uint64_t> active_table::cut_after(log_index keep) {
   std::vector<std::uint64_t> cut;
   for (; !fresh_.empty() && fresh_.back().index > keep; fresh_.pop_back())
     cut.push_back(fresh_.back().sequence);
-  WAYBILL_ASSERT(moved_.empty() || moved_.back().index <= keep); // only what is committed is moved
+  WAYBILL_ASSERT(moved_.empty() || moved_.back().index <= keep); // only committed entries are moved
   return cut;
 }
 

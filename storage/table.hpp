@@ -1,6 +1,5 @@
-// The table of contents of a generation: which entry of which partition lies under which sequence
-// number, cut into pages that are loaded when they are needed. Bytes: docs/format.md.
-// Source: docs/design.md, section 5 ("Index").
+// A generation's table of contents, which maps each partition's entries to sequence numbers. It is
+// cut into pages that are loaded on demand. Bytes: docs/format.md. Source: docs/storage.md.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -37,7 +36,7 @@ struct table_entry {
 using page = std::vector<table_entry>;
 inline constexpr std::size_t page_entries_max = 4096;
 
-/// What is kept in memory of every page.
+/// The part of every page that stays in memory.
 struct page_summary {
   std::uint32_t number = 0; ///< of the page in its generation
   index_range entries;
@@ -69,8 +68,8 @@ struct table_of_contents {
 /// @errors `damaged`
 [[nodiscard]] result<table_of_contents> decode_table(std::string_view encoded);
 
-/// A partition's entries in the active generation. Those that were written again out of an emptied
-/// generation lie apart, for they come in any order.
+/// A partition's entries in the active generation. Entries moved out of an emptied generation are
+/// kept apart, because they come in any order.
 class active_table {
 public:
   void append(const table_entry& e) { fresh_.push_back(e); } ///< @pre its index is the highest

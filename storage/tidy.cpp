@@ -1,6 +1,5 @@
-// Dropping: generations in which nothing lives are destroyed, those in which little does are
-// emptied first. What was dropped is in the books, synced, before anything goes. Source:
-// docs/design.md, section 5 ("Dropping").
+// Dropping: dead generations are destroyed, and nearly dead ones are emptied first. Dropped ranges
+// are synced to the books before anything goes. Source: docs/storage.md.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"
@@ -11,7 +10,7 @@
 namespace waybill {
 namespace {
 
-/// What one step of tidying writes again, about.
+/// The bytes that one step of tidying rewrites, roughly.
 constexpr std::uint64_t step_bytes_max = 4u << 20;
 
 /// Messages of [first, end) that some group needs.
@@ -54,7 +53,7 @@ result<bool> store_impl::tidy() {
   }
   std::lock_guard step{pins_->mutex};
   if (pins_->count > 0)
-    return false; // who walks through the log keeps all of it
+    return false; // a pin keeps the whole log
   const bool is_scarce = options_.history_bytes > 0 && is_low(options_.history_free_min);
   const auto history = is_scarce ? active_->number() : first_of_history();
   const auto is_due = [history](const auto& each) {
@@ -68,13 +67,14 @@ result<bool> store_impl::tidy() {
       return false; // nothing is lost by waiting
     if (!done)
       return poison(done.error());
-    if (*done) // where it is for space, it may be enough: that shows when the files are gone
+    if (*done) // when space is scarce, this may suffice: that shows once the files are gone
       return !is_scarce && std::ranges::any_of(sealed_, is_due);
   }
   return false;
 }
 
-/// The generation from which on dead ones stay: behind it is no more than is to be kept.
+/// The oldest generation that stays for history even when dead. Newer ones hold less than
+/// `history_bytes`.
 std::uint64_t store_impl::first_of_history() const {
   auto first = active_->number();
   auto behind = active_bytes_;
@@ -86,13 +86,13 @@ std::uint64_t store_impl::first_of_history() const {
   return first;
 }
 
-/// A disk that does not answer is a matter for whoever writes next.
+/// If the disk does not answer, the next write deals with that.
 bool store_impl::is_low(std::uint64_t least) const {
   const auto free = disk_free();
   return free && *free < least;
 }
 
-/// Some of the dead letters of a copy that has ended: they are in no generation that would go.
+/// Removes some of an ended copy's dead letters, which no generation's destruction would remove.
 result<void> store_impl::tidy_letters() {
   const auto ended = *letters_of_ended_.begin();
   const auto some = state_->remove_letters(ended);
@@ -105,8 +105,8 @@ result<void> store_impl::tidy_letters() {
   return {};
 }
 
-/// What cannot be read stays where it is, until those whose it was have other copies.
-/// @returns whether it was work enough for one step; the generation may be gone then
+/// An unreadable generation stays until its partitions have other copies.
+/// @returns whether the work was enough for one step; the generation may be gone then
 result<bool> store_impl::tidy_one(sealed_generation& generation) {
   auto done = drop_or_keep(generation);
   if (done || done.error().code != ec::damaged)
@@ -248,8 +248,7 @@ result<void> store_impl::destroy(sealed_generation& generation) {
     return written;
   auto where = generation.where;
   forget(number, std::move(books)); // `generation` is gone from here on
-  // Its record stays until a start finds nothing of it: removed names may come back after a power
-  // cut.
+  // The record stays until a start finds no files: removed names may return after a power cut.
   worker_.run([this, where = std::move(where)] {
     if (auto destroyed = where->destroy(); !destroyed) {
       std::lock_guard lock{mutex_};
@@ -285,7 +284,8 @@ result<dropped_books> store_impl::books_without(const partition_index& index,
     if (!entries)
       return entries.error();
     for (const auto& e : *entries) {
-      // What lives was written again before; what was dropped with a newer copy is in the books.
+      // Live entries were moved already. An entry dropped with a newer copy is in the books
+      // already.
       if (!index.is_dead(e) || index.dropped_at(e.index))
         continue;
       add_dropped(books, {{e.index, e.index}, e.previous, e.hash, {e.first_offset, end_offset(e)}},

@@ -1,7 +1,7 @@
-// Dropping a log's tail. Where it lies in the active generation alone, its keys go in the same
-// synced batch that writes what replaces them. Otherwise it goes from the top down, each generation
-// synced before the next, and what replaces it is written last: a crash leaves the old tail, a
-// shorter one, or the new one. Source: docs/design.md, section 5 ("Truncation deletes").
+// Drops a log's tail. A tail that lies only in the active generation goes in the same synced batch
+// that writes its replacement. Otherwise the tail goes from the top down, each generation synced
+// before the next, and the replacement is written last. A crash leaves the old tail, a shorter one,
+// or the new one. Source: docs/storage.md.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"
@@ -65,8 +65,7 @@ result<store_impl::cut_place> store_impl::place_of_cut(const partition_index& in
     return kept.error();
   if (*kept)
     return cut_place{{position_of(**kept), offsets_of(**kept).end}, (*kept)->stamped};
-  // Dropped already: then it is where the checkpoint stands, for nothing after that is ever
-  // dropped.
+  // A dropped `keep` must be the checkpoint's position, because no later entry is ever dropped.
   WAYBILL_ASSERT(index.checkpointed && index.checkpointed->index == keep);
   const auto stored = state_->read_checkpoint(index.id);
   if (!stored)
@@ -140,7 +139,7 @@ result<void> store_impl::cut_sealed(partition_index& index, std::uint64_t number
     }
     if (entries->empty())
       continue;
-    const auto encoded = encode_page(*entries); // a new number: no page changes under its own
+    const auto encoded = encode_page(*entries); // a new number, so that no number's content changes
     batch.put_page(next_page, encoded);
     pages.push_back(summarise(*entries, next_page, encoded));
   }

@@ -1,5 +1,5 @@
-// A thread for what takes long and must not hold up the storage writer: opening the next
-// generation, removing old ones.
+// A thread for long tasks that must not hold up the storage writer: opening the next generation,
+// removing old ones.
 #pragma once
 
 #include <condition_variable>
@@ -13,11 +13,11 @@ namespace waybill {
 class worker {
 public:
   worker();
-  /// Ends after what runs now; what waits is not run.
+  /// Waits for the running task; waiting tasks are not run.
   ~worker();
   worker(const worker&) = delete;
   worker& operator=(const worker&) = delete;
-  /// In the order given. What runs may use only what outlives the worker.
+  /// Tasks run in the order given. A task may use only objects that outlive the worker.
   void run(std::function<void()> what);
 
 private:

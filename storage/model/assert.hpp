@@ -1,12 +1,11 @@
-// What must be true: checked in release builds too, for a broken broker that goes on loses
-// messages.
+// Assertions. Release builds check them too, because a broken broker that goes on loses messages.
 #pragma once
 
 namespace waybill::detail {
 [[noreturn]] void assertion_failed(const char* expression, const char* file, int line) noexcept;
 }
 
-/// Ends the process with the expression and the place on stderr when it is false.
+/// If the expression is false, prints it and its place on stderr and ends the process.
 #define WAYBILL_ASSERT(expression)                                                                 \
   (static_cast<bool>(expression)                                                                   \
        ? void(0)                                                                                   \

@@ -1,7 +1,7 @@
 // Batches of messages as clients serialise them: checked on arrival, cut, taken apart and joined.
 //
 // All readers here walk the same fields (messages; key, headers with name and value, body), each
-// once and under the same bound, so what `check_batch` has let through, the others can read.
+// once and under the same bound. So every reader can read a batch that passed `check_batch`.
 #include "storage/model/records_codec.hpp"
 
 #include "storage/format.capnp.h"
@@ -110,7 +110,7 @@ std::string no_such_message(std::uint32_t position, std::uint32_t count) {
 
 // ---- Times --------------------------------------------------------------------------------------
 
-/// Ten years: what is later is a mistake, and a sum of such spans stays far from any overflow.
+/// Ten years. A longer span is a mistake, and a sum of such spans stays far from any overflow.
 constexpr std::chrono::milliseconds span_max = std::chrono::days{3'653};
 
 template <class T>
@@ -118,7 +118,7 @@ std::optional<T> unless_zero(T value) {
   return value == T{} ? std::nullopt : std::optional{value};
 }
 
-/// One that is too long to be a span stays too long.
+/// Clamps a huge number to a span that is still too long.
 std::chrono::milliseconds span_of(std::uint64_t ms) {
   const auto longer = static_cast<std::uint64_t>(span_max.count()) + 1;
   return std::chrono::milliseconds{std::min(ms, longer)};
@@ -126,7 +126,7 @@ std::chrono::milliseconds span_of(std::uint64_t ms) {
 
 wall_time moment_of(std::int64_t ms) { return wall_time{std::chrono::milliseconds{ms}}; }
 
-/// What is wrong with the times of one message; none: nothing.
+/// Why the times of one message are invalid; none: they are valid.
 std::optional<std::string> objection_to_entry(format::MessageTimes::Reader t) {
   const asked_times asked{
       unless_zero(moment_of(t.getDeliverAt())), unless_zero(span_of(t.getDelayMs())),
@@ -156,7 +156,7 @@ result<std::uint32_t> check_times(format::Batch::Reader batch, std::uint32_t mes
   return times.size();
 }
 
-/// One of a pair is set at most.
+/// At most one of `absolute` and `span` is set.
 wall_time time_of(std::int64_t absolute, std::uint64_t span, wall_time stamped) {
   if (span != 0)
     return stamped + std::chrono::milliseconds{span};

@@ -15,7 +15,7 @@ std::uint64_t checksum(std::string_view key, std::string_view content) {
   std::string both;
   both.reserve(8 + key.size() + content.size());
   byte_writer out{both};
-  out.text(key); // the key too: a value that lies under another key is no value
+  out.text(key); // the key too, so that a value under the wrong key fails the check
   both.append(content);
   return hash_of(both).low;
 }

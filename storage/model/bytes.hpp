@@ -55,7 +55,7 @@ class byte_reader {
 public:
   explicit byte_reader(std::string_view bytes) : rest_{bytes} {}
   [[nodiscard]] bool good() const { return good_; }
-  /// All was read, and nothing was missing.
+  /// True if all bytes were read and none were missing.
   [[nodiscard]] bool whole() const { return good_ && rest_.empty(); }
   [[nodiscard]] std::string_view rest() const { return rest_; }
   std::uint8_t u8() {
@@ -116,10 +116,10 @@ private:
 
 /// A frame around a record: version, checksum over `key` and the record, the record.
 [[nodiscard]] std::string framed(std::string_view key, std::string_view content);
-/// The record in a frame; nothing when it is not the frame of this key.
+/// Sets `content` to the record in a frame; false when the frame is not this key's.
 [[nodiscard]] bool unframe(std::string_view key, std::string_view frame, std::string_view& content);
 
-/// A partition as the store names it to people: it knows no topic's name.
+/// A partition's name in the store's messages to people. The store knows no topic names.
 [[nodiscard]] std::string name_of(const partition_id& partition);
 
 } // namespace waybill

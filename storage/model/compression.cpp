@@ -1,4 +1,4 @@
-// Only zstd's stable interface, and each call with a bound on what it writes.
+// Compression of batches. Uses only zstd's stable interface, and bounds the output of each call.
 #include "storage/model/compression.hpp"
 
 #include "storage/model/assert.hpp"
@@ -18,7 +18,7 @@ failure malformed(const std::string& why) {
   return {ec::malformed_batch, "the batch is compressed, and " + why};
 }
 
-/// How many bytes it will have. @errors as `decompress_batch`, but for damage behind the header
+/// The batch's plain size. @errors as `decompress_batch`, except for damage after the header
 result<std::size_t> declared_bytes(std::string_view batch, std::size_t bytes_max) {
   const auto declared = ZSTD_getFrameContentSize(batch.data(), batch.size());
   if (declared == ZSTD_CONTENTSIZE_ERROR)
@@ -50,7 +50,7 @@ std::size_t plain_bytes_of(std::string_view batch) noexcept {
   if (!is_compressed(batch))
     return batch.size();
   const auto declared = ZSTD_getFrameContentSize(batch.data(), batch.size());
-  WAYBILL_ASSERT(declared <= batch_bytes_most); // neither of the two marks for "none" is
+  WAYBILL_ASSERT(declared <= batch_bytes_most); // also excludes zstd's two marks for "no size"
   return static_cast<std::size_t>(declared);
 }
 
@@ -90,7 +90,7 @@ batch_compressor::batch_compressor(int level) : impl_{std::make_unique<impl>()} 
   WAYBILL_ASSERT(level >= compression_level_min && level <= compression_level_max);
   WAYBILL_ASSERT(impl_->context);
   const auto level_set = ZSTD_CCtx_setParameter(impl_->context, ZSTD_c_compressionLevel, level);
-  // So that damage on the way is found by whoever decompresses.
+  // The checksum lets decompression find damage in transit.
   const auto checksum_set = ZSTD_CCtx_setParameter(impl_->context, ZSTD_c_checksumFlag, 1);
   WAYBILL_ASSERT(ZSTD_isError(level_set) == 0 && ZSTD_isError(checksum_set) == 0);
 }
@@ -98,7 +98,7 @@ batch_compressor::batch_compressor(int level) : impl_{std::make_unique<impl>()} 
 batch_compressor::~batch_compressor() = default;
 
 std::optional<std::string> batch_compressor::compress(std::string_view batch) {
-  // Room for less than the batch: what does not fit is of no use, and zstd says so.
+  // The buffer is smaller than the batch, so zstd reports an error if the frame saves nothing.
   std::string frame(batch.empty() ? 0 : batch.size() - 1, '\0');
   const auto bytes =
       ZSTD_compress2(impl_->context, frame.data(), frame.size(), batch.data(), batch.size());

@@ -1,7 +1,6 @@
-// Compressed batches: what stands in the place of a serialised `Batch` when its producer asked for
-// it. One whole frame of zstd around those bytes, with their number in its header, of no
-// dictionary. A node checks it, and then stores and delivers it as it came. Source: docs/format.md,
-// section 5.
+// Compressed batches, which replace a serialised `Batch` when the producer asks for it. Each is one
+// whole zstd frame that declares its content size and uses no dictionary. A node checks the frame,
+// then stores and delivers it unchanged. Source: docs/format.md, section 5.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -15,29 +14,28 @@
 
 namespace waybill {
 
-/// The most bytes that any node takes as one batch, and so that any becomes when decompressed: the
-/// upper end of what `net.batch-bytes-max` may be.
+/// The largest batch that any node accepts, also after decompression: the upper bound of
+/// `net.batch-bytes-max`.
 inline constexpr std::size_t batch_bytes_most = 32u << 20;
 
-/// zstd's levels, from the fastest to the smallest result. Beyond them it needs memory without a
-/// bound of ours at the producer.
+/// zstd's levels, from the fastest to the smallest result. Higher levels would need producer memory
+/// that no limit of ours bounds.
 inline constexpr int compression_level_min = 1;
 inline constexpr int compression_level_max = 19;
 
-/// Whether a batch is compressed: then it begins with zstd's magic number, and a plain one begins
-/// with how many segments it has, which are never so many.
+/// A compressed batch begins with zstd's magic number. A plain batch begins with its segment count,
+/// which is never that high.
 [[nodiscard]] bool is_compressed(std::string_view batch) noexcept;
-/// Bytes of the batch once it is plain: of a compressed one, what its frame declares.
-/// @pre it was checked (`decompress_batch`), or is plain
+/// The batch's plain size in bytes; for a compressed batch, the size that its frame declares.
+/// @pre the batch was checked (`decompress_batch`), or is plain
 [[nodiscard]] std::size_t plain_bytes_of(std::string_view batch) noexcept;
-/// The plain batch in a compressed one. Nothing is allocated before the declared size is known to
-/// be `bytes_max` at most, and nothing beyond that size.
-/// @errors `malformed_batch`: no whole frame and that alone, no declared size, a dictionary, or
+/// Decompresses a batch. Allocates only the declared size, and only after checking that size
+/// against `bytes_max`.
+/// @errors `malformed_batch`: not exactly one whole frame, no declared size, a dictionary, or
 /// damage; `batch_too_large`: beyond `bytes_max`, named as net.batch-bytes-max
 /// @pre `is_compressed(batch)`
 [[nodiscard]] result<std::string> decompress_batch(std::string_view batch, std::size_t bytes_max);
-/// A batch that was checked on arrival, so that its messages can be read: as it is, or
-/// decompressed.
+/// The readable form of a batch that was checked on arrival: unchanged, or decompressed.
 /// @errors `damaged`
 [[nodiscard]] result<shared_bytes> plain_batch(const shared_bytes& batch);
 
@@ -45,7 +43,7 @@ inline constexpr int compression_level_max = 19;
 /// them. One thread at a time.
 class batch_compressor {
 public:
-  /// @pre the level is one of the range above
+  /// @pre the level is in the range above
   explicit batch_compressor(int level);
   ~batch_compressor();
   batch_compressor(const batch_compressor&) = delete;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t length_bytes = 4;
 
-/// Why `next` cannot stand behind `last` in one log; nothing: it can.
+/// Why `next` cannot follow `last` in one log; nothing: it can.
 std::optional<std::string> objection_to(const entry& last, const entry& next) {
   if (next.partition != last.partition)
     return "is of another partition than the one before";
@@ -48,7 +48,7 @@ shared_bytes encode_entries(std::span<const entry> entries) {
 }
 
 result<std::vector<entry>> decode_entries(std::string_view bytes, std::uint32_t count) {
-  // Before anything is allocated for them: so many entries need so many bytes.
+  // Checks `count` against the size before allocating for the entries.
   if (bytes.size() / (length_bytes + entry_header_bytes) < count)
     return failure{ec::damaged, std::to_string(bytes.size()) + " bytes cannot hold " +
                                     std::to_string(count) + " entries"};

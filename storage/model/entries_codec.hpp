@@ -1,5 +1,5 @@
-// Entries of one partition as they travel from a leader to a follower: one after the other, as they
-// lie on the disk, each behind its length. Source: docs/design.md, section 4.
+// Entries of one partition as a leader sends them to a follower: each as on disk, preceded by its
+// length. Source: docs/replication.md.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -14,10 +14,10 @@ namespace waybill {
 
 /// @pre each entry's hash is right (asserted), and its encoded size fits 32 bits
 [[nodiscard]] shared_bytes encode_entries(std::span<const entry> entries);
-/// Exactly `count` entries, each body copied once. Each one's hash was checked, and that they are
-/// of one partition and one log: indexes grow; where one follows the other directly it continues
-/// its chain and its offsets; epochs, offsets and stamps never fall. So they may be handed to the
-/// store if the first one fits. @errors `damaged`: the detail names the entry
+/// Decodes exactly `count` entries, copying each body once. Checks each hash, and that the entries
+/// belong to one log of one partition. Indexes grow; adjacent entries continue the chain and the
+/// offsets; epochs, offsets and stamps never fall. So the store may take all entries if the first
+/// fits. @errors `damaged`: the detail names the entry
 [[nodiscard]] result<std::vector<entry>> decode_entries(std::string_view bytes,
                                                         std::uint32_t count);
 

@@ -51,8 +51,7 @@ constexpr std::uint8_t entry_version = 1;
 constexpr std::size_t hash_bytes = 16;
 constexpr std::size_t hashed_header_bytes = entry_header_bytes - hash_bytes;
 constexpr std::size_t publish_header_bytes = 32;
-/// In the field of the name's size, which is 128 at most: the hash of what was sent follows the
-/// name.
+/// Set in the name's size field (a name has 128 bytes at most): the hash as sent follows the name.
 constexpr std::uint32_t changed_mark = 0x8000'0000;
 
 using header_bytes = std::array<char, entry_header_bytes>;
@@ -111,7 +110,7 @@ struct free_hash_state {
 
 /// XXH3-128 of a header's first 72 bytes and the body, without a copy of the body.
 hash128 hash_of_parts(const char* header, std::string_view body) {
-  // How large a state is, only the library knows that the program meets when it runs.
+  // Only the library loaded at run time knows the size of a state.
   thread_local const std::unique_ptr<XXH3_state_t, free_hash_state> state{XXH3_createState()};
   WAYBILL_ASSERT(state);
   XXH3_128bits_reset(state.get());
@@ -127,7 +126,7 @@ bool is_known(entry_kind kind) noexcept {
 
 failure damaged(std::string detail) { return {ec::damaged, std::move(detail)}; }
 
-/// How messages about a damaged entry name it. The fields may be damaged themselves.
+/// A damaged entry's name in error messages. The fields may be damaged themselves.
 std::string place_of(const char* header) {
   return "the entry that says it is index " + std::to_string(take<std::uint64_t>(header + 16)) +
          " of partition " + std::to_string(take<std::uint32_t>(header + 48)) + " of topic id " +

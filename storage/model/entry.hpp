@@ -1,5 +1,5 @@
 // One element of a partition's log, its bytes on disk, and the chain of hashes through them.
-// Layout: docs/format.md. Source: docs/design.md, sections 4 and 5.
+// Layout: docs/format.md. Source: docs/replication.md, docs/storage.md.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -19,7 +19,7 @@ enum class entry_kind : std::uint8_t {
   group = 4,       ///< a group created, changed or deleted: `group_record`
   producer = 5,    ///< a producer opened, older holders fenced: `producer_record`
   redrive = 6,     ///< dead letters sent back to their group, or purged: `redrive_record`
-  retention = 7,   ///< what goes unread, what stays when it is settled: `retention_record`
+  retention = 7,   ///< drops or keeps messages: `retention_record`
   transfer = 8,    ///< dead letters on their way to another partition: `transfer_record`
   history = 9,     ///< for `waybill trace` alone, and changes nothing: `history_record`
 };
@@ -46,9 +46,8 @@ inline constexpr std::size_t entry_header_bytes = 88;
 [[nodiscard]] inline offset_range offsets_of(const entry& e) {
   return {e.first_offset, message_offset{e.first_offset.value + e.message_count}};
 }
-/// XXH3-128 of the header without its last 16 bytes, then the body. The chain hash of the entry
-/// before is part of the header, so one hash proves the entry and all before it, and is its
-/// checksum.
+/// XXH3-128 of the header without its last 16 bytes, then the body. The header holds the previous
+/// entry's chain hash. So one hash is the entry's checksum and proves all earlier entries too.
 [[nodiscard]] hash128 chain_hash(const entry& e);
 /// XXH3-128 of any bytes (a batch's, for de-duplication).
 [[nodiscard]] hash128 hash_of(std::string_view bytes);
@@ -58,19 +57,18 @@ void encode_entry(const entry& e, std::string& out);
 /// match; the detail says which
 [[nodiscard]] result<entry> decode_entry(std::string_view bytes);
 
-/// The body of a `messages` entry: who sent the batch, and the batch as it came.
+/// The body of a `messages` entry: the producer, and the batch as it came.
 struct publish_body {
   std::string producer;
   producer_epoch opened; ///< which opening of the producer sent it
   batch_number number;
   batch_number previous;
-  std::string_view
-      batch; ///< a serialised `Batch` of storage/format.capnp; 8-byte aligned in the body
-  /// Of the batch that the producer sent, where an interceptor has changed it: by this, repeats are
-  /// known.
+  /// A serialised `Batch` of storage/format.capnp; 8-byte aligned in the body.
+  std::string_view batch;
+  /// The hash of the batch as sent, if an interceptor has changed the batch. Identifies repeats.
   std::optional<hash128> sent{};
 };
-/// By which a repeat of the batch is known.
+/// The hash that identifies a repeat of the batch.
 [[nodiscard]] hash128 hash_as_sent(const publish_body& b);
 /// The body's bytes: header, name padded to 8 bytes, batch.
 [[nodiscard]] shared_bytes encode_publish_body(const publish_body& b);

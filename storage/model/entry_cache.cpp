@@ -1,3 +1,4 @@
+// Finds cached entries by offset, and evicts the oldest.
 #include "storage/model/entry_cache.hpp"
 
 #include "storage/model/records_codec.hpp"
@@ -42,7 +43,7 @@ void entry_cache::put(const cached_entry_ptr& what) {
 void entry_cache::evict_over(std::uint64_t bytes_max) {
   while (!by_age_.empty() && (bytes_ > bytes_max || by_age_.size() > 2 * entries_.size() + 16)) {
     const auto& [at, what] = by_age_.front();
-    // One that was put again, or forgotten, is no longer this one's to remove.
+    // Skips an entry that was put again or forgotten since.
     if (const auto found = entries_.find(at); found != entries_.end() && found->second == what) {
       bytes_ -= bytes_held_by(*what);
       entries_.erase(found);

@@ -1,5 +1,5 @@
-// The newest message entries of all partitions, in memory: what delivery reads without asking the
-// disk. Source: docs/design.md, section 5 ("The hot tail").
+// The newest message entries of all partitions, kept in memory so that delivery need not read the
+// disk. Source: docs/storage.md.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -19,27 +19,27 @@ namespace waybill {
 struct cached_entry {
   entry content;
   shared_bytes batch; ///< as it came, perhaps compressed; inside the entry's body where it can be
-  std::vector<std::uint32_t>
-      sizes; ///< bytes of each message; filled by the leader when it first delivers
-  std::vector<std::uint64_t> keys; ///< numbers of their keys; likewise, for an ordered group
+  /// Bytes of each message; filled by the leader when it first delivers.
+  std::vector<std::uint32_t> sizes;
+  std::vector<std::uint64_t> keys; ///< key numbers; likewise, for an ordered group
 };
 using cached_entry_ptr = std::shared_ptr<cached_entry>;
 
-/// Bytes that it keeps in memory: its body, and a size and a key for each message, which a
-/// compressed batch may have very many of.
+/// The entry's bytes in memory: its body, and a size and a key per message. A compressed batch may
+/// hold very many messages.
 [[nodiscard]] std::uint64_t bytes_held_by(const cached_entry& what);
 
 /// The batch of an entry of kind `messages`, or of a redrive that sends back. @errors `damaged`
 [[nodiscard]] result<cached_entry_ptr> make_cached_entry(const entry& e);
 
-/// At most `bytes_max` of what entries hold; the oldest to come goes first. Any thread.
+/// Holds at most `bytes_max` of entries, and evicts the oldest first. Any thread.
 class entry_cache {
 public:
   explicit entry_cache(std::uint64_t bytes_max) : bytes_max_{bytes_max} {}
   void put(const cached_entry_ptr& what);
   /// The entry with this message; null when it is not here.
   [[nodiscard]] cached_entry_ptr find(partition_id partition, message_offset offset) const;
-  /// Forgets a partition's: its log may be another from here on.
+  /// Forgets a partition's entries, because its log may differ from now on.
   void forget(partition_id partition);
   [[nodiscard]] std::uint64_t bytes() const;
 

@@ -1,4 +1,4 @@
-// The codes' names, and which of them may pass by waiting.
+// The codes' names, and the codes for which a retry can help.
 #include "storage/model/error.hpp"
 
 #include <ostream>
@@ -95,9 +95,9 @@ bool retry_can_help(ec code) noexcept {
   case ec::unreachable:
   case ec::extension_failed:
     return true;
-  // Time alone does not cure these two: something else has to be sent first. After `out_of_order`
-  // the producer sends the missing batch and then this one again; after `unknown_producer` it opens
-  // itself again. A blind repeat would only fail again, so the client library does both by name.
+  // Waiting does not cure these two codes. After `out_of_order` the producer first sends the
+  // missing batch; after `unknown_producer` it opens itself again. A blind repeat would fail again,
+  // so the client library handles each code by name.
   case ec::out_of_order:
   case ec::unknown_producer:
   default:

@@ -31,7 +31,7 @@ enum class ec : std::uint8_t {
   batch_too_large = 15,
   malformed_batch = 16,
   limit_reached = 17,    ///< the detail names the limit and its key
-  fenced = 18,           ///< somebody else has opened this producer since
+  fenced = 18,           ///< another opening has replaced this producer's
   number_reused = 19,    ///< the same batch number with other bytes
   out_of_order = 20,     ///< the batch before it is missing: resend in order
   too_old_to_know = 21,  ///< older than what is remembered: never taken as new

@@ -1,6 +1,6 @@
-// Between bytes and Cap'n Proto: one flat array in, one flat array out. For the codecs
-// and their own headers (records_codec, transfer_codec, batch_codec, records_leaves): the one place
-// where a header of ours names Cap'n Proto. Nobody else includes it.
+// Between bytes and Cap'n Proto: one flat array in, one flat array out. Only the codecs and their
+// headers include this file (records_codec, transfer_codec, batch_codec, records_leaves). They are
+// the one place where a header of ours names Cap'n Proto.
 #pragma once
 
 #include "storage/format.capnp.h"
@@ -25,7 +25,7 @@ struct bad_content : std::runtime_error {
 };
 
 /// A flat array that is read in place where it is aligned for Cap'n Proto, else through a copy.
-/// Construction throws when the bytes are no flat array, whole and alone.
+/// Construction throws unless the bytes are exactly one flat array.
 class flat_message {
 public:
   explicit flat_message(std::string_view bytes)
@@ -43,7 +43,7 @@ public:
     return reader_.getRoot<Schema>();
   }
 
-  /// The same bytes in the array that was given, whether or not they were read from a copy of it.
+  /// `part` as a view into the caller's array, even if it was read from a copy.
   [[nodiscard]] std::string_view in_place(kj::ArrayPtr<const kj::byte> part) const {
     if (part.size() == 0)
       return {};
@@ -52,9 +52,9 @@ public:
   }
 
 private:
-  /// A pointer may lead anywhere, and many to the same place: so what is read in all is bounded by
-  /// the size of the bytes, and a small message cannot stand for a large one. The constant leaves
-  /// room for lists whose elements have no bytes, which count a word each.
+  /// Many pointers may lead to one place, so a small message could stand for a large one. Total
+  /// reading is therefore bounded by the array's size. The constant leaves room for lists of empty
+  /// elements, which count a word each.
   static capnp::ReaderOptions options_for(std::size_t words) {
     capnp::ReaderOptions options;
     options.traversalLimitInWords = words + 16 * 1024;
@@ -72,13 +72,13 @@ private:
   }
 
   std::string_view bytes_;
-  kj::Array<capnp::word>
-      copy_; // empty when the bytes are aligned; before `words_`, which may use it
+  // Empty when the bytes are aligned; before `words_`, which may use it.
+  kj::Array<capnp::word> copy_;
   kj::ArrayPtr<const capnp::word> words_;
   capnp::FlatArrayMessageReader reader_;
 };
 
-/// What `read` makes of the bytes, or `code` with `what` and the reason when they are bad.
+/// The result of `read`; for bad bytes, a failure with `code`, `what` and the reason.
 template <class T, class Read>
 result<T> read_flat(std::string_view bytes, ec code, const char* what, Read read) {
   try {

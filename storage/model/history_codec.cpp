@@ -11,13 +11,13 @@ namespace waybill {
 namespace detail {
 namespace {
 
-/// @pre it is not negative, and fits: who keeps a history closes its record before
+/// @pre the number fits and is not negative: the leader closes a history record in time
 std::uint32_t small(std::int64_t number) {
   WAYBILL_ASSERT(number >= 0 && number <= std::numeric_limits<std::uint32_t>::max());
   return static_cast<std::uint32_t>(number);
 }
 
-/// The first of all times in it.
+/// The earliest time in the record.
 wall_time since_of(const history_record& r) {
   auto since = r.left_out > 0 ? r.left_out_since : wall_time::max();
   for (const auto& each : r.reached)

@@ -1,3 +1,4 @@
+// Decompresses batches on demand, and keeps the most recently used.
 #include "storage/model/plain_batches.hpp"
 
 #include "storage/model/compression.hpp"
@@ -6,7 +7,8 @@ namespace waybill {
 
 namespace {
 
-constexpr std::uint64_t overhead_bytes = 256; ///< of holding one, so that small ones are few too
+/// Per cached batch, to bound the number of small ones.
+constexpr std::uint64_t overhead_bytes = 256;
 
 std::uint64_t charge_of(const shared_bytes& batch) { return batch.size() + overhead_bytes; }
 
@@ -17,7 +19,7 @@ result<shared_bytes> plain_batches::of(const cached_entry& what) {
     return what.batch;
   if (auto found = find(what.content.hash))
     return *std::move(found);
-  auto plain = plain_batch(what.batch); // without the lock: others need not wait for it
+  auto plain = plain_batch(what.batch); // unlocked, so that other threads need not wait
   if (plain)
     keep(what.content.hash, *plain);
   return plain;

@@ -1,6 +1,5 @@
-// Compressed batches that were decompressed to be taken apart, kept for the next part of them: a
-// consumer that settles a few messages at a time gets the next few of the same batch.
-// Source: docs/design.md, section 5 ("Compressed batches").
+// A cache of decompressed batches. A consumer that settles a few messages at a time gets the next
+// few from the same batch. Source: docs/publishing.md.
 #pragma once
 
 #include "storage/model/entry_cache.hpp"
@@ -12,22 +11,21 @@
 
 namespace waybill {
 
-/// At most `bytes_max` of plain batches; the one that was not asked for the longest goes first.
-/// Any thread.
+/// Holds at most `bytes_max` of plain batches, and evicts the least recently used. Any thread.
 class plain_batches {
 public:
   explicit plain_batches(std::uint64_t bytes_max) : bytes_max_{bytes_max} {}
-  /// The entry's batch so that its messages can be read; a plain one is not kept here.
+  /// The entry's batch in readable form. A batch that came plain is not cached.
   /// @errors `damaged`
   [[nodiscard]] result<shared_bytes> of(const cached_entry& what);
   [[nodiscard]] std::uint64_t bytes() const;
 
 private:
   struct held {
-    hash128 entry; ///< by its chain hash: another log has others
+    hash128 entry; ///< the chain hash, which differs in another log
     shared_bytes batch;
   };
-  using by_use = std::list<held>; ///< the last one asked for first
+  using by_use = std::list<held>; ///< most recently used first
   [[nodiscard]] std::optional<shared_bytes> find(const hash128& entry);
   void keep(const hash128& entry, const shared_bytes& batch);
   const std::uint64_t bytes_max_;

@@ -1,6 +1,6 @@
-// The contents of entries that change a partition's state, and of its checkpoints, as plain values;
-// their bytes are Cap'n Proto (storage/format.capnp), read and written by storage/records_codec.
-// The rules (actors/rules) work with these and know nothing of bytes.
+// The contents of entries that change a partition's state, and of its checkpoints, as plain values.
+// records_codec.hpp turns them into Cap'n Proto (storage/format.capnp) and back. The rules
+// (actors/rules) work with these values and know nothing of bytes.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 /// How a group redelivers. Every field can be set per group; defaults are limits' `delivery.*`.
 struct group_policy {
   milliseconds lease{30'000};      ///< time in which a consumer must settle a message
-  std::uint32_t attempts_max = 16; ///< deliveries that may fail before it is a dead letter
+  std::uint32_t attempts_max = 16; ///< failed deliveries that make a dead letter
   milliseconds delay{1'000};       ///< before the second delivery
   double factor = 2.0;             ///< by which the delay grows with each further attempt; >= 1
   milliseconds delay_max{300'000};
@@ -36,8 +36,8 @@ enum class failed_because : std::uint8_t {
   nack = 1,           ///< the consumer said so
   lease_expired = 2,  ///< no answer in time
   disconnected = 3,   ///< the consumer vanished while it held the message
-  leader_changed = 4, ///< it was out, counted, with a leader that is no more
-  expired = 5         ///< its own time ran out: a dead letter, whatever attempts are left
+  leader_changed = 4, ///< a counted delivery was out when its leader ended
+  expired = 5         ///< the message expired: a dead letter, whatever attempts are left
 };
 
 /// Delivery number `attempt` (>= 2) of a message is about to be sent: committed before it is.
@@ -59,13 +59,14 @@ struct attempt_failed {
   friend bool operator==(const attempt_failed&, const attempt_failed&) = default;
 };
 
-/// A message that the group gave up on. Settles it; carries all that a person needs.
+/// A message that the group gave up on. The record settles the message and carries all that a
+/// person needs.
 struct dead_letter {
   message_offset offset;
   std::uint32_t attempts = 0;
   failed_because why = failed_because::nack;
   std::string reason;
-  std::string consumer; ///< the last one that had it
+  std::string consumer; ///< the last consumer that held the message
   wall_time first_delivered{};
   wall_time published{};
   wall_time died{};
@@ -96,9 +97,10 @@ enum class group_action : std::uint8_t {
   update = 2,
   remove = 3,
   seek = 4,
-  let_go = 5, ///< what seeks skipped unread, and kept until then, does not come back any more
-  seen = 6,   ///< a person knows what retention has dropped unread
-  purge = 7   ///< what nobody had in hand is settled
+  /// Messages that seeks skipped unread, and kept until then, cannot come back any more.
+  let_go = 5,
+  seen = 6, ///< a person has seen that retention dropped messages unread
+  purge = 7 ///< settles messages that no consumer held
 };
 
 /// Body of a `group` entry.
@@ -106,10 +108,10 @@ struct group_record {
   group_action action = group_action::create;
   std::string group;
   group_policy policy; ///< for create and update
-  /// For create: nothing before it belongs to the group. For seek: from here on it reads (again).
+  /// For create: the group's first offset. For seek: the offset from which the group reads (again).
   message_offset start;
-  /// For seek: what it skips unread comes back when the group seeks back until then; the clock's
-  /// epoch: never. For let_go: what is kept until then, or until earlier, goes.
+  /// For seek: skipped unread messages come back if the group seeks back by this time; the clock's
+  /// epoch: never. For let_go: messages kept until this time or earlier are let go.
   wall_time kept_until{};
   std::uint64_t seen = 0;             ///< for seen: how many of `group_counts::dropped_unread`
   std::vector<offset_range> purged{}; ///< for purge: ascending
@@ -118,72 +120,72 @@ struct group_record {
 
 /// Where a producer's name comes from; numbers are on disk.
 enum class naming : std::uint8_t {
-  untold = 0, ///< by a client that does not say it
-  chosen = 1, ///< somebody may open it again, and ask for what was sent under it
-  drawn = 2   ///< at random, for this producer alone: nobody opens it again
+  untold = 0, ///< the client does not say
+  chosen = 1, ///< a program may open the name again and ask what was sent under it
+  drawn = 2   ///< random, for this producer alone: never opened again
 };
 
-/// Body of a `producer` entry: the opening that from here on is the only one that may publish.
+/// Body of a `producer` entry: from here on only this opening may publish.
 struct producer_record {
   std::string producer;
   producer_epoch opened;
   std::uint64_t instance = 0; ///< random, of the client process that holds it
   naming named = naming::untold;
-  std::string
-      user{}; ///< who has opened it, and owns the name from then on; empty: an administrator
+  /// The user who opened the producer and now owns its name; empty: an administrator.
+  std::string user{};
   friend bool operator==(const producer_record&, const producer_record&) = default;
 };
 
-/// Body of a `redrive` entry. With a batch: the dead letters' messages, again, under new offsets,
-/// for this group alone; without: they are purged.
+/// Body of a `redrive` entry. With a batch, the dead letters' messages return under new offsets,
+/// for this group alone. Without a batch, the dead letters are purged.
 struct redrive_record {
   std::string group;
-  std::vector<message_offset>
-      dead_letters;  ///< removed; the i-th message of `batch` is the i-th of these
+  /// Removed; the i-th message of `batch` is the i-th of these.
+  std::vector<message_offset> dead_letters;
   std::string batch; ///< a serialised `Batch`; empty: purged
   friend bool operator==(const redrive_record&, const redrive_record&) = default;
 };
 
-/// Body of a `retention` entry: what a topic's settings come to, by offset. Both places only move
-/// on.
+/// Body of a `retention` entry: a topic's settings, turned into offsets. Both offsets only grow.
 struct retention_record {
-  /// What lies before goes, read or not: of what a group had not settled, `dropped_unread` tells.
+  /// Messages below this offset go, read or not. `dropped_unread` counts a group's unsettled ones.
   message_offset dropped_below;
-  /// From here on messages stay when every group has settled them; none: they may go at once. When
-  /// it begins it is the next offset, whatever stands here: what was settled before may be gone.
+  /// Messages from this offset on stay after every group has settled them; none: they may go at
+  /// once. Keeping always begins at the next offset, whatever this field says: messages settled
+  /// earlier may be gone.
   std::optional<message_offset> kept_from;
   friend bool operator==(const retention_record&, const retention_record&) = default;
 };
 
-/// How long a topic's messages stay, beside "until every group has settled them"; 0: off. A change
-/// of a topic's settings is no entry: what it comes to is, as `retention_record`.
+/// How long a topic's messages stay, beside "until every group has settled them"; 0: off. The log
+/// holds no change of these settings, only its effect, as a `retention_record`.
 struct retention_settings {
-  milliseconds keep{};     ///< so long they stay although every group has settled them
-  milliseconds age{};      ///< after so long they go, read or not
-  std::uint64_t bytes = 0; ///< with so much published behind them, in a partition, they go
+  milliseconds keep{};     ///< messages stay this long, even if every group has settled them
+  milliseconds age{};      ///< messages go after this long, read or not
+  std::uint64_t bytes = 0; ///< messages go once their partition has this many newer bytes
   [[nodiscard]] bool is_off() const { return *this == retention_settings{}; }
   friend bool operator==(const retention_settings&, const retention_settings&) = default;
 };
 
-/// Dead letters on their way to a partition, of another topic or of their own, as messages for all
-/// of its groups: everything that makes a repeat the same. See actors/rules/delivery/transfers.hpp.
+/// Dead letters on their way to a partition of any topic, as messages for all of its groups. Holds
+/// everything needed to repeat the same batch. See actors/rules/delivery/transfers.hpp.
 struct transfer_state {
   std::vector<message_offset> dead_letters; ///< ascending; the i-th is the batch's i-th message
   partition_id target;
   std::string topic;                  ///< the target's name
   producer_epoch opened;              ///< the one opening at the target that may send the batch
-  batch_number number;                ///< under which it is sent
-  batch_number previous;              ///< what the target had taken when it was opened
+  batch_number number;                ///< the batch is sent under this number
+  batch_number previous;              ///< the target's last batch number at the opening
   hash128 hash;                       ///< of the batch's bytes
-  std::optional<std::string> doubt{}; ///< why nobody knows whether it arrived; none: on its way
+  std::optional<std::string> doubt{}; ///< why the batch's arrival is unknown; none: on its way
   friend bool operator==(const transfer_state&, const transfer_state&) = default;
 };
 
 enum class transfer_action : std::uint8_t {
   begin = 1,   ///< from here on the dead letters are locked, and the batch may be sent
-  done = 2,    ///< it has arrived: they are removed
-  abandon = 3, ///< it did not, or a person gave it up: they are ordinary dead letters again
-  doubt = 4    ///< nobody knows: they stay locked until a person decides
+  done = 2,    ///< the batch has arrived: the dead letters are removed
+  abandon = 3, ///< the batch did not arrive, or a person gave up: the dead letters are unlocked
+  doubt = 4    ///< arrival is unknown: the dead letters stay locked until a person decides
 };
 
 /// Body of a `transfer` entry.
@@ -198,16 +200,16 @@ struct transfer_record {
   friend bool operator==(const transfer_record&, const transfer_record&) = default;
 };
 
-/// How far somebody had come in the log, and since when.
+/// An index that a replica or the commit had reached, and since when.
 struct log_step {
   log_index last;
   wall_time at{};
   friend bool operator==(const log_step&, const log_step&) = default;
 };
 
-/// Of the entries behind `after`: each was there from the first step on that reaches it.
+/// When the entries after `after` arrived: each at the first step that reaches its index.
 struct log_steps {
-  std::string node; ///< on whose disk they were; empty: they were committed
+  std::string node; ///< the node whose disk had the entries; empty: the steps are commits
   log_index after;
   std::vector<log_step> steps; ///< ascending
   friend bool operator==(const log_steps&, const log_steps&) = default;
@@ -231,14 +233,14 @@ struct handed_range {
   friend bool operator==(const handed_range&, const handed_range&) = default;
 };
 
-/// Body of a `history` entry: what its leader has seen since the one before, and the log does not
-/// tell otherwise. See actors/rules/books/history.hpp.
+/// Body of a `history` entry: events since the last history entry that the leader saw and the log
+/// does not otherwise show. See actors/rules/books/history.hpp.
 struct history_record {
   std::vector<log_steps> reached;
   std::vector<history_consumer> consumers;
   std::vector<handed_range> handed; ///< in the order in which it happened
-  std::uint64_t left_out = 0;       ///< further things of both sorts, for which there was no room,
-  wall_time left_out_since{};       ///< from then on
+  std::uint64_t left_out = 0;       ///< steps and ranges for which there was no room
+  wall_time left_out_since{};       ///< when the first was left out
   friend bool operator==(const history_record&, const history_record&) = default;
 };
 
@@ -266,7 +268,7 @@ struct group_counts {
   tally skipped;             ///< settled by a seek forwards
   tally reopened;            ///< no longer settled after a seek backwards; beside `arrived`
   tally dropped_unread;      ///< settled because the topic's retention took them
-  std::uint64_t dropped_seen = 0; ///< of them: those that a person knows of
+  std::uint64_t dropped_seen = 0; ///< of `dropped_unread`: those that a person has seen
   friend bool operator==(const group_counts&, const group_counts&) = default;
 };
 
@@ -281,7 +283,8 @@ struct group_snapshot {
   std::map<message_offset, wall_time> dead_letters; ///< held now, with when they died
   group_counts counts;
   std::map<log_index, transfer_state> transfers; ///< by the entry that began them
-  /// Settled by a seek, and needed until that time: they come back when the group seeks back.
+  /// Messages that a seek settled, kept until the key's time. They come back if the group seeks
+  /// back.
   std::map<wall_time, std::vector<offset_range>> skipped{};
   friend bool operator==(const group_snapshot&, const group_snapshot&) = default;
 };
@@ -304,7 +307,7 @@ struct producer_snapshot {
   batch_number last;                     ///< the highest number taken
   std::vector<remembered_batch> batches; ///< the newest ones, ascending
   naming named = naming::untold;
-  std::string user{}; ///< whose the name is; empty: nobody's
+  std::string user{}; ///< the name's owner; empty: none
   friend bool operator==(const producer_snapshot&, const producer_snapshot&) = default;
 };
 
@@ -323,7 +326,8 @@ struct message_times {
 };
 using timed_messages = std::map<message_offset, message_times>;
 
-/// A place in a log: how much was published before it, as encoded entries, and the last of it when.
+/// A place in a log, with the encoded bytes published before it and the time of the last of those
+/// entries.
 struct retention_mark {
   message_offset offset;
   std::uint64_t bytes_before = 0;
@@ -348,17 +352,15 @@ struct partition_snapshot {
   std::vector<producer_snapshot> producers;
   std::vector<group_snapshot> groups;
   std::vector<addressed_range> addressed; ///< those that may still be live
-  /// What every group had settled when a group last came or went: a group that comes later gets of
-  /// these only what lies behind `kept_from`, for the others may be dropped. Ascending, disjoint,
-  /// not adjacent.
+  /// Messages that every group had settled when a group last came or went. A later group gets only
+  /// those from `kept_from` on, because the rest may be dropped. Ascending, disjoint, not adjacent.
   std::vector<offset_range> settled_by_all;
-  timed_messages timed;                    ///< those that some group may still get
+  timed_messages timed;                    ///< messages that some group may still get
   std::optional<message_offset> kept_from; ///< as in `retention_record`
   retention_mark published;                ///< the log's end
-  std::vector<retention_mark> marks;       ///< a few before it, ascending
-  std::vector<epoch_begin> epochs;         ///< the newest that wrote something, ascending
-  /// False: the partition is older than sums are, and of its tallies the counts alone mean
-  /// something.
+  std::vector<retention_mark> marks;       ///< a few earlier places, ascending
+  std::vector<epoch_begin> epochs;         ///< the newest epochs that wrote something, ascending
+  /// False: the partition was created before tallies had sums, so only their counts are valid.
   bool has_sums = true;
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };

@@ -80,7 +80,7 @@ milliseconds milliseconds_of(std::uint64_t span) {
 
 // ---- Lists --------------------------------------------------------------------------------------
 
-// What lists hold; declared here, for a template finds only what stands before it.
+// List elements, declared here because a template finds only earlier declarations.
 using attempts_item = std::pair<const message_offset, attempts_state>;
 using held_item = std::pair<const message_offset, wall_time>;
 using timed_item = timed_messages::value_type;
@@ -443,7 +443,7 @@ redrive_record take(format::RedriveRecord::Reader in) {
           .batch = bytes_of(in.getBatch())};
 }
 
-/// Of a record or a state: whether it keeps, and from where on.
+/// Writes `kept_from`, of a record or a state, as a flag and an offset.
 template <class Builder>
 void put_kept(Builder out, const std::optional<message_offset>& kept_from) {
   out.setKeeps(kept_from.has_value());

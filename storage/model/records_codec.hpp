@@ -40,30 +40,29 @@ struct batch_limits {
   std::size_t messages_max = 0;
   std::size_t message_bytes_max = 0; ///< key, headers and body together
 };
-/// Times that are asked for with a message: of each pair one at most, spans from the entry's stamp
-/// on.
+/// The times requested for a message: at most one of each pair. Spans count from the entry's stamp.
 struct asked_times {
   std::optional<wall_time> deliver_at;
   std::optional<milliseconds> delay;
   std::optional<wall_time> expires;
   std::optional<milliseconds> time_to_live;
 };
-/// What is wrong with them, to stand behind "the message has"; none: nothing.
+/// Why the times are invalid, worded to follow "the message has"; none: they are valid.
 [[nodiscard]] std::optional<std::string> objection_to(const asked_times& times);
-/// As they are for an entry that was stamped so.
+/// The absolute times for an entry with this stamp.
 [[nodiscard]] message_times times_at(const asked_times& times, wall_time stamped);
-/// Likewise, of a message that nobody could ever get: it expires before it may be delivered.
+/// Likewise, for a message that expires before it may be delivered.
 [[nodiscard]] std::optional<std::string> objection_to(const message_times& times);
 struct checked_batch {
   std::uint32_t messages = 0;
-  std::uint32_t timed = 0; ///< of them: with a time before which, or from which on, not to deliver
+  std::uint32_t timed = 0; ///< messages with a delivery time or an expiry
 };
-/// What a batch holds, after a walk through all of it.
+/// Walks through the whole batch and counts its messages.
 /// @errors `malformed_batch` (not a Batch, no message, or a bad pointer), `limit_reached` (too many
 /// messages), `message_too_large`, `bad_argument` (times); the detail names the message's place
 [[nodiscard]] result<checked_batch> check_batch(std::string_view batch, const batch_limits& limits);
-/// The times of a checked batch's messages, by offset, as they are for an entry that was stamped
-/// so. @errors `damaged`
+/// The absolute times of a checked batch's messages, by offset, for an entry with this stamp.
+/// @errors `damaged`
 [[nodiscard]] result<timed_messages> times_of(std::string_view batch, message_offset first,
                                               wall_time stamped);
 /// Every message of a batch that was checked. The views point into `batch`. @errors `damaged`
@@ -77,20 +76,19 @@ struct checked_batch {
                                             const std::vector<std::uint32_t>& positions);
 /// The message at `position` as a serialised `Message`. @errors `damaged`
 [[nodiscard]] result<std::string> extract_message(std::string_view batch, std::uint32_t position);
-/// A batch of serialised `Message`s; to the i-th, the headers of `added[i]` are added (a header of
-/// the same name is replaced). @errors `damaged`
+/// A batch of serialised `Message`s. Message i also gets the headers `added[i]`, which replace
+/// headers of the same name. @errors `damaged`
 [[nodiscard]] result<std::string>
 join_messages(const std::vector<std::string>& messages,
               const std::vector<std::vector<std::pair<std::string, std::string>>>& added);
 /// A batch of messages with these bodies, without keys and headers.
 [[nodiscard]] std::string batch_of_bodies(const std::vector<std::string_view>& bodies);
-/// The batch with other headers for the messages at some places; all else stays as it is, times
-/// too.
-/// @errors `damaged`, `bad_argument`: it has no message at such a place
+/// The batch with new headers for the messages at the given places. All else stays, times too.
+/// @errors `damaged`, `bad_argument`: the batch has no message at such a place
 [[nodiscard]] result<std::string>
 with_headers(std::string_view batch,
              const std::map<std::uint32_t, std::vector<std::pair<std::string, std::string>>>& to);
-/// A number for each message's key: a hash of its bytes; 0: it has none. @errors `damaged`
+/// A hash of each message's key; 0: the message has no key. @errors `damaged`
 [[nodiscard]] result<std::vector<std::uint64_t>> message_keys(std::string_view batch);
 /// Bytes of key, headers and body of each message in the batch. @errors `damaged`
 [[nodiscard]] result<std::vector<std::uint32_t>> message_sizes(std::string_view batch);

@@ -1,5 +1,5 @@
-// What the bytes of records are made of: text, times, names, ranges, positions, each checked for
-// what its type promises. For the codecs of records alone.
+// The leaves of encoded records: text, times, names, ranges, positions, each checked for what its
+// type promises. For the codecs of records alone.
 #pragma once
 
 #include "storage/model/flat_message.hpp"

@@ -1,4 +1,4 @@
-// See text_encoding.hpp.
+// Recognises UTF-16 and converts it to UTF-8; checks UTF-8; trims the lines of lists.
 #include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ using namespace std::string_view_literals;
 
 constexpr auto utf16_little_mark = "\xff\xfe"sv, utf16_big_mark = "\xfe\xff"sv;
 constexpr auto utf32_little_mark = "\xff\xfe\0\0"sv, utf32_big_mark = "\0\0\xfe\xff"sv;
-/// So much of a text is looked at where no mark says what it is.
+/// The bytes that are examined when a text has no mark.
 constexpr std::size_t sample_bytes = 1'024;
 constexpr std::size_t sample_units_min = 4;
 
@@ -23,8 +23,8 @@ std::uint32_t unit_at(std::string_view bytes, std::size_t at, text_encoding how)
   return how == text_encoding::utf16_little ? first | second << 8u : first << 8u | second;
 }
 
-/// Whether these bytes, taken so, are letters of one alphabet, with the spaces and digits that all
-/// share: each of those has a zero, and always on the same side.
+/// True if the bytes, in this encoding, are letters of one alphabet plus spaces and digits. Each
+/// space or digit has a zero byte, always on the same side.
 bool reads_as_letters(std::string_view bytes, text_encoding how) {
   std::size_t common = 0, units = 0;
   std::set<std::uint32_t> pages;
@@ -73,7 +73,7 @@ result<void> text_decoder::add(std::string_view bytes, std::string& to) {
   }
   waiting_ += bytes;
   if (!is_known_) {
-    // A mark may still be on its way. No text of people's begins like one.
+    // The mark may still be incomplete. No ordinary text begins like a mark.
     const std::array marks{utf16_little_mark, utf16_big_mark, utf32_little_mark, utf32_big_mark};
     if (std::ranges::any_of(marks, [this](auto mark) {
           return waiting_.size() < mark.size() && mark.starts_with(waiting_);
@@ -97,7 +97,7 @@ result<void> text_decoder::end(std::string& to) {
   return waiting_.empty() && high_ == 0 ? result<void>{} : half_a_character();
 }
 
-/// Says what it is, and takes a mark of UTF-16 off.
+/// Decides the encoding, and removes a UTF-16 mark.
 result<void> text_decoder::begin() {
   is_known_ = true;
   const std::string_view all{waiting_};
@@ -168,7 +168,7 @@ std::size_t utf8_length(std::string_view rest) noexcept {
   if (first >= 0xE0 && first <= 0xEF) {
     if (!follows(1) || !follows(2))
       return 0;
-    if (first == 0xE0 && at(1) < 0xA0) // a longer form of something shorter
+    if (first == 0xE0 && at(1) < 0xA0) // an overlong form
       return 0;
     return first == 0xED && at(1) > 0x9F ? 0 : 3; // halves of surrogates are no characters
   }

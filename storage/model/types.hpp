@@ -1,6 +1,5 @@
 // The nouns that every part of Waybill shares: numbers with one meaning, names, positions,
-// receipts. Plain values: no I/O, no clock, no library of others. Source: docs/design.md,
-// section 1.
+// receipts. Plain values: no I/O, no clock, no library of others. Source: docs/architecture.md.
 #pragma once
 
 #include <chrono>
@@ -34,11 +33,11 @@ using producer_epoch = tagged<struct fence_tag>;      ///< grows each time a pro
 using batch_number = tagged<struct batch_number_tag>; ///< a producer's own; 0: none before it
 using consumer_id = tagged<struct consumer_id_tag>;   ///< one subscription of one process of ours
 
-/// Of one producer in one partition: the batch with the highest number that was taken.
+/// The highest-numbered batch that a partition has taken from a producer.
 struct last_batch {
-  batch_number number;        ///< 0: none was
-  std::uint32_t messages = 0; ///< in it; 0: not known
-  bool is_known = true;       ///< false: the partition is out of service, and nobody can tell
+  batch_number number;        ///< 0: no batch was taken
+  std::uint32_t messages = 0; ///< in the batch; 0: not known
+  bool is_known = true;       ///< false: the partition is out of service
   friend bool operator==(const last_batch&, const last_batch&) = default;
   template <class Inspector>
   friend typename Inspector::result_type inspect(Inspector& f, last_batch& x) {
@@ -97,7 +96,7 @@ struct offset_range {
   }
 };
 
-/// The offset behind this one, and the range of this one alone.
+/// The next offset, and the range of one offset.
 [[nodiscard]] constexpr message_offset after(message_offset offset) { return {offset.value + 1}; }
 [[nodiscard]] constexpr offset_range just(message_offset offset) { return {offset, after(offset)}; }
 
@@ -108,8 +107,8 @@ struct index_range {
   friend auto operator<=>(const index_range&, const index_range&) = default;
 };
 
-/// What a producer holds once its message is committed.
-/// As text: `topic/partition/offset@epoch.index.hash`, the hash as 32 lower-case hex digits.
+/// The proof that a producer holds once its message is committed. As text:
+/// `topic/partition/offset@epoch.index.hash`, the hash as 32 lower-case hex digits.
 struct receipt {
   std::string topic;
   std::uint32_t partition = 0;
@@ -125,7 +124,7 @@ struct receipt {
 [[nodiscard]] std::string to_string(const receipt& value);
 /// `topic/number`: how a partition is named to people.
 [[nodiscard]] std::string partition_text(std::string_view topic, std::uint32_t number);
-/// `topic#number`: how the subject of an alarm names a partition. Programs compare it, so it stays.
+/// `topic#number`: a partition in an alarm's subject. Programs compare it, so it must not change.
 [[nodiscard]] std::string partition_name(std::string_view topic, std::uint32_t number);
 /// An alarm's subject as people read it: `orders/0, group billing`.
 [[nodiscard]] std::string subject_text(std::string subject);
@@ -134,8 +133,8 @@ struct receipt {
 /// A topic's, group's or producer's name: 1 to 128 of `a-z A-Z 0-9 . _ -`, not beginning with a
 /// dot.
 [[nodiscard]] bool is_valid_name(std::string_view name) noexcept;
-/// Which partition a key belongs to: FNV-1a, 64 bit, of the key's bytes, modulo the partitions.
-/// Clients in every language use this one, so that a key stays where it is.
+/// A key's partition: 64-bit FNV-1a of the key's bytes, modulo the partitions. Clients in every
+/// language use this function, so that a key keeps its partition.
 [[nodiscard]] std::uint32_t partition_of_key(std::string_view key,
                                              std::uint32_t partitions) noexcept;
 
@@ -156,8 +155,8 @@ public:
   friend bool operator==(const shared_bytes& a, const shared_bytes& b) {
     return a.view() == b.view();
   }
-  /// In messages: like a string, written without a copy, and read into a new one. As text: how many
-  /// they are.
+  /// In messages: like a string, written without a copy, and read into a new one. As text: the
+  /// size.
   template <class Inspector>
   friend typename Inspector::result_type inspect(Inspector& f, shared_bytes& x) {
     auto size = x.size();
@@ -169,7 +168,7 @@ public:
     } else if constexpr (requires { f.begin_sequence(size); }) {
       if (auto why = f.begin_sequence(size))
         return why;
-      // CAF asks for a pointer to what may be changed, and changes nothing when it writes.
+      // CAF asks for a non-const pointer, but changes nothing when it writes.
       if (auto why = f.apply_raw(size, const_cast<char*>(x.view_.data())))
         return why;
       return f.end_sequence();
