@@ -1,4 +1,4 @@
-// See amounts.hpp.
+// Parses spans of time, sizes and counts, and prints spans.
 #include "config/amounts.hpp"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ struct unit_names {
 
 constexpr std::uint64_t nanos_of_a_second = 1'000'000'000;
 
-/// From the largest one on.
+/// The largest unit first.
 constexpr std::array span_units{
     unit_names{7 * 24 * 3'600 * nanos_of_a_second, {"w", "week", "weeks"}},
     unit_names{24 * 3'600 * nanos_of_a_second, {"d", "day", "days"}},
@@ -32,7 +32,7 @@ constexpr std::array span_units{
     unit_names{1, {"ns"}},
 };
 
-/// Nanoseconds or bytes: what fits into a signed number, whatever is rounded on the way.
+/// The most nanoseconds or bytes: fits a signed number despite any rounding.
 constexpr double most_of_all = 9.2e18;
 
 bool is_figure(char c) { return c >= '0' && c <= '9'; }
@@ -50,7 +50,7 @@ void skip_spaces(std::string_view& rest) {
   rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
 }
 
-/// @returns whether there was one
+/// @returns whether there was a minus sign
 bool take_minus(std::string_view& rest) {
   const bool is_negative = rest.starts_with('-');
   if (is_negative || rest.starts_with('+'))
@@ -60,7 +60,7 @@ bool take_minus(std::string_view& rest) {
 
 struct number {
   std::uint64_t whole = 0;
-  double value = 0; ///< the same, with what follows the point
+  double value = 0; ///< the number with its fraction
   bool has_point = false, begins_with_zero = false, is_too_large = false;
 };
 
@@ -114,7 +114,7 @@ std::optional<number> take_number(std::string_view& rest) {
   made->has_point = true;
   const auto all = digits + "." + behind;
   const auto* const end = all.data() + all.size();
-  // All that the standard library can refuse here is a number beyond every bound of ours.
+  // The standard library can refuse here only a number beyond all our bounds.
   made->is_too_large |=
       std::from_chars(all.data(), end, made->value, std::chars_format::fixed).ec != std::errc{};
   return made;
@@ -128,7 +128,7 @@ std::string_view take_word(std::string_view& rest) {
   return word;
 }
 
-/// So many of a unit; none: more than `most`.
+/// `n` times a unit's factor; none: more than `most`.
 std::optional<std::uint64_t> times(const number& n, std::uint64_t factor, double most) {
   if (n.is_too_large || n.value * static_cast<double>(factor) > most)
     return std::nullopt;
@@ -138,7 +138,7 @@ std::optional<std::uint64_t> times(const number& n, std::uint64_t factor, double
              : n.whole * factor;
 }
 
-/// Where it stands in `span_units`; none: it is no unit. `M` could be a month as well.
+/// The unit's place in `span_units`; none: no unit. `M` is refused, because it could mean a month.
 std::optional<std::size_t> span_unit_of(std::string_view word) {
   const auto name = lower(word);
   if (name.empty() || word == "M")
@@ -149,7 +149,7 @@ std::optional<std::size_t> span_unit_of(std::string_view word) {
   return std::nullopt;
 }
 
-/// 0: it is none. A `B` may be left out: `k`, `Ki`.
+/// 0: the word is no unit. A `B` may be left out: `k`, `Ki`.
 std::uint64_t bytes_of_unit(std::string_view word) {
   auto name = lower(word);
   if (name.empty() || name == "b" || name == "byte" || name == "bytes")

@@ -21,9 +21,9 @@ struct written_span {
   std::chrono::nanoseconds value{};
   bool has_unit = false; ///< false: a bare number, read as seconds
 };
-/// `500ms`, `30s`, `5m` or `5min`, `2h`, `1d`, `1w`, these in words (`2 hours`), and several of
-/// them, the larger one first: `1h30m`. Spaces may stand between, `_` between digits, and `+`
-/// before all.
+/// `500ms`, `30s`, `5m` or `5min`, `2h`, `1d`, `1w`; units in words (`2 hours`); several units, the
+/// largest first (`1h30m`). Spaces may stand between parts, `_` between digits, and `+` at the
+/// start.
 [[nodiscard]] written_span parse_span(std::string_view text);
 /// For people, and as `parse_span` reads it: in the largest unit up to hours that is exact, such as
 /// `500ms`, `30s`, `5m`, `24h`.

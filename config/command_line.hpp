@@ -11,7 +11,7 @@
 
 namespace waybill {
 
-/// What somebody who starts a node wants of it.
+/// The action that the flags ask for.
 enum class wanted_action : std::uint8_t { run, help, help_all, version, dump_config };
 
 struct command_line {

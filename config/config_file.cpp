@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view blanks = " \t\r";
 constexpr const char* no_value = " has no value; for an empty text write \"\"";
 
-constexpr std::string_view no_break_space = "\xc2\xa0"; // what copying from a page leaves
+constexpr std::string_view no_break_space = "\xc2\xa0"; // left by copying from a web page
 
 std::string_view trim(std::string_view text) {
   while (true) {
@@ -33,7 +33,7 @@ std::string_view trim(std::string_view text) {
   }
 }
 
-/// A line as an error shows it: short, and without what a terminal would act upon.
+/// A line as an error shows it: short, and without control characters.
 std::string shortened(std::string_view line) {
   std::string text{line.substr(0, 80)};
   std::ranges::replace_if(
@@ -70,7 +70,7 @@ bool takes(const std::string& key, std::string_view text) {
   return known && !assign(*known, {std::string{text}, false}, ignored);
 }
 
-/// The quotes that word processors put in the place of those that count here.
+/// Recognises the quotes that word processors put in place of plain ones.
 bool begins_with_printed_quote(std::string_view text) {
   constexpr std::array quotes{"\xe2\x80\x9c", "\xe2\x80\x9d", "\xe2\x80\x9e", "\xe2\x80\x98",
                               "\xe2\x80\x99", "\xe2\x80\x9a", "\xc2\xab",     "\xc2\xbb"};
@@ -138,7 +138,8 @@ private:
     auto value = read_value(trim(line.substr(equals + 1)), group_ + "." + std::string{key});
     if (!value)
       return value.error();
-    // A path is bytes: one that a file has always named so must go on to name the same directory.
+    // A path is bytes, so it need not be UTF-8: an existing file must keep naming the same
+    // directory.
     if (!is_utf8(value->text) && group_ + "." + std::string{key} != "node.data-dir")
       return wrong(group_ + "." + std::string{key} +
                    " is not UTF-8: save the file as UTF-8, or convert it, as with `iconv -f "
@@ -214,7 +215,7 @@ private:
   std::string name_;
   std::size_t line_ = 0;
   std::string group_;
-  bool is_secret_ = false; ///< the line may have one
+  bool is_secret_ = false; ///< the line may hold a secret
   std::vector<assignment> found_;
 };
 

@@ -1,6 +1,6 @@
-// The small format of configuration files: `[group]`, `key = value`, `;` comments. It is the part
-// of CAF's own format that a node needs, read by us, for CAF's reader takes unknown keys and values
-// of a wrong type in silence.
+// The small format of configuration files: `[group]`, `key = value`, `;` comments. This is the part
+// of CAF's format that a node needs. We read it ourselves, because CAF's reader silently accepts
+// unknown keys and values of a wrong type.
 #pragma once
 
 #include "config/options.hpp"
@@ -13,7 +13,7 @@
 
 namespace waybill {
 
-/// One key that somebody set, not yet checked against the table of keys.
+/// One key that was set, not yet checked against the table of keys.
 struct assignment {
   std::string key; ///< with its group: `net.listen`
   written_value value;

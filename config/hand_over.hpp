@@ -1,11 +1,10 @@
-// How threads share the actors that have work, by default: as CAF's work sharing does, with one
-// queue for all, except that the first actor which a running one gives work is run next by the same
-// thread.
+// The default scheduler policy. Like CAF's work sharing, it has one queue for all threads. But the
+// first actor that a running actor gives work runs next on the same thread.
 //
-// A confirm is a relay of actors on threads that mostly sleep. With one queue alone each hand-over
-// wakes another thread, which finds the queue locked, sleeps again, and often comes too late: the
-// waker has taken the job itself. What that costs: docs/performance.md. An actor must not block its
-// thread (docs/extending.md): the one that it has just given work would wait with it.
+// A confirm is a relay of actors on threads that mostly sleep. With only the queue, each hand-over
+// wakes another thread, which finds the queue locked and sleeps again. Often the waker has taken
+// the job itself by then. The cost: docs/performance.md. An actor must not block its thread
+// (docs/extending.md), or the actor that it has just given work waits too.
 #pragma once
 
 #include <caf/policy/unprofiled.hpp>
@@ -23,7 +22,7 @@ namespace waybill {
 class hand_over : public caf::policy::unprofiled {
 public:
   using job = caf::resumable*;
-  /// So many hand-overs in a row, then what waits in the queue has its turn.
+  /// After this many hand-overs in a row, the queue has its turn.
   static constexpr unsigned in_a_row_max = 8;
 
   struct coordinator_data {
@@ -51,7 +50,7 @@ public:
       wake = all.asleep > 0;
     }
     if (wake)
-      all.awaited.notify_one(); // not under the lock, which the woken one needs at once
+      all.awaited.notify_one(); // not under the lock, which the woken thread needs at once
   }
 
   template <class Worker>
@@ -102,7 +101,7 @@ public:
   template <class Coordinator, class Visit>
   void foreach_central_resumable(Coordinator* self, Visit visit) {
     auto& all = d(self);
-    for (std::deque<job> left;; left.clear()) { // without the lock, for what ends may give work
+    for (std::deque<job> left;; left.clear()) { // unlocked, because an ending actor may give work
       {
         const std::lock_guard lock{all.lock};
         left.swap(all.queue);

@@ -1,5 +1,5 @@
 // The page of limits: for every bound its key, unit, range, what it bounds, and what happens at its
-// end. Whoever adds a member to a struct of `limits` adds its line here; a test counts them.
+// end. A new member of a struct of `limits` needs a line here; a test counts them.
 #include "config/limits.hpp"
 
 #include "config/amounts.hpp"
@@ -23,7 +23,7 @@ constexpr milliseconds minute{60'000};
 constexpr milliseconds hour{3'600'000};
 constexpr milliseconds day{24 * 3'600'000};
 
-/// A limit's key is made of the names in the code, so that one finds the other.
+/// A limit's key is made of the names in the code, so that either can be found from the other.
 template <auto Group, auto Member>
 auto& member_of(limits& all) {
   return all.*Group.*Member;

@@ -1,7 +1,7 @@
 // The page of limits: every bound of a node, with its default. Each is a key of the configuration
-// (`config/limits.cpp` names key, unit, range and what happens at the end of it); a test walks that
-// table and drives each one to its end (tests/node/limits_test.cpp). Nothing is dropped in silence.
-// Source: docs/design.md, 5.
+// (`config/limits.cpp` names key, unit, range and what happens at the limit). A test walks that
+// table and drives each limit to its end (tests/node/limits_test.cpp). Nothing is dropped in
+// silence. Source: docs/storage.md.
 #pragma once
 
 #include "config/link_limits.hpp"
@@ -40,15 +40,15 @@ struct storage_limits {
   std::uint64_t write_buffer_bytes = 16u << 20; ///< LevelDB's, per open generation
   std::uint64_t block_cache_bytes = 32u << 20;  ///< LevelDB's, for all
   std::uint64_t open_generations_max = 16;      ///< kept open for reading
-  std::uint64_t tables_bytes_max = 64u
-                                   << 20; ///< tables of contents of sealed generations in memory
+  /// Tables of contents of sealed generations in memory.
+  std::uint64_t tables_bytes_max = 64u << 20;
   std::uint64_t group_commit_bytes = 4u << 20;  ///< of one synced write
   std::uint64_t pending_bytes_max = 256u << 20; ///< waiting to be written; further: overloaded
-  std::uint64_t empty_below_percent = 10;       ///< a generation with less that is live is emptied
-  std::uint64_t disk_free_min = 1ull << 30;     ///< below it publishing is refused
-  std::uint64_t tail_bytes_max = 64u << 20;     ///< newest entries kept in memory, all partitions
-  milliseconds request_timeout{30'000};         ///< of one write or read
-  std::uint64_t history_bytes = 1u << 30;       ///< of journal, kept for traces when it is dead
+  std::uint64_t empty_below_percent = 10;   ///< a generation with a smaller live share is emptied
+  std::uint64_t disk_free_min = 1ull << 30; ///< below it publishing is refused
+  std::uint64_t tail_bytes_max = 64u << 20; ///< newest entries kept in memory, all partitions
+  milliseconds request_timeout{30'000};     ///< of one write or read
+  std::uint64_t history_bytes = 1u << 30;   ///< of dead journal, kept for traces
 };
 
 struct delivery_limits {
@@ -69,10 +69,13 @@ struct delivery_limits {
   std::uint64_t credit_messages_max = 100'000; ///< of one consumer
   std::uint64_t credit_bytes_max = 256u << 20;
   milliseconds lease_max{24 * 3'600'000};
-  milliseconds skipped_kept{24 * 3'600'000};  ///< what a seek skipped unread can come back so long
-  std::uint64_t skipped_ranges_max = 100'000; ///< of it, per group and partition; then refused
-  milliseconds stuck_after{600'000};          ///< nothing settled for so long: an alarm; 0: never
-  std::uint64_t dead_letters_alarm = 10;      ///< so many more than when somebody looked; 0: never
+  /// How long messages that a seek skipped unread can come back.
+  milliseconds skipped_kept{24 * 3'600'000};
+  /// Of skipped messages, per group and partition; beyond: refused.
+  std::uint64_t skipped_ranges_max = 100'000;
+  milliseconds stuck_after{600'000}; ///< nothing settled for so long: an alarm; 0: never
+  /// This many more than at the last look: an alarm; 0: never.
+  std::uint64_t dead_letters_alarm = 10;
 };
 
 struct producer_limits {
@@ -88,13 +91,14 @@ struct partition_limits {
   std::uint64_t waiting_max = 100'000;         ///< requests of one partition not yet committed
   std::uint64_t checkpoint_bytes = 64u << 20;  ///< log written since the last checkpoint
   milliseconds checkpoint_interval{10'000};
-  milliseconds retention_interval{60'000}; ///< from one look at what retention drops to the next
-  milliseconds audit_interval{600'000}; ///< from one audit without being asked to the next; 0: none
+  milliseconds retention_interval{60'000}; ///< between two retention checks
+  milliseconds audit_interval{600'000};    ///< between two automatic audits; 0: none
 };
 
 struct supervision_limits {
-  std::uint64_t restarts_max = 5;       ///< failures of a child within the next span; then
-  milliseconds restarts_within{60'000}; ///< the parent fails in its turn
+  /// Failures of a child in the next span; beyond: the parent fails.
+  std::uint64_t restarts_max = 5;
+  milliseconds restarts_within{60'000}; ///< the span in which failures are counted
   std::uint64_t restarts_alarm = 2;     ///< beyond so many of one part in that span: an alarm
 };
 
@@ -102,13 +106,13 @@ struct extension_limits {
   milliseconds interceptor_timeout{1'000}; ///< for one batch; then it is refused, to be repeated
   milliseconds redelivery_timeout{1'000};  ///< for one failed message; then by the group's policy
   milliseconds listener_timeout{5'000};    ///< of a listener, for one alarm or dead letter
-  std::uint64_t waiting_max = 1'000;       ///< that wait to be told to one listener
+  std::uint64_t waiting_max = 1'000;       ///< events that wait for one listener
 };
 
-/// Of each user on each node, unless the user's record has its own; 0: no limit.
+/// Per user and node, unless the user's record has its own limits; 0: no limit.
 struct user_limits {
   std::uint64_t connections_max = 0;
-  std::uint64_t partitions_max = 0;    ///< of the topics that it manages, in the whole cluster
+  std::uint64_t partitions_max = 0; ///< of the topics that the user manages, in the whole cluster
   std::uint64_t publish_bytes_max = 0; ///< a second
   std::uint64_t deliver_bytes_max = 0; ///< likewise
 };
@@ -134,11 +138,11 @@ using limit_member =
 
 /// Whether people are told before a limit bites.
 enum class limit_alarm : std::uint8_t {
-  near,     ///< something of the node fills: `limit-near`, at four fifths
-            ///< (actors/rules/alarms/near_limit)
-  each,     ///< every step towards it raises an alarm of its own
-  answered, ///< it concerns what one peer asks: that peer is answered, by error code
-  none,     ///< nothing is refused at its end: it says how the work is done
+  /// A resource of the node fills: `limit-near`, at four fifths (actors/rules/alarms/near_limit).
+  near,
+  each,     ///< every step towards the limit raises an alarm of its own
+  answered, ///< the limit bounds one peer's requests: that peer gets an error code
+  none,     ///< the limit refuses nothing: it says how the work is done
 };
 
 /// One line of the page of limits. The default is what `limits{}` holds.
@@ -160,7 +164,7 @@ struct limit_key {
 
 /// Every limit, group by group, in the order of the structs above.
 [[nodiscard]] std::span<const limit_key> limit_keys();
-/// One sentence for people: the alarm that comes before its end, or why there is none.
+/// One sentence for people: the alarm that comes before the limit, or why there is none.
 [[nodiscard]] std::string_view to_text(limit_alarm what);
 /// Null when there is no such limit.
 [[nodiscard]] const limit_key* find_limit(std::string_view key);

@@ -1,4 +1,4 @@
-// What a node's connections to the others may cost.
+// The limits of a node's connections to other nodes.
 #pragma once
 
 #include <chrono>
@@ -8,8 +8,8 @@ namespace waybill {
 
 struct link_limits {
   std::uint64_t connections_max = 256; ///< at node.actor-listen; further ones are closed
-  std::chrono::milliseconds greeting_timeout{
-      3'000};                                    ///< a connection that is no node's by then ends
+  /// A connection that has not proved to be a node's by then ends.
+  std::chrono::milliseconds greeting_timeout{3'000};
   std::uint64_t message_bytes_max = 64u << 20;   ///< of one message between two nodes
   std::uint64_t gathered_bytes_max = 128u << 20; ///< of one node's messages that are not whole yet
   std::uint64_t waiting_bytes_max = 512u << 20;  ///< to be sent to one node

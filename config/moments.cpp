@@ -1,4 +1,4 @@
-// See moments.hpp.
+// Parses dates and times, guesses the time behind a bare number, and prints times.
 #include "config/moments.hpp"
 
 #include <algorithm>
@@ -35,7 +35,7 @@ public:
     rest_.remove_prefix(digits);
     return value;
   }
-  /// What follows a point: milliseconds, of one to nine digits.
+  /// The one to nine digits after a point, as milliseconds.
   std::optional<int> fraction() {
     const auto digits = std::min(rest_.find_first_not_of("0123456789"), rest_.size());
     if (digits == 0 || digits > 9)
@@ -81,7 +81,7 @@ std::optional<clock_time> take_clock(text_eater& from) {
   return t;
 }
 
-/// `Z`, `UTC`, `+01:00` or `-05:30`: what to take off to come to UTC.
+/// `Z`, `UTC`, `+01:00` or `-05:30`: the span to subtract to get UTC.
 std::optional<std::chrono::minutes> take_offset(text_eater& from) {
   from.take(" ");
   if (from.take("Z") || from.take("UTC"))
@@ -127,7 +127,7 @@ std::string text_of(std::chrono::year_month_day day) {
   return text.data();
 }
 
-/// Eight digits: year, month and day, or the year last. What could be two days is no answer.
+/// Eight digits: year, month and day, or the year last. Ambiguous digits give no answer.
 std::string day_of_digits(std::string_view text) {
   constexpr int first_year = 1970, last_year = 2199;
   text_eater year_first{text};

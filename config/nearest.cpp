@@ -1,4 +1,4 @@
-// See nearest.hpp.
+// Finds the nearest known word by edit distance.
 #include "config/nearest.hpp"
 
 #include <algorithm>
@@ -27,7 +27,7 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 } // namespace
 
 std::string_view nearest(std::string_view word, const std::vector<std::string_view>& known) {
-  // A word is looked at no further than any known one reaches: whoever wrote it may be hostile.
+  // The word may be hostile, so it is cut to a length that no known word exceeds.
   word = word.substr(0, 64);
   const auto distance = [word](std::string_view each) { return edit_distance(word, each); };
   const auto best = std::ranges::min_element(known, {}, distance);

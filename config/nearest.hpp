@@ -1,4 +1,4 @@
-// "Did you mean …?": of words that are known the one that is written most like another.
+// "Did you mean …?": finds the known word that is spelled most like a given word.
 #pragma once
 
 #include <string_view>
@@ -6,7 +6,7 @@
 
 namespace waybill {
 
-/// Empty when none is nearly like it: what one has not meant helps nobody.
+/// Empty when no known word is close, because a far-fetched suggestion does not help.
 [[nodiscard]] std::string_view nearest(std::string_view word,
                                        const std::vector<std::string_view>& known);
 

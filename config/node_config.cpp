@@ -1,4 +1,4 @@
-// Puts defaults, file and flags together, checks them, and hands CAF what concerns it.
+// Puts defaults, file and flags together, checks them, and hands CAF its settings.
 #include "config/node_config.hpp"
 
 #include "actors/extension_board.hpp"
@@ -19,7 +19,7 @@ namespace {
 
 failure refused(std::string what) { return {ec::bad_argument, std::move(what)}; }
 
-/// A value as an error shows it: short, and without what a terminal would act upon.
+/// A value as an error shows it: short, and without control characters.
 std::string shown(const assignment& given) {
   if (may_be_secret(given.key))
     return "…";
@@ -40,15 +40,14 @@ failure unknown_key(const assignment& given) {
                  " (--help-all lists all keys)");
 }
 
-/// ` (waybilld.ini:4)`, or that nobody set it.
+/// ` (waybilld.ini:4)`, or ` (its default)`.
 template <class Places>
 std::string where(const Places& set_at, std::string_view key) {
   const auto found = set_at.find(key);
   return found == set_at.end() ? " (its default)" : " (" + found->second + ")";
 }
 
-// ---- Extensions
-// ---------------------------------------------------------------------------------------
+// ---- Extensions ---------------------------------------------------------------------------------
 
 template <class Factories>
 std::string names_of(const Factories& factories) {
@@ -77,7 +76,7 @@ std::optional<failure> look_for(std::string_view key, std::string_view what,
   return unknown(key, what, names_of(factories), name);
 }
 
-/// That a name is placed which the program has not registered; none: all are known.
+/// The failure for a placed name that the program has not registered; none: all are known.
 std::optional<failure> unknown_extension(const extension_set& known,
                                          const extension_places& placed) {
   for (const auto& name : placed.alarm_sinks)
@@ -244,7 +243,8 @@ result<void> node_config::apply(const std::vector<assignment>& from, node_settin
   return {};
 }
 
-/// What no key shows alone. Source: design, section 4 (single nodes, TLS and users).
+/// Checks the rules that span several keys: single nodes, TLS and users. Source:
+/// docs/replication.md.
 result<void> node_config::check(const node_settings& values, const places& set_at) {
   if (const auto conflict = find_conflict(values.bounds))
     return refused(conflict->detail + " Set: " + std::string{conflict->key} +
@@ -293,8 +293,8 @@ void node_config::hand_to_caf() {
     caf::put(content, caf::string_view{each.key.data(), each.key.size()}, std::move(value));
   }
   caf::put(content, "scheduler.policy", caf::atom_from_string(values_.scheduler.policy));
-  // CAF's own default has no bound: an actor that always has mail would keep its thread, and with
-  // it the one that it has given work.
+  // CAF's default has no bound. An actor that always has mail would keep its thread, and block the
+  // actor that it has given work.
   caf::put(content, "scheduler.max-throughput", messages_of_a_turn);
   caf::put(content, "scheduler.max-threads", static_cast<std::int64_t>(threads()));
   begin_middleman();

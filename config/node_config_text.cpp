@@ -1,4 +1,4 @@
-// What a node prints about its configuration: the help, the version, and the configuration itself.
+// A node's texts about its configuration: the help, the version, and the configuration itself.
 #include "config/node_config.hpp"
 
 #include "config/wrap.hpp"
@@ -67,11 +67,11 @@ lease = 1m
 
 namespace {
 
-/// What nearly every node is told; all else has its time.
+/// The keys that nearly every node needs; the rest can wait.
 constexpr std::array<std::string_view, 5> first_keys{"node.data-dir", "node.id", "net.listen",
                                                      "node.actor-listen", "coordinator.servers"};
 
-constexpr std::size_t flag_says_at = 23; ///< the column at which it is told what a flag does
+constexpr std::size_t flag_says_at = 23; ///< the column where a flag's description begins
 constexpr std::size_t key_says_at = 6;
 
 void append(std::string& to, std::initializer_list<std::string_view> pieces) {
@@ -97,7 +97,7 @@ void add_title(std::string& help) {
   append(help, {version_text(), ": ", parts.summary, "\n\nUsage: ", parts.usage, "\n\n"});
 }
 
-/// With its default, and what it is below.
+/// Adds a key with its default, and its description below.
 void add_key(std::string& help, const option& key) {
   const auto value = key.read(node_settings{});
   const auto* plain = std::get_if<std::string>(&value);

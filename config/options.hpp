@@ -1,5 +1,5 @@
-// Every key of a node's configuration in one table: the limits, and what else a node needs to know.
-// Files, flags, `--help`, `--dump-config` and the sample are all made from it, so they cannot
+// Every key of a node's configuration in one table: the limits, and all other settings. Files,
+// flags, `--help`, `--dump-config` and the sample are all made from this table, so they cannot
 // differ.
 #pragma once
 
@@ -31,7 +31,7 @@ struct listen_address {
 /// Nothing when the text is not HOST:PORT.
 [[nodiscard]] std::optional<listen_address> parse_listen_address(std::string_view text);
 
-/// All that a node is told, with the defaults.
+/// All of a node's settings, with the defaults.
 struct node_settings {
   struct {
     std::string id = "waybill-1"; ///< a valid name (`is_valid_name`), unique in its cluster
@@ -47,18 +47,18 @@ struct node_settings {
     milliseconds session_timeout{4'000};
     std::string root = "/waybill"; ///< below which the cluster's records lie
     std::string user, secret;      ///< digest authentication; both or none
-    std::string secret_file{};     ///< has `secret`
+    std::string secret_file{};     ///< a file that holds `secret`
   } coordinator;
   struct {
     listen_address listen;
     bool allow_insecure = false;
-    std::string tls = "required"; ///< of other machines; or `allowed`
+    std::string tls = "required"; ///< for other machines; or `allowed`
     std::string socket{};         ///< the path of a Unix socket; empty: there is none
   } net;
   struct {
-    std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: nothing is served so
-    bool is_asked_for = false; ///< it was set: then a port that is taken is an error
-    std::string hosts;         ///< names, with commas between
+    std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: no HTTP is served
+    bool is_asked_for = false;                  ///< `listen` was set, so a taken port is an error
+    std::string hosts;                          ///< names, with commas between
     std::optional<listen_address> probe_listen; ///< for probes and metrics alone; none: nowhere
   } http;
   struct {
@@ -74,7 +74,7 @@ struct node_settings {
   limits bounds;
   struct {
     std::string directory = "/etc/waybill/tls";
-    bool is_asked_for = false; ///< it was set: then a node on loopback reads it too
+    bool is_asked_for = false; ///< `directory` was set, so a node on loopback reads it too
     milliseconds expired_nodes_for = std::chrono::days{14};
   } tls;
 };
@@ -85,7 +85,7 @@ struct node_settings {
 /// A key's value, typed: a text, a switch, a count, a span of time, a factor.
 using setting_value = std::variant<std::string, bool, std::uint64_t, milliseconds, double>;
 
-/// A value as somebody wrote it.
+/// A value as it was written.
 struct written_value {
   std::string text;    ///< without its quotes, escapes resolved
   bool quoted = false; ///< then it can only be a text
@@ -98,7 +98,7 @@ struct option {
   std::string allowed;     ///< for people: `a whole number of bytes from 1024 to 16777216`
   std::string_view says;   ///< one sentence: what it is
   std::string_view at_end; ///< of a limit: one sentence of what happens there; empty for all others
-  std::string_view alarm;  ///< of a limit: the alarm ahead of that; empty for all others
+  std::string_view alarm;  ///< of a limit: the alarm that comes first; empty for all others
   std::function<setting_value(const node_settings&)> read;
   /// False when the value, though of the right type, is not allowed; nothing is changed then.
   std::function<bool(node_settings&, const setting_value&)> write;
@@ -115,14 +115,14 @@ struct option {
 [[nodiscard]] const std::vector<std::string_view>& option_groups();
 /// Null when there is no such key.
 [[nodiscard]] const option* find_option(std::string_view key);
-/// The known key that is written most like `key`; empty when none is nearly like it: what one has
-/// not meant helps nobody.
+/// The known key that is spelled most like `key`. Empty when none is close, because a far-fetched
+/// suggestion does not help.
 [[nodiscard]] std::string_view nearest_key(std::string_view key);
 /// The same for a group.
 [[nodiscard]] std::string_view nearest_group(std::string_view group);
 
-/// Whether the value of this key may be a secret, also where the key is mistyped: no error shows
-/// it.
+/// True if this key's value may be a secret, even if the key is mistyped. No error shows such a
+/// value.
 [[nodiscard]] bool may_be_secret(std::string_view key);
 
 /// As in a configuration file: texts in quotes, spans of time with their unit.

@@ -129,8 +129,7 @@ std::optional<listen_address> parse_listen_address(std::string_view text) {
     host = host.substr(1, host.size() - 2);
     return is_ipv6(host) ? std::optional{listen_address{std::move(host), *port}} : std::nullopt;
   }
-  // Digits and dots alone are an address, and then a whole one: some resolvers read 127.1 as
-  // 127.0.0.1.
+  // A host of only digits and dots must be a whole address: some resolvers read 127.1 as 127.0.0.1.
   const bool numeric = host.find_first_not_of("0123456789.") == std::string::npos;
   if (host == "*" || (numeric ? is_ipv4(host) : is_host_name(host)))
     return listen_address{std::move(host), *port};

@@ -1,4 +1,4 @@
-// See wrap.hpp.
+// Wraps paragraphs, tables of options and commands to the terminal's width.
 #include "config/wrap.hpp"
 
 #include <algorithm>
@@ -8,7 +8,7 @@ namespace waybill {
 
 namespace {
 
-constexpr std::size_t further_in = 4; ///< what goes on on another line
+constexpr std::size_t further_in = 4; ///< the extra indent of a continuation line
 
 std::string_view without_end(std::string_view text) {
   return text.substr(0, text.find_last_not_of(' ') + 1);
@@ -24,8 +24,8 @@ std::size_t second_column(std::string_view line) {
   return gap == std::string_view::npos ? 0 : line.find_first_not_of(' ', gap);
 }
 
-/// A line that is typed: the remark behind it goes below it, and what is still too long goes on
-/// behind a backslash.
+/// Wraps a command. A remark after it moves below, and a line that is still too long continues
+/// after a backslash.
 std::string typed(std::string_view line) {
   const auto begin = indentation(line);
   const std::string further(begin + further_in, ' ');
@@ -69,7 +69,7 @@ public:
   }
 
 private:
-  /// Of the line that is looked at, and goes on to the next.
+  /// Adds the text for the current line, and goes on to the next.
   void add(const std::string& text) {
     result_ += text;
     ++at_;
