@@ -1,4 +1,4 @@
-// What the two servers of a node, for clients and over HTTP, have in common where they listen.
+// The listening code that a node's two servers share: the one for clients and the one for HTTP.
 #pragma once
 
 #include "net/plain_words.hpp"
@@ -12,10 +12,10 @@
 
 namespace waybill {
 
-/// Events between two looks at the sockets. A peer that sends without a pause keeps its own events
-/// coming, and without this nothing else would ever be looked at.
+/// Events between two looks at the sockets. Without this bound, a peer that sends without a pause
+/// would starve all other sockets.
 constexpr kj::uint events_in_a_row = 100;
-constexpr auto accept_again = 100 * kj::MILLISECONDS; ///< after one that failed
+constexpr auto accept_again = 100 * kj::MILLISECONDS; ///< the pause after a failed accept
 
 /// @param key the setting that has the address
 [[nodiscard]] inline failure cannot_listen(std::string_view key, const std::string& address,

@@ -1,5 +1,4 @@
-// What KJ says of something that failed, as people say it: without the system call, and what that
-// was given.
+// Turns KJ's error texts into plain words, without the system call and its arguments.
 #pragma once
 
 #include <algorithm>

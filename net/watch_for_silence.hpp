@@ -1,5 +1,5 @@
-// What both ends of a client's connection ask of the kernel: to notice a peer that is gone without
-// a word, for its machine or the way to it may have failed.
+// Socket options for both ends of a client's connection. They let the kernel notice a peer that
+// vanished because its machine or network failed.
 #pragma once
 
 #include <kj/async-io.h>
@@ -19,7 +19,7 @@ inline void watch_for_silence(kj::AsyncIoStream& stream) {
     try {
       stream.setsockopt(level, option, &value, sizeof value);
     } catch (const kj::Exception&) {
-      // Not a TCP socket, or an old kernel: what the peer owes has time-outs of its own.
+      // Not a TCP socket, or an old kernel: calls to the peer have their own time-outs.
     }
   };
   set(SOL_SOCKET, SO_KEEPALIVE, 1);

@@ -32,7 +32,7 @@ admin_answer<void> read_done(wire::Done::Reader done) {
   }
 }
 
-/// The call has taken effect in an earlier attempt whose answer was lost.
+/// Turns `code` into success if an earlier attempt, whose answer was lost, has taken effect.
 admin_answer<void> forgive(admin_answer<void> a, bool was_asked, ec code) {
   if (was_asked && !a.value && a.value.error().code == code)
     return {result<void>{}, false};
@@ -127,8 +127,8 @@ void write_policy(wire::Policy::Builder to, const policy_change& from) {
     to.setOrdered(*from.ordered ? 1 : 0);
 }
 
-/// The contract reads zero and negative values as "leave as it is": asking for one is a mistake
-/// that would pass in silence.
+/// The contract reads zero and negative values as "unchanged", so such a mistake would pass in
+/// silence.
 void check_policy(const policy_change& change) {
   const auto refuse = [](const char* why) { throw client_error{{ec::bad_argument, why}}; };
   if (change.lease && change.lease->count() <= 0)
@@ -183,8 +183,7 @@ partition_books to_books(wire::PartitionBooks::Reader from) {
 
 namespace {
 
-/// The contract reads negative values as "leave as it is": asking for one is a mistake that would
-/// pass in silence.
+/// The contract reads negative values as "unchanged", so such a mistake would pass in silence.
 void check_retention(const retention_change& change) {
   if ((change.keep && change.keep->count() < 0) || (change.age && change.age->count() < 0) ||
       (change.bytes && *change.bytes > INT64_MAX))
@@ -223,7 +222,7 @@ void client::create_topic(const std::string& name, std::uint32_t partitions,
     if (e.code() != ec::topic_exists || !is_ours)
       throw;
     if (describe_topic(name).partitions.size() != partitions)
-      throw; // somebody else's
+      throw; // another client created the topic
   }
 }
 
@@ -352,7 +351,7 @@ void client::delete_group(const std::string& topic, const std::string& group) {
 
 namespace {
 
-/// Of one call: an audit that is broken off so often will be the next time as well.
+/// Restarts within one call. An audit that is broken off this often would be broken off again.
 constexpr int audits_begun_max = 5;
 
 struct audit_under_way {
@@ -361,7 +360,7 @@ struct audit_under_way {
 };
 using audit_news = std::variant<partition_books, audit_under_way>;
 
-/// @param number becomes the one to ask on with; 0: begin anew
+/// @param number becomes the number for the next question; 0: begin anew
 admin_answer<audit_news> read_audit(wire::AuditOutcome::Reader outcome, std::uint64_t& number) {
   switch (outcome.which()) {
   case wire::AuditOutcome::OK:
@@ -375,7 +374,7 @@ admin_answer<audit_news> read_audit(wire::AuditOutcome::Reader outcome, std::uin
   }
   case wire::AuditOutcome::ERROR:
     if (outcome.getError().getCode() == wire::ErrorCode::NOT_LEADER)
-      number = 0; // what was read is of no use any more
+      number = 0; // the audit's progress is lost
     return refusal<audit_news>(outcome.getError());
   }
   return strange<audit_news>();

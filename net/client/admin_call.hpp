@@ -1,5 +1,5 @@
-// One administrative call: waits for a session, asks, repeats in the next session if its answer was
-// lost, and is bounded by the call time-out in all.
+// One administrative call: waits for a session, asks, and repeats in the next session if the answer
+// was lost. The call time-out bounds the whole.
 #pragma once
 
 #include "net/client/core.hpp"
@@ -14,7 +14,7 @@
 
 namespace waybill::client_parts {
 
-/// What an answer says: a value, or why not, and whether to ask again.
+/// A node's answer: a value or a failure, and whether to ask again.
 template <class T>
 struct admin_answer {
   result<T> value;
@@ -24,8 +24,8 @@ struct admin_answer {
 template <class T>
 class admin_call final : public link_user, public std::enable_shared_from_this<admin_call<T>> {
 public:
-  /// Sends the request, and reads its answer. Runs on the loop, perhaps several times;
-  /// `was_asked`: an earlier answer was lost, so the call may have taken effect before.
+  /// Sends the request and reads its answer. Runs on the loop, perhaps several times. `was_asked`:
+  /// an earlier answer was lost, so the call may have taken effect already.
   using ask = std::function<kj::Promise<admin_answer<T>>(wire::Session::Client, bool was_asked)>;
 
   admin_call(std::shared_ptr<core> owner, const char* what, ask how)
@@ -130,7 +130,7 @@ private:
   void settle(result<T> outcome) {
     if (std::exchange(is_settled_, true))
       return;
-    const auto self = this->shared_from_this(); // the link lets go
+    const auto self = this->shared_from_this(); // the link drops its reference below
     if (auto* net = core_->net())
       net->remove(*this);
     promised_.set_value(std::move(outcome));
@@ -144,7 +144,7 @@ private:
   std::promise<result<T>> promised_;
   std::uint64_t asking_ = 0;
   bool was_asked_ = false;
-  bool is_refused_ = false; ///< `last_` is why: the node answered, and may be asked again
+  bool is_refused_ = false; ///< the node refused with `last_`, and may be asked again
   bool is_settled_ = false;
   failure last_{ec::none, {}};
 };
@@ -171,7 +171,7 @@ kj::Promise<admin_answer<T>> asked(Request&& request, Read read) {
   });
 }
 
-/// Makes the call that `how` asks. Blocks. @throws client_error
+/// Makes the call that `how` sends. Blocks. @throws client_error
 template <class T, class Ask>
 T call(const std::shared_ptr<core>& owner, const char* what, Ask how) {
   return std::make_shared<admin_call<T>>(owner, what, std::move(how))->run();

@@ -1,5 +1,5 @@
-// What a client's administration asks with and is answered: plain copies of the contract's structs
-// (net/waybill.capnp). Included by client.hpp, which has the calls.
+// The arguments and answers of a client's administrative calls: plain copies of the contract's
+// structs (net/waybill.capnp). Included by client.hpp, which has the calls.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -26,37 +26,39 @@ struct partition_info {
   log_position commit;
   std::uint32_t groups = 0;
   std::uint64_t held_messages = 0;
-  std::vector<std::string> in_sync;  ///< nodes whose replicas have all that is committed
-  std::vector<std::string> replicas; ///< nodes that should have one, the preferred leader first
+  std::vector<std::string> in_sync; ///< nodes whose replicas have every committed entry
+  /// Nodes that should have a replica, the preferred leader first.
+  std::vector<std::string> replicas;
   std::uint32_t min_in_sync = 1;
-  /// So old a message will be when the time comes that it waits for, the most of those that wait: a
-  /// shorter `retention_change::age` takes it before.
+  /// The highest age that a waiting message will have when it becomes due. A shorter
+  /// `retention_change::age` drops that message first.
   milliseconds longest_wait{};
-  /// It is led, and confirms nothing now: `detail` says which nodes it waits for, since when, and
-  /// what to do.
+  /// The partition has a leader but confirms nothing now. `detail` says which nodes it waits for,
+  /// since when, and what to do.
   bool waiting = false;
 };
 /// How long a topic's messages stay, beside "until every group has settled them"; 0: off. Absent:
-/// as it is, or off for a new topic.
+/// unchanged, or off for a new topic.
 struct retention_change {
-  std::optional<milliseconds> keep{}; ///< so long they stay although every group has settled them
-  std::optional<milliseconds> age{};  ///< after so long they go, read or not
-  std::optional<std::uint64_t>
-      bytes{}; ///< with so much published behind them, per partition, likewise
+  /// Messages stay this long, even if every group has settled them.
+  std::optional<milliseconds> keep{};
+  std::optional<milliseconds> age{}; ///< messages go after this long, read or not
+  /// Messages go, read or not, once their partition has this many newer bytes.
+  std::optional<std::uint64_t> bytes{};
 };
-/// Who keeps a new topic's messages, in a cluster.
+/// How a cluster replicates a new topic.
 struct replication_choice {
-  std::uint32_t replicas = 0;    ///< 0: as the cluster does: 3
-  std::uint32_t min_in_sync = 0; ///< with fewer of them nothing is confirmed; 0: 2
-  bool local = false; ///< confirmed when the leader alone has it: a failover can lose the
-                      ///< last moments
+  std::uint32_t replicas = 0;    ///< 0: the cluster's default, 3
+  std::uint32_t min_in_sync = 0; ///< with fewer replicas in sync nothing is confirmed; 0: 2
+  /// Confirm once the leader alone has a message: a failover can lose the last moments.
+  bool local = false;
   bool allow_single_replica = false; ///< else one replica is refused
 };
-/// What a group has before it, in all partitions that are led now.
+/// A group's backlog, over all partitions that have a leader now.
 struct group_backlog {
   std::string group;
-  std::uint64_t waiting = 0; ///< ready, and with nobody
-  /// About when the oldest message was published that is due and not settled; none: there is none.
+  std::uint64_t waiting = 0; ///< ready, and held by no consumer
+  /// Roughly when the oldest due, unsettled message was published; none: no such message.
   wall_time oldest{};
   std::uint64_t with_consumers = 0, delayed = 0;
   std::uint64_t dead = 0; ///< dead letters held
@@ -67,12 +69,12 @@ struct topic_info {
   std::uint64_t id = 0;
   wall_time created{};
   retention_change retention; ///< all present
-  bool local = false;         ///< confirmed when the leader alone has it
+  bool local = false;         ///< confirmed once the leader alone has a message
   std::vector<partition_info> partitions;
-  std::uint32_t replicas = 0; ///< that each partition should have; 0: an older topic's, not known
-  std::vector<group_backlog> backlog{}; ///< by name; of a node that is older than this: empty
+  std::uint32_t replicas = 0;           ///< wanted per partition; 0: not known, for an older topic
+  std::vector<group_backlog> backlog{}; ///< by name; empty from an older node
 };
-/// Absent: as it is, or the default.
+/// Absent: unchanged, or the default.
 struct policy_change {
   std::optional<milliseconds> lease, delay, delay_max;
   std::optional<std::uint32_t> attempts_max;
@@ -85,37 +87,37 @@ struct group_partition_info {
   message_offset start, floor;
   std::uint64_t ready = 0, leased = 0, delayed = 0, acked = 0, dead = 0;
   std::uint32_t consumers = 0, settled_ranges = 0;
-  std::uint64_t behind = 0;         ///< of `ready`: behind another of their key (an ordered group)
+  std::uint64_t behind = 0; ///< of `ready`: behind a message of the same key (an ordered group)
   std::uint64_t dropped_unread = 0; ///< by the topic's retention, ever
-  std::uint64_t dropped_seen = 0;   ///< of them: those that a person knows of
-  std::uint64_t skipped = 0;        ///< by seeks, unread, and back when the group seeks back
-  wall_time skipped_until{};        ///< the first of them no more from then on
+  std::uint64_t dropped_seen = 0;   ///< of `dropped_unread`: those that a person has seen
+  std::uint64_t skipped = 0; ///< skipped unread by seeks; they return if the group seeks back
+  wall_time skipped_until{}; ///< from then on the first skipped messages cannot return
 };
 struct group_info {
   std::string name;
   policy_change policy; ///< all present
   std::vector<group_partition_info> partitions;
 };
-/// A consumer, and what it has in hand.
+/// A consumer, and the messages that it holds.
 struct holding_consumer {
   std::string name;
-  std::uint64_t held = 0; ///< messages; without any the next three are 0
-  message_offset first;   ///< of them
-  wall_time since{};      ///< when it got the one that it has had longest
-  wall_time until{};      ///< when the first of its leases ends
-  wall_time settled{};    ///< when it last settled something; none: never
-  bool is_silent = false; ///< a lease of it ran out, and it has answered nothing since
+  std::uint64_t held = 0; ///< messages; if 0, the next three fields are 0
+  message_offset first;   ///< the first held message
+  wall_time since{};      ///< when the longest-held message was delivered
+  wall_time until{};      ///< when the first lease ends
+  wall_time settled{};    ///< when the consumer last settled a message; none: never
+  bool is_silent = false; ///< a lease ran out, and the consumer has not answered since
 };
 /// Why a group does not settle the messages of one partition.
 struct group_finding {
   std::uint32_t partition = 0;
-  std::string cause;          ///< stable: `Finding` of net/waybill.capnp; "nothing": it does
-  std::string says;           ///< sentences, with names and reasons as clients gave them
-  std::string command;        ///< of `waybill`, that helps or tells more; empty: none
-  std::uint64_t messages = 0; ///< that it is about
-  std::optional<message_offset> first;     ///< of them
+  std::string cause;   ///< stable: `Finding` of net/waybill.capnp; "nothing": the group does settle
+  std::string says;    ///< sentences, with names and reasons as clients gave them
+  std::string command; ///< a `waybill` command that helps or tells more; empty: none
+  std::uint64_t messages = 0;              ///< messages concerned
+  std::optional<message_offset> first;     ///< the first message concerned
   wall_time since{};                       ///< none: not known
-  std::vector<holding_consumer> consumers; ///< that it is about
+  std::vector<holding_consumer> consumers; ///< consumers concerned
 };
 /// Where a group goes on reading.
 struct seek_to {
@@ -123,30 +125,31 @@ struct seek_to {
   kind where = kind::earliest;
   message_offset offset{}; ///< for `offset`: of one partition
   wall_time at{};          ///< for `time`: the first message that the node took then or later
-  bool only_look = false;  ///< nothing changes: the answer says what would
-  bool for_good = false;   ///< what is skipped never comes back, nor what was skipped there before
+  bool only_look = false;  ///< changes nothing: the answer says what would change
+  bool for_good = false;   ///< skipped messages never come back, nor those skipped there before
 };
 struct sought {
   message_offset offset;
   std::uint64_t skipped = 0, reopened = 0; ///< messages
-  /// What is skipped comes back when the group seeks back until then; the clock's epoch: never.
+  /// Skipped messages come back if the group seeks back by this time; the clock's epoch: never.
   wall_time back_until{};
 };
-/// What is to go of one partition of a topic.
+/// The messages to purge from one partition.
 struct purge_choice {
-  std::string group{}; ///< of this group alone; empty: of all
-  /// What lies from this offset on stays. None: what is there now goes.
+  std::string group{}; ///< only this group's; empty: every group's
+  /// Messages from this offset on stay. None: all present messages go.
   std::optional<message_offset> before{};
-  bool only_look = false; ///< nothing changes: the answer says what would
+  bool only_look = false; ///< changes nothing: the answer says what would change
 };
 struct purged {
   struct part {
-    std::string group;          ///< empty: the topic has none, and they were nobody's
-    std::uint64_t messages = 0; ///< that it had not settled
-    std::uint64_t skipped = 0;  ///< that seeks had skipped, and that do not come back any more
-    std::uint64_t in_hand = 0;  ///< that stay, with consumers
+    std::string group;          ///< empty: the topic has no group
+    std::uint64_t messages = 0; ///< messages that the group had not settled
+    /// Messages that seeks had skipped, and that cannot come back any more.
+    std::uint64_t skipped = 0;
+    std::uint64_t in_hand = 0; ///< messages that stay, because consumers hold them
   };
-  message_offset before; ///< for a purge that is to take no more than this look has told of
+  message_offset before; ///< pass this to a purge that must take no more than this answer lists
   std::vector<part> groups;
 };
 struct dead_letter_info {
@@ -155,25 +158,25 @@ struct dead_letter_info {
   std::uint32_t attempts = 0;
   std::string why, reason, consumer;
   wall_time first_delivered{}, published{}, died{};
-  std::string key; ///< a node that is older than this tells it with the body alone
+  std::string key; ///< an older node sends the key only with the body
   std::vector<std::pair<std::string, std::string>> headers; ///< empty unless bodies are asked for
   std::string body;                                         ///< likewise
   std::uint32_t bytes = 0;                                  ///< of key, headers and body
-  /// On its way to another partition: "under-way", "in-doubt" (nobody knows whether it arrived, and
+  /// The state of a transfer to another partition: "under-way", "in-doubt" (arrival is unknown, and
   /// a person decides), or empty.
   std::string transfer;
   std::string transfer_to;  ///< `topic/partition`
-  std::string transfer_why; ///< in doubt: why
+  std::string transfer_why; ///< why the transfer is in doubt
 };
-/// A dead letter that stays one, and why.
+/// A dead letter that was left in place, and why.
 struct letter_left {
   message_offset offset;
   failure why;
 };
 struct redriven {
   std::uint32_t partition = 0;
-  std::vector<std::pair<message_offset, std::optional<message_offset>>>
-      moved; ///< old; new if redriven
+  /// The old offset, and the new one if redriven.
+  std::vector<std::pair<message_offset, std::optional<message_offset>>> moved;
   std::vector<letter_left> left;
 };
 /// Dead letters of one partition that went to another topic or partition.
@@ -186,8 +189,9 @@ struct transferred {
   std::vector<moved_letter> moved;
   std::vector<letter_left> left;
 };
-/// Which messages a term of the books counts: sums of hashes of their offsets, modulo 2^64
-/// (storage/model/tally.hpp). They add up as the counts do.
+/// For each term of the books, the sum of its offsets' hashes, modulo 2^64
+/// (storage/model/tally.hpp). The sums tell which messages a term counts, and add up as the counts
+/// do.
 struct group_sums {
   std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
                 purged = 0, for_others = 0, skipped = 0, reopened = 0, dropped_unread = 0;
@@ -196,7 +200,7 @@ struct group_books {
   std::string group;
   std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
                 purged = 0, for_others = 0;
-  std::uint64_t expired = 0;               ///< of all that ever became dead letters here
+  std::uint64_t expired = 0;               ///< of all dead letters ever made here
   std::uint64_t skipped = 0, reopened = 0; ///< by seeks; the latter beside `arrived`
   std::uint64_t dropped_unread = 0;        ///< by the topic's retention
   bool balances = false;
@@ -213,38 +217,38 @@ struct partition_books {
   message_offset next_offset;
   /// Epochs that have written, and each one's first offset; ascending, the newest 1,000 at most.
   std::vector<std::pair<std::uint64_t, message_offset>> epochs;
-  std::string not_compared; ///< of a follower's: why its groups' books were not held against its
-                            ///< leader's; empty: they were
+  /// For a follower: why its groups' books were not compared with the leader's; empty: they were.
+  std::string not_compared;
 };
 /// How far an audit has read a log.
 struct audit_progress {
   log_index next, last; ///< entries, ascending; `last` 0: not known yet
 };
 enum class verdict : std::uint8_t { in_log, dropped, different, unknown, lost };
-/// What one replica says of a receipt.
+/// One replica's verdict on a receipt.
 struct replica_verdict {
   std::string node;
   /// `in-log`, `dropped`, `different`, `unknown`, `behind`, `lost`, `unreachable`
   std::string says;
   std::string detail;
 };
-/// Found is what all replicas together say: what one of them contradicts is not `in_log`.
+/// The joint verdict of all replicas: a receipt that one replica contradicts is not `in_log`.
 struct verification {
   verdict found = verdict::unknown;
   std::string detail;
-  std::vector<replica_verdict> replicas; ///< the leader's first; empty: it has none now
+  std::vector<replica_verdict> replicas; ///< the leader's first; empty: no leader now
 };
-/// Something that happened to a message. What is not told is empty or 0.
+/// An event in a message's life. Unknown fields are empty or 0.
 struct trace_step {
   wall_time at{};
   std::string what;  ///< "received", "stored", "delivered", … : `StoryStep` of net/waybill.capnp
-  std::string group; ///< empty: it concerns the message as such
+  std::string group; ///< empty: the step concerns no single group
   std::string who;   ///< the producer, the node or the consumer
   std::uint32_t attempt = 0;
   std::string why, reason;
   wall_time until{};
-  std::string id;          ///< where it went or came from, `topic/partition/offset`
-  std::uint64_t entry = 0; ///< the index of the entry that tells it; 0: it is not written yet
+  std::string id;          ///< the message's destination or origin, `topic/partition/offset`
+  std::uint64_t entry = 0; ///< the index of the entry that records the step; 0: not written yet
   std::uint64_t epoch = 0; ///< of that entry
 };
 struct group_standing {
@@ -253,29 +257,29 @@ struct group_standing {
 };
 struct message_trace {
   message_offset offset;
-  bool is_there = false; ///< else its entry was dropped: it has steps and groups alone
+  bool is_there = false; ///< false: the entry was dropped, and only steps and groups are known
   log_position entry;
-  std::string producer;                  ///< empty: it came by a redrive
-  batch_number number;                   ///< the producer's, of the batch that it came in
-  std::uint32_t place = 0, messages = 0; ///< in that batch, of so many
+  std::string producer;                  ///< empty: the message came by a redrive
+  batch_number number;                   ///< the producer's number of the message's batch
+  std::uint32_t place = 0, messages = 0; ///< the place in that batch, and the batch's size
   std::uint32_t bytes = 0;               ///< of key, headers and body
   std::string key;
-  std::string came_from; ///< the dead letter that it was before
+  std::string came_from; ///< the dead letter that the message was made from
   std::vector<trace_step> steps;
   std::vector<group_standing> groups; ///< now
-  wall_time told_from{};              ///< nothing is told from before; none: all is
-  wall_time told_until{};             ///< the node had no time to read on; none: all was read
+  wall_time told_from{};  ///< earlier steps are missing; none: no earlier step is missing
+  wall_time told_until{}; ///< the node had no time to read further; none: it read everything
 };
 /// Messages with a key, the newest first.
 struct key_search {
   std::vector<message_offset> newest;
-  std::uint64_t others = 0; ///< older ones
-  log_index reached;        ///< the node had no time for entries before it; 0: it has seen all
-  wall_time told_from{};    ///< when that one was written
+  std::uint64_t others = 0; ///< older messages with the key
+  log_index reached;        ///< the node had no time for earlier entries; 0: it has seen all
+  wall_time told_from{};    ///< when the entry `reached` was written
 };
-/// Of the node's process; two of them with the same `started` tell what lies between them.
+/// Figures of the node's process. Two readings with the same `started` can be subtracted.
 struct node_stats {
-  std::uint64_t process = 0; ///< its id on its machine
+  std::uint64_t process = 0; ///< the process id on its machine
   std::string machine;       ///< Linux: the boot_id of that machine
   wall_time started{};
   std::chrono::microseconds cpu_user{0}, cpu_system{0};
@@ -286,68 +290,68 @@ struct node_stats {
 /// A node of the cluster.
 struct node_info {
   std::string name;
-  std::string clients; ///< HOST:PORT, where clients connect; empty: it is not in the cluster now
+  std::string clients; ///< HOST:PORT, where clients connect; empty: not in the cluster now
   std::string actors;  ///< HOST:PORT, where other nodes connect
   std::string rack;
   wall_time started{};
   bool reachable = false; ///< from the node that was asked
 };
-/// A leader that was made by force, and what is known to be lost.
+/// A forced leader, and what is known to be lost.
 struct forced_info {
-  std::uint64_t epoch = 0;      ///< that it leads
-  std::uint64_t last_index = 0; ///< where its log ended: all behind it is gone
-  log_position committed;       ///< the least that was committed before
-  bool has_committed = false;   ///< its log has that entry, and so all up to it
-  /// Behind its log's last message: what was confirmed from there on is gone.
+  std::uint64_t epoch = 0;      ///< the new leader's epoch
+  std::uint64_t last_index = 0; ///< the end of its log: all later entries are gone
+  log_position committed;       ///< at least this much was committed before
+  bool has_committed = false;   ///< its log has the entry `committed`, and so all earlier ones
+  /// The offset after the log's last message. Messages confirmed from there on are gone.
   std::uint64_t next_offset = 0;
 };
-/// Which copies that no node serves are to be taken in again, and how.
+/// Which unserved copies to adopt, and how.
 struct adoption_wish {
   bool dry_run = false;              ///< only tells what would be done
-  std::vector<std::string> topics{}; ///< these alone, by name or id; none: all
-  /// Other names for them: the name until now, or the id, and the new one.
+  std::vector<std::string> topics{}; ///< only these, by name or id; none: all
+  /// New names for topics: the old name or the id, and the new name.
   std::vector<std::pair<std::string, std::string>> names{};
-  std::uint32_t replicas = 0; ///< of each partition; 0: as many as it had
-  std::uint64_t shown = 0;    ///< do this `adoption_info::plan` alone; 0: whatever there is to do
+  std::uint32_t replicas = 0; ///< per partition; 0: as many as before
+  std::uint64_t shown = 0;    ///< carry out only this `adoption_info::plan`; 0: any plan
 };
 struct adopted_partition_info {
   std::uint32_t partition = 0;
-  std::string leader;                ///< its node; empty: none has a sound copy
+  std::string leader;                ///< the leader's node; empty: no node has a sound copy
   std::vector<std::string> replicas; ///< nodes, the leader's first
-  message_offset next_offset;        ///< behind the last message of that copy
+  message_offset next_offset;        ///< after the last message of the leader's copy
   std::uint32_t found = 0;           ///< sound copies
-  bool may_lack = false; ///< copies that were not found may have more that was confirmed
+  bool may_lack = false; ///< copies that were not found may have more confirmed messages
 };
 struct adopted_topic_info {
   std::uint64_t id = 0;
-  std::string was;       ///< its name until now; empty: nobody knows it
-  std::string name;      ///< from now on
-  std::string hindrance; ///< why it is not taken in; empty: it is, or would be
+  std::string was;       ///< the old name; empty: not known
+  std::string name;      ///< the new name
+  std::string hindrance; ///< why the topic is not adopted; empty: it is, or would be
   std::vector<adopted_partition_info> partitions;
-  bool was_deleted = false; ///< as some node remembers: what is left of it ends
+  bool was_deleted = false; ///< a node remembers the deletion: the topic's remains are ended
 };
 struct adoption_info {
   std::vector<adopted_topic_info> topics;
   std::vector<std::string> silent; ///< nodes that did not say which copies they have
-  std::uint64_t plan = 0;          ///< the number of all of this; 0: an older node
-  bool is_other = false;           ///< than the one that was shown: nothing was done
+  std::uint64_t plan = 0;          ///< identifies this plan; 0: an older node
+  bool is_other = false;           ///< the plan differs from the one shown: nothing was done
 };
 /// News of an alarm: that it was raised, or that it is over.
 struct alarm_info {
   std::string name;        ///< stable: `disk-full`, `limit-near`, …
-  std::string subject;     ///< what it is about: a partition, a group, a limit's key
+  std::string subject;     ///< a partition, a group, or a limit's key
   std::string level;       ///< `notice`, `warning`, `critical`
-  std::string detail;      ///< a sentence: what is so, or why it is over
+  std::string detail;      ///< a sentence: the condition, or why it is over
   std::string advice;      ///< a sentence: what to do
-  wall_time since{}, at{}; ///< when it was raised; when this was told
+  wall_time since{}, at{}; ///< when the alarm was raised; when this news was told
   bool raised = true;
 };
 struct alarm_list {
-  wall_time started{};               ///< the node's process, and the number of its last news:
-  std::uint64_t last = 0;            ///< for `alarms_after`
-  std::vector<alarm_info> raised;    ///< all that stand, the longest first
-  std::uint64_t unlisted = 0;        ///< that stand besides: the list is bounded
-  std::vector<alarm_info> changes{}; ///< since what was known, in order
+  wall_time started{};               ///< the start of the node's process, for `alarms_after`
+  std::uint64_t last = 0;            ///< the number of the node's last news, likewise
+  std::vector<alarm_info> raised;    ///< standing alarms, the oldest first
+  std::uint64_t unlisted = 0;        ///< further standing alarms: the list is bounded
+  std::vector<alarm_info> changes{}; ///< since the known list, in order
   std::uint64_t missed = 0;          ///< changes that the node does not remember any more
 };
 enum class memory_peak : std::uint8_t { keep, reset };

@@ -71,8 +71,8 @@ read_message read(format::Message::Reader from) {
   return m;
 }
 
-/// Opens the bytes in place if they are aligned, else in a copy, with a bound on what is read in
-/// all: many pointers to the same bytes do not make a small message large.
+/// Opens the bytes in place if they are aligned, else in a copy. Total reading is bounded, so that
+/// many pointers to the same bytes cannot make a small message large.
 template <class Read>
 auto read_flat(kj::ArrayPtr<const kj::byte> bytes, Read how)
     -> result<decltype(how(std::declval<capnp::MessageReader&>()))> {
@@ -99,7 +99,7 @@ auto read_flat(kj::ArrayPtr<const kj::byte> bytes, Read how)
   }
 }
 
-/// One of the two is set at most. A node takes no span that is longer.
+/// At most one of `absolute` and `span` is set. A node takes no span above `longest`.
 wall_time time_of(std::int64_t absolute, std::uint64_t span, wall_time published) {
   constexpr std::uint64_t longest = 1ull << 40;
   if (span == 0)
@@ -164,7 +164,7 @@ kj::Array<capnp::word> encode_batch(const std::vector<pending_message>& messages
   const auto timed = static_cast<unsigned>(
       std::ranges::count_if(messages, [](const auto& each) { return each.message.has_times(); }));
   if (timed > 0)
-    words -= (timed - 1) * words_of_tag; // one for all of them
+    words -= (timed - 1) * words_of_tag; // all times share one tag
   auto flat = kj::heapArray<capnp::word>(words);
   std::memset(flat.begin(), 0, words * word_bytes);
   capnp::FlatMessageBuilder builder{flat.slice(1, words)};

@@ -1,5 +1,5 @@
-// Batches: what a producer gathers and sends as one entry of the log, and how the bytes of
-// storage/format.capnp are written and read.
+// Batches: the messages that a producer gathers and sends as one entry of the log. Writes and reads
+// the bytes of storage/format.capnp.
 #pragma once
 
 #include "net/client/core.hpp"
@@ -22,8 +22,8 @@ struct pending_message {
   message_done done; ///< may be empty
 };
 
-/// One batch on its way. Filled under the producer's lock until it is sealed; from then on the
-/// loop's.
+/// One batch on its way. Callers fill it under the producer's lock; once sealed, it belongs to the
+/// loop.
 struct outgoing_batch {
   std::uint32_t partition = 0;
   std::vector<pending_message> messages;
@@ -34,20 +34,20 @@ struct outgoing_batch {
   steady_time accepted{};        ///< of its first message: the delivery time-out runs from here
   std::uint64_t round = 0;       ///< of `flush`
 
-  batch_number number; ///< given at the first send (or by the caller), and for ever
+  batch_number number; ///< given at the first send (or by the caller), and never changed
   batch_number previous;
   bool was_sent = false;
-  std::uint32_t sends = 0;     ///< all of them
-  std::uint32_t open_ends = 0; ///< sends that the node has not surely turned down: it may be taken
-  std::uint32_t attempts = 0;  ///< those that count, by the retry policy
-  std::uint64_t current_send = 0; ///< the one whose error counts; 0: none is under way
+  std::uint32_t sends = 0;        ///< all sends
+  std::uint32_t open_ends = 0;    ///< sends not surely refused: the batch may have been taken
+  std::uint32_t attempts = 0;     ///< sends that count under the retry policy
+  std::uint64_t current_send = 0; ///< the send whose error counts; 0: none is under way
   steady_time sent_at{};
   bool is_settled = false;
   failure last_error{ec::none, {}};
   kj::Array<const kj::byte> encoded; ///< from the first send on: a repeat has the same bytes
 };
 
-/// Key, headers and body together: what the node's `messageBytesMax` bounds.
+/// Bytes of key, headers and body together, which the node's `messageBytesMax` bounds.
 [[nodiscard]] std::size_t bytes_of(const outgoing_message& m);
 /// Words that `m` adds to a serialised batch, and those of an empty batch.
 [[nodiscard]] std::size_t words_of(const outgoing_message& m);
@@ -58,7 +58,7 @@ inline constexpr std::size_t empty_batch_words = 5;
                                                   std::size_t words);
 
 /// The bytes to send: the batch, compressed if that makes it smaller.
-/// @param with none: it goes plain
+/// @param with null: the batch goes plain
 [[nodiscard]] kj::Array<const kj::byte> pack_batch(kj::Array<capnp::word> batch,
                                                    batch_compressor* with);
 
@@ -69,10 +69,10 @@ struct read_message {
   std::string body;
   wall_time deliver_at{}, expires{}; ///< the times it came with; the clock's epoch: none
 };
-/// The messages at `positions` of a batch that may be compressed, each a copy. `published`: when
-/// the node took it, from where on the spans in it run.
-/// @errors `malformed_batch`: not a Batch, or a position that is none of it; `batch_too_large`: it
-/// would be larger, decompressed, than any that a node takes
+/// Copies of the messages at `positions` of a batch, which may be compressed. `published`: when the
+/// node took the batch; its spans count from then.
+/// @errors `malformed_batch`: not a Batch, or a position outside it; `batch_too_large`: once
+/// decompressed, larger than any batch that a node takes
 [[nodiscard]] result<std::vector<read_message>>
 read_batch(kj::ArrayPtr<const kj::byte> batch, const std::vector<std::uint32_t>& positions,
            wall_time published);

@@ -1,5 +1,4 @@
-// Messages looked at without consuming them: one look at one partition, and all of a topic put
-// together by time.
+// Browsing without consuming: one look at one partition, and a whole topic merged by time.
 #include "net/client/admin_call.hpp"
 #include "net/client/batch.hpp"
 #include "net/client/client_impl.hpp"
@@ -16,10 +15,10 @@ using namespace client_parts;
 
 namespace {
 
-/// Of messages that wait to be put in order, over all partitions, but for one of each.
+/// Bounds the messages that wait to be merged, over all partitions, beyond one per partition.
 constexpr std::uint64_t waiting_bytes_max = 16u << 20;
 constexpr std::uint64_t look_bytes_min = 16u << 10, look_bytes_max = 1u << 20;
-/// Between two looks for what is new; a topic of many partitions is asked less often.
+/// The pause between two looks for new messages; a topic of many partitions is asked less often.
 constexpr milliseconds pause_min{200}, pause_of_a_partition{5};
 constexpr message_offset beyond_all{std::numeric_limits<std::uint64_t>::max()};
 
@@ -73,7 +72,7 @@ result<void> read_chunk(wire::Chunk::Reader chunk, browsed_page& into) {
   return {};
 }
 
-/// Both ascend.
+/// @pre both lists ascend
 void mark_settled(std::vector<browsed_message>& messages,
                   capnp::List<wire::Range>::Reader settled) {
   auto range = settled.begin();
@@ -153,9 +152,9 @@ private:
   using clock = std::chrono::steady_clock;
   struct lane {
     std::uint32_t partition = 0;
-    browse_question next{};                ///< what is to be asked
-    std::optional<message_offset> until{}; ///< without `follow`: where it ends
-    std::optional<browse_gap> gap{};       ///< the last one, which may go on
+    browse_question next{};                ///< the next question
+    std::optional<message_offset> until{}; ///< without `follow`: the lane's end
+    std::optional<browse_gap> gap{};       ///< the last gap, which may go on
   };
 
   void find_partitions() {
@@ -190,7 +189,7 @@ private:
 
   [[nodiscard]] bool goes_on() const { return !what_.goes_on || what_.goes_on(); }
 
-  /// Asks until it is known what comes next. @returns whether to go on
+  /// Asks until the next message is known. @returns whether to go on
   bool fill(time_merge<browsed_message>& merge) {
     while (const auto lacking = merge.lacks()) {
       if (!goes_on())
@@ -208,7 +207,7 @@ private:
     return true;
   }
 
-  /// Until it is time to look for what is new. @returns whether to go on
+  /// Waits until the next look for new messages. @returns whether to go on
   [[nodiscard]] bool rest() const {
     while (clock::now() - looked_ < pause_) {
       if (!goes_on())
@@ -228,7 +227,7 @@ private:
     return page;
   }
 
-  /// One that goes on over several looks is told as one.
+  /// A gap that spans several looks is reported once.
   void tell_gap(lane& at, const std::optional<browse_gap>& next) {
     if (at.gap && next && at.gap->messages.end == next->messages.first) {
       at.gap->messages.end = next->messages.end;
@@ -239,8 +238,8 @@ private:
     at.gap = next;
   }
 
-  /// Goes back until there are enough, and has each partition begin there. Where there are fewer,
-  /// all begin with the earliest: then it is told what is gone.
+  /// Goes back until there are enough messages, and starts each partition there. With too few, all
+  /// partitions start at the earliest offset, so that gaps are reported.
   void find_newest() {
     time_merge<message_place> merge{lanes_.size(), time_order::newest_first};
     std::vector<message_offset> before(lanes_.size(), beyond_all);
@@ -277,7 +276,7 @@ private:
     }
     for (std::size_t lane = 0; lane < lanes_.size(); ++lane) {
       lanes_[lane].next.offset = begins[lane].value_or(*ends[lane]);
-      if (!what_.follow) // what has come meanwhile would be too much
+      if (!what_.follow) // newer messages would exceed the count
         lanes_[lane].until = ends[lane];
     }
   }
@@ -288,7 +287,7 @@ private:
   std::vector<lane> lanes_;
   std::uint32_t look_bytes_ = 0;
   milliseconds pause_{};
-  clock::time_point looked_{}; ///< for what is new
+  clock::time_point looked_{}; ///< the last look for new messages
 };
 
 } // namespace

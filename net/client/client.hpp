@@ -1,7 +1,7 @@
 // The client library: publish with confirms, consume with acknowledgement after the work,
 // administer. Needs KJ and OpenSSL only. Every object may be used from any thread; calls block
-// unless their name says otherwise. Source: docs/design.md, sections 7 and 8; the contract:
-// net/waybill.capnp.
+// unless their name says otherwise. Source: docs/clients.md, docs/publishing.md, docs/books.md; the
+// contract: net/waybill.capnp.
 #pragma once
 
 #include "net/client/administration.hpp"
@@ -29,12 +29,12 @@ namespace waybill {
 using std::chrono::milliseconds;
 using headers = std::vector<std::pair<std::string, std::string>>;
 
-/// What every call of the library throws.
+/// The exception that every call of the library throws.
 class client_error : public std::runtime_error {
 public:
   explicit client_error(failure why) : std::runtime_error{why.detail}, code_{why.code} {}
-  /// For programs: which kind of trouble it is, and `retry_can_help(code())` whether it may pass.
-  /// In a log it is a word: `to_string(code())`, or the code itself written to a stream.
+  /// The kind of error, for programs. `retry_can_help(code())` says whether a retry may succeed.
+  /// For a log, `to_string(code())` or writing the code to a stream gives a word.
   [[nodiscard]] ec code() const noexcept { return code_; }
 
 private:
@@ -47,12 +47,12 @@ struct outgoing_message {
   std::string body{};
   /// Overrides the key's choice. Must exist.
   std::optional<std::uint32_t> partition{};
-  /// Not delivered before: a time, or a span from the moment at which the node takes the message,
-  /// by the node's clock. One of the two at most.
+  /// The message is not delivered before this time, or before this delay has passed. The delay
+  /// starts when the node takes the message, by the node's clock. Set one of the two at most.
   std::optional<wall_time> deliver_at{};
   std::optional<milliseconds> delay{};
-  /// Not delivered from here on: every group that has not acknowledged it by then gets it as a dead
-  /// letter, `expired`. A time, or a span likewise.
+  /// The message is not delivered from this time on; a span counts as above. Every group that has
+  /// not acknowledged the message by then gets it as a dead letter, `expired`.
   std::optional<wall_time> expires{};
   std::optional<milliseconds> time_to_live{};
   [[nodiscard]] bool has_times() const { return deliver_at || delay || expires || time_to_live; }
@@ -73,8 +73,8 @@ public:
   using runtime_error::runtime_error;
 };
 
-/// Thrown by a handler of `consume` that knows that the work will never succeed: the message is a
-/// dead letter at once, with these words as its reason. See `consumer::bury`.
+/// Thrown by a handler of `consume` whose work can never succeed. The message becomes a dead letter
+/// at once, with the exception's text as its reason. See `consumer::bury`.
 class never_again : public std::runtime_error {
 public:
   using runtime_error::runtime_error;
@@ -84,12 +84,12 @@ struct retry_policy {
   std::uint32_t retries = 3; ///< after the first send
   milliseconds interval{1'000};
   milliseconds attempt_timeout{10'000};  ///< one send without an answer
-  milliseconds delivery_timeout{30'000}; ///< for all of it, looking for a server included
+  milliseconds delivery_timeout{30'000}; ///< for all sends, looking for a server included
 };
 
 enum class tls_use : std::uint8_t {
-  /// Wherever a CA or a certificate is named; to other machines wherever there is a secret; and
-  /// wherever the node insists on it.
+  /// TLS if a CA or a certificate is named, if a secret goes to another machine, or if the node
+  /// insists.
   automatic,
   always,
   never ///< for closed networks; no secret is sent to another machine then
@@ -101,21 +101,21 @@ struct client_options {
   std::string name = "waybill-client"; ///< for the node's logs
   milliseconds connect_timeout{5'000};
   milliseconds call_timeout{30'000}; ///< of administrative calls, looking for a server included
-  /// A file that gets this client's own side of the books: which messages it has receipts for, and
-  /// which it has acknowledged, as sums. `waybill audit --with FILE` compares it with the broker's.
-  /// An existing one is continued; while a client uses it another is refused, by FILE.lock. Repeats
-  /// of batches that a producer of this name had sent before do not count: they may be in it
-  /// already. Empty: none.
+  /// A file for this client's own books: sums of the messages that it has receipts for or has
+  /// acknowledged. `waybill audit --with FILE` compares the file with the broker's books. An
+  /// existing file is continued. FILE.lock keeps a second client out. Repeats of batches that a
+  /// producer of this name sent before are not counted, because the file may have them already.
+  /// Empty: no file.
   std::string ledger{};
   /// Lines for people: connections lost and found, messages given up. Default: stderr.
   std::function<void(const std::string&)> log{};
 
   // Files are read again for each connection, so that new ones need no restart.
-  /// Has the secret, in one line; not for everybody to read. Where no secret is given in any way,
-  /// `WAYBILL_SECRET_FILE` and `WAYBILL_USER` count.
+  /// A file with the secret on one line; must not be readable by everybody. If no secret is given
+  /// in any way, `WAYBILL_SECRET_FILE` and `WAYBILL_USER` apply.
   std::string secret_file{};
-  /// Who may have signed the nodes' certificates (PEM). Else the fingerprint in a URL,
-  /// `WAYBILL_CA`, /etc/waybill/tls/ca.crt, or the system's list: the first that is there.
+  /// The CAs that may have signed the nodes' certificates (PEM). If empty, the first that exists
+  /// of: the fingerprint in a URL, `WAYBILL_CA`, /etc/waybill/tls/ca.crt, the system's list.
   std::string ca_file{};
   std::string certificate_file{}, key_file{}; ///< of a user that logs in by its certificate (PEM)
   tls_use tls = tls_use::automatic;
@@ -126,30 +126,30 @@ enum class compression : std::uint8_t { none, zstd };
 struct producer_options {
   std::string name{}; ///< empty: random, for this object's life
   retry_policy retry{};
-  /// How long a batch waits for more messages. 0 with `batches_in_flight_max` 1: the first goes at
-  /// once, and what comes meanwhile goes together as soon as that is confirmed.
+  /// How long a batch waits for more messages. With 0 and `batches_in_flight_max` 1, the first
+  /// message goes at once. Later messages go together as soon as the first is confirmed.
   milliseconds linger{2};
   std::size_t batch_bytes_max = 256 * 1024; ///< before it is compressed
   std::uint32_t batch_messages_max = 1'000;
-  /// Whether batches are compressed: once, in the library's thread; the node stores and delivers
-  /// them as they are. One that would not get smaller goes plain, and so do all that the caller
-  /// numbers: another process, that repeats one, must send the same bytes, and another version of
-  /// zstd would make others.
+  /// Batches are compressed once, in the library's thread; the node stores and delivers them
+  /// unchanged. A batch that would not get smaller goes plain. So does a batch that the caller
+  /// numbers: another process must repeat the same bytes, and zstd's output varies by version.
   waybill::compression compression = compression::none;
   int compression_level = 3;             ///< of zstd: from 1, the fastest, to 19, the smallest
   std::size_t compress_from_bytes = 512; ///< batches of fewer bytes go plain
   std::size_t waiting_bytes_max = 64 * 1024 * 1024; ///< sends block beyond it
   std::uint32_t waiting_messages_max = 4'000;       ///< not yet confirmed; sends block beyond it
   std::uint32_t batches_in_flight_max = 8;          ///< per partition, in order
-  /// Called once for each message that is given up, with why; besides the error and the log line.
+  /// Called once, with the reason, for each message that is given up. The error and the log line
+  /// come as well.
   std::function<void(const outgoing_message&, const failure&)> alarm{};
 };
 
-/// How a message stands when its producer is closed.
+/// A message's state when its producer is closed.
 enum class send_state : std::uint8_t {
-  confirmed, ///< it has its receipt
-  not_sent,  ///< it never left this process
-  unknown    ///< it was sent and not answered: it may or may not be in the log
+  confirmed, ///< the message has its receipt
+  not_sent,  ///< the message never left this process
+  unknown    ///< sent and not answered: the message may or may not be in the log
 };
 struct leftover {
   outgoing_message message;
@@ -165,7 +165,7 @@ public:
   /// Returns when the message is safe. @throws unconfirmed_error after the last retry, or when the
   /// node refuses it for good
   receipt send(outgoing_message m);
-  /// A body alone. A template, so that a message in braces is never taken for a text.
+  /// Sends only a body. A template, so that a message in braces is never taken for a text.
   template <std::convertible_to<std::string> Text>
   receipt send(Text body) {
     return send(outgoing_message{.body = std::move(body)});
@@ -174,19 +174,19 @@ public:
   std::future<receipt> send_async(outgoing_message m);
   /// As `send_async`; `done` is called from the library's thread and must not block.
   void send_async(outgoing_message m, std::function<void(result<receipt>, outgoing_message)> done);
-  /// Messages of one batch under a number of the caller's own, for producers that resume: to one
-  /// partition, numbers grow. Blocks for room. `done` as above, with one receipt per message.
+  /// Sends one batch under the caller's own number, for producers that resume. Numbers must grow
+  /// within a partition. Blocks for room. `done` as above, with one receipt per message.
   void send_numbered(std::uint32_t partition, batch_number number,
                      std::vector<outgoing_message> batch,
                      std::function<void(result<std::vector<receipt>>)> done);
-  /// Per partition, the batch with the highest number that the node had when this producer was
-  /// opened; number 0: none. Of one that is out of service nothing is known: sends to it end with
+  /// Per partition, the highest-numbered batch that the node had when this producer was opened;
+  /// number 0: none. Nothing is known of a partition that is out of service: sends to it end with
   /// `partition_offline`.
   [[nodiscard]] std::vector<last_batch> last_batches() const;
   [[nodiscard]] std::uint32_t partitions() const;
-  /// Sends what lingers; returns when every message so far is confirmed or given up.
+  /// Sends lingering batches; returns when every message so far is confirmed or given up.
   void flush();
-  /// Takes no more, waits up to `patience` for confirms, and hands back what has none.
+  /// Takes no more messages, waits up to `patience` for confirms, and hands back the unconfirmed.
   std::vector<leftover> close(milliseconds patience);
 
   struct impl;
@@ -196,7 +196,7 @@ private:
   std::shared_ptr<impl> impl_;
 };
 
-/// A message that was delivered; a value, alive as long as one likes.
+/// A delivered message. It is a value, and may be kept for any time.
 class message {
 public:
   [[nodiscard]] const std::string& topic() const noexcept { return topic_; }
@@ -215,7 +215,7 @@ public:
   [[nodiscard]] const std::string& body() const noexcept { return body_; }
   [[nodiscard]] std::uint32_t attempt() const noexcept { return attempt_; } ///< 1: the first
   [[nodiscard]] wall_time published() const noexcept { return published_; }
-  /// The times that it was published with; the clock's epoch: none.
+  /// The times that the message was published with; the clock's epoch: none.
   [[nodiscard]] wall_time deliver_at() const noexcept { return deliver_at_; }
   [[nodiscard]] wall_time expires() const noexcept { return expires_; }
 
@@ -237,9 +237,10 @@ struct consume_options {
   std::uint32_t credit_messages = 1'000; ///< held unsettled at once
   std::size_t credit_bytes = 16 * 1024 * 1024;
   std::uint32_t threads = 1; ///< `consume` only: handlers at once
-  /// `consume` only: return after so long without a message, while every partition was there to
-  /// deliver. When no node was there for as long, or a partition had no leader for as long and for
-  /// the client's `call_timeout`, `consume` throws: whether messages wait is not known then.
+  /// `consume` only: return after this long without a message, while every partition could deliver.
+  /// `consume` throws when it cannot know whether messages wait. That happens when no node was
+  /// there for this long, or a partition had no leader for this long and for the client's
+  /// `call_timeout`.
   std::optional<milliseconds> idle_exit{};
   std::optional<std::uint64_t> messages_max{}; ///< `consume` only: return after so many
 };
@@ -257,28 +258,28 @@ public:
   /// The work is done. Pipelined: gathered, sent at once, not waited for.
   void ack(const message& m);
   /// Returns when the ack is committed: the group never sees the message again.
-  /// @throws client_error `lease_lost` when another consumer holds it by now
+  /// @throws client_error `lease_lost` when another consumer holds the message by now
   void ack_and_wait(const message& m);
   /// The work failed; no delay given: as the group's policy says.
   void nack(const message& m, const std::string& reason,
             std::optional<milliseconds> delay = std::nullopt);
   /// The work failed, and always will: the message is a dead letter at once, whatever attempts are
-  /// left. A node that is older than this takes it for a nack.
+  /// left. An older node treats this call as a nack.
   void bury(const message& m, const std::string& reason);
   void extend(const message& m, milliseconds lease = milliseconds{0});
-  /// Its lease is kept from now on, until it is settled.
+  /// Keeps the message's lease alive until the message is settled.
   void keep(const message& m);
-  /// Not worked on: somebody else gets it, no attempt is counted.
+  /// Returns a message that was not worked on: another consumer gets it, and no attempt is counted.
   void give_back(const message& m);
-  /// Whether no message has come for so long, while every partition was there to deliver, and none
-  /// is in hand that is kept. Does not wait: it asks the node meanwhile, so call it now and then.
-  /// @throws client_error `unreachable`, when no node was there for as long (three seconds at the
-  /// least); `partition_offline`, or what the node last answered, when a partition had no leader
-  /// for as long, and for the client's `call_timeout`
+  /// True if no message came for `span` while every partition could deliver, and no kept message is
+  /// in hand. Does not wait: the node is asked in the background, so call this now and then.
+  /// @throws client_error `unreachable` when no node was there for `span` (three seconds at least).
+  /// `partition_offline`, or the node's last answer, when a partition had no leader for `span` and
+  /// for the client's `call_timeout`
   [[nodiscard]] bool is_idle(milliseconds span);
   /// Returns when every ack so far is committed. @returns how many of all acks came too late
   std::uint64_t flush();
-  /// Commits what was acked, gives back what is held, ends.
+  /// Commits the acks, gives back held messages, and ends the subscription.
   void close();
 
   struct impl;
@@ -296,32 +297,33 @@ public:
   client(client&&) noexcept;
   ~client();
 
-  /// Returns when a node has opened the producer. While none can, it blocks: for
-  /// `retry.delivery_timeout` at the most, or the client's `call_timeout` if that is shorter.
+  /// Returns when a node has opened the producer. Blocks for at most the shorter of
+  /// `retry.delivery_timeout` and the client's `call_timeout`.
   /// @throws client_error, also when the topic does not exist
   waybill::producer producer(const std::string& topic, producer_options options = {});
   waybill::consumer subscribe(const std::string& topic, const std::string& group,
                               consume_options options = {});
-  /// Calls `handler` for each message: it returns: acknowledged; it throws: nack with the
-  /// exception's words, a dead letter at once for `never_again`, or given back for `not_worked_on`.
-  /// Blocks until `stop`, `idle_exit` or `messages_max`; what it returns from is committed.
-  /// @returns how many were acknowledged
+  /// Calls `handler` for each message. A return acknowledges the message; an exception nacks it
+  /// with the exception's text. `never_again` makes a dead letter at once, and `not_worked_on`
+  /// gives the message back. Blocks until `stop`, `idle_exit` or `messages_max`; the acks are
+  /// committed on return.
+  /// @returns how many messages were acknowledged
   std::uint64_t consume(const std::string& topic, const std::string& group,
                         std::function<void(const message&)> handler, consume_options options = {});
-  /// Ends every `consume` of this client, from any thread, and for good: one that begins later
-  /// returns at once. Takes a lock, so a signal handler must not call it: a thread that waits for
-  /// the signal does, as in examples/consumer.cpp.
+  /// Ends every `consume` of this client for good: a later `consume` returns at once. Any thread.
+  /// Takes a lock, so a signal handler must not call it. Use a thread that waits for the signal, as
+  /// in examples/consumer.cpp.
   void stop();
-  /// Once it returns, `client_options::ledger` has all that was confirmed or acknowledged before,
-  /// and lasts: it is written by itself too, but then nobody hears of a full disk but `log`.
+  /// On return, `client_options::ledger` durably holds all earlier confirms and acks. The file is
+  /// also written automatically, but then only `log` hears of a full disk.
   /// @throws client_error
   void save_ledger();
 
   void create_topic(const std::string& name, std::uint32_t partitions,
                     const retention_change& retention = {}, const replication_choice& kept = {});
   void set_topic(const std::string& name, const retention_change& change);
-  /// How many replicas each partition should have. Returns when it is recorded, and which nodes are
-  /// to have them; `describe_topic` tells how far that is.
+  /// Sets how many replicas each partition should have. Returns when the count and the chosen nodes
+  /// are recorded; `describe_topic` shows the progress.
   /// @param allow_single else one replica is refused in a cluster
   void set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single = false);
   std::vector<topic_info> list_topics();
@@ -330,19 +332,21 @@ public:
   std::vector<group_info> list_groups(const std::string& topic);
   void set_group(const std::string& topic, const std::string& group, const policy_change& change);
   void delete_group(const std::string& topic, const std::string& group);
-  /// A person knows what the topic's retention has dropped unread of this group.
+  /// Records that a person has seen which of the group's messages retention dropped unread.
   void saw_dropped(const std::string& topic, const std::string& group);
-  /// From there on the group reads one partition (again). What every group had settled may be gone,
-  /// and does not come again; what the seek skips unread does, for a day at the least, when the
-  /// group seeks back. A call that got no answer is repeated, and does the same once more.
+  /// Makes the group read one partition (again) from `target` on. Messages that every group had
+  /// settled may be gone, and do not come again. Messages that the seek skips unread come back if
+  /// the group seeks back, for at least a day. A call without an answer is repeated, and seeks
+  /// again.
   sought seek_group(const std::string& topic, const std::string& group, std::uint32_t partition,
                     const seek_to& target);
-  /// Of each partition the first reason that fits.
+  /// Why the group is stuck: for each partition, the first reason that fits.
   std::vector<group_finding> explain_group(const std::string& topic, const std::string& group);
-  /// Settles what waits in one partition, for good: all but what a consumer has in hand, and dead
-  /// letters.
+  /// Settles one partition's waiting messages for good, except those that a consumer holds, and
+  /// dead letters.
   purged purge_topic(const std::string& topic, std::uint32_t partition, const purge_choice& what);
-  /// All of one partition's from `from` on, in pages; `page` returns false to end early.
+  /// Lists one partition's dead letters from `from` on, in pages; `page` returns false to end
+  /// early.
   void list_dead_letters(const std::string& topic, const std::string& group,
                          std::uint32_t partition, message_offset from, bool with_bodies,
                          const std::function<bool(const dead_letter_info&)>& page);
@@ -350,72 +354,75 @@ public:
                                 std::uint32_t partition, std::span<const message_offset> offsets);
   redriven purge_dead_letters(const std::string& topic, const std::string& group,
                               std::uint32_t partition, std::span<const message_offset> offsets);
-  /// To `to_topic`, as messages for all of its groups; without a partition each by its key. Answers
-  /// when it is known what became of each. None is lost and none arrives twice; a call without an
-  /// answer goes on all the same, and is repeated: what it had moved by then is passed over, so
-  /// that where that went is in the messages' headers alone.
+  /// Moves dead letters to `to_topic`, as messages for all of its groups. Without `to_partition`,
+  /// each goes by its key. Returns when every letter's outcome is known. No letter is lost, and
+  /// none arrives twice. A call without an answer still runs, and is repeated. The repeat skips
+  /// letters that were moved already, so only the messages' headers tell where those went.
   transferred transfer_dead_letters(const std::string& topic, const std::string& group,
                                     std::uint32_t partition,
                                     std::span<const message_offset> offsets,
                                     const std::string& to_topic,
                                     std::optional<std::uint32_t> to_partition = {});
-  /// Gives up the transfers that these are in: all of their dead letters, the ones answered, are
-  /// ordinary ones again, whether or not they arrived.
+  /// Gives up the transfers that contain these offsets. All dead letters of those transfers become
+  /// ordinary dead letters again, whether or not they arrived. @returns their offsets
   std::vector<message_offset> release_dead_letters(const std::string& topic,
                                                    const std::string& group,
                                                    std::uint32_t partition,
                                                    std::span<const message_offset> offsets);
-  /// `node`: whose replica is read; empty: the leader's. Takes as long as it takes, and the call
-  /// time-out is for each sign of life: `told` hears then how far it is.
+  /// `node`: whose replica is read; empty: the leader's. An audit may take any time: the call
+  /// time-out applies to each sign of life, when `told` hears the progress.
   partition_books audit(const std::string& topic, std::uint32_t partition,
                         const std::string& node = {},
                         const std::function<void(const audit_progress&)>& told = {});
   verification verify(const receipt& r);
-  /// Many at once, in their order. Absent: the node could not tell, or refused: ask `verify` why.
+  /// Verifies many receipts, in their order. Absent: the node could not tell, or refused; `verify`
+  /// says why.
   std::vector<std::optional<verification>> verify_all(std::span<const receipt> all);
-  /// What happened to a message, as far as its partition's log still tells it.
-  /// @throws client_error `not_found`: there is none yet with that offset
+  /// A message's history, as far as its partition's log still has it.
+  /// @throws client_error `not_found`: no message has that offset yet
   message_trace trace(const std::string& topic, std::uint32_t partition, message_offset offset);
-  /// Messages that a partition's log still has, 1,000 at most. Which one a key is in:
-  /// `partition_of_key`. `before`: to go on where an answer had to end, its `reached`.
+  /// Messages with this key that a partition's log still has, 1,000 at most. `partition_of_key`
+  /// gives a key's partition. To continue an answer that had to end, pass its `reached` as
+  /// `before`.
   key_search find_messages(const std::string& topic, std::uint32_t partition,
                            const std::string& key, std::uint32_t most, log_index before = {});
-  /// Messages as the log has them, also those that every group has settled: without a group, a
-  /// lease, or anything that stays behind. `seen` gets them by the time at which they were
-  /// published, of all partitions together, and returns false to end early. Blocks. @returns how
-  /// many it got
+  /// Shows messages as the log has them, even those that every group has settled. Uses no group or
+  /// lease, and leaves no trace. `seen` gets the messages of all partitions in order of
+  /// publication, and returns false to end early. Blocks. @returns how many messages `seen` got
   std::uint64_t browse(const std::string& topic, const browse_options& what,
                        const std::function<bool(const browsed_message&)>& seen);
-  /// One bounded look at one partition, for who puts them together himself.
+  /// One bounded look at one partition, for callers that combine pages themselves.
   browsed_page browse_page(const std::string& topic, std::uint32_t partition,
                            const browse_question& what);
   std::vector<node_info> list_nodes();
-  /// From now on these nodes are to have the partition's replicas, the preferred leader first.
-  /// Returns when that is recorded; `describe_topic` tells how far it is. The same call again
-  /// hurries whoever has not heard of it.
+  /// Assigns the partition's replicas to these nodes, the preferred leader first. Returns when that
+  /// is recorded; `describe_topic` shows the progress. Repeating the call hurries nodes that have
+  /// not heard of the move.
   void move_partition(const std::string& topic, std::uint32_t partition,
                       const std::vector<std::string>& nodes);
-  /// Makes a replica the leader that is not in sync. What was confirmed and is not in its log is
-  /// lost. @throws client_error `not_allowed`: a leader is there, or the replica is in sync
+  /// Makes an out-of-sync replica the leader. Confirmed messages that its log lacks are lost.
+  /// @throws client_error `not_allowed`: the partition has a leader, or the replica is in sync
   forced_info force_leader(const std::string& topic, std::uint32_t partition,
                            const std::string& node);
-  /// Takes copies in again that no node serves, since the coordinator has lost its records of them.
-  /// Returns when it has records; they lead soon after.
+  /// Adopts copies that no node serves because the coordinator has lost their records. Returns when
+  /// the coordinator has records again; the copies lead soon after.
   adoption_info adopt_copies(const adoption_wish& wish);
-  /// All for an administrator; for anybody else that user alone.
+  /// An administrator gets all users; any other user gets only itself.
   user_list list_users();
-  /// These three return when the coordinator has the change; all nodes go by it within a second.
-  /// @throws client_error `not_allowed`: for administrators; or it would leave none
+  /// These three calls return when the coordinator has the change; all nodes apply it within a
+  /// second.
+  /// @throws client_error `not_allowed`: the caller is no administrator, or none would be left
   updated_user add_user(const std::string& name, const user_update& with);
   updated_user set_user(const std::string& name, const user_update& change);
   void remove_user(const std::string& name);
-  /// No node keeps or makes a link with one that is banned, or has a certificate with its name.
+  /// No node keeps or makes a link with a banned node, or with a peer whose certificate has that
+  /// name.
   void set_node_standing(const std::string& node, node_standing how);
   alarm_list alarms();
-  /// Waits for news behind `known`, `patience` at the most (and no longer than half of the call
-  /// time-out). After a restart of the node: all that is remembered, without waiting.
+  /// Waits for news after `known`, for at most `patience` and at most half of the call time-out.
+  /// After a restart of the node, returns all remembered news without waiting.
   alarm_list alarms_after(const alarm_list& known, milliseconds patience);
-  /// `reset`: for whoever asks later, the peak counts from this answer on.
+  /// `reset`: later answers count the peak from this answer on.
   node_stats stats(memory_peak peak = memory_peak::keep);
 
 private:

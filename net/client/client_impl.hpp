@@ -16,7 +16,7 @@ struct client::impl {
   std::shared_ptr<client_parts::lifeline> line;
   std::mutex mutex;
   std::set<std::shared_ptr<consumer::impl>> consuming; ///< under the mutex
-  bool is_stopped = false;                             ///< under the mutex; for ever
+  bool is_stopped = false;                             ///< under the mutex; never reset
 };
 
 } // namespace waybill

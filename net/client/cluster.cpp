@@ -1,4 +1,4 @@
-// What people ask of a cluster: its nodes, who has which partition, a leader by force.
+// Calls about a cluster: its nodes, the places of partitions, a forced leader.
 #include "net/client/admin_call.hpp"
 #include "net/client/client_impl.hpp"
 

@@ -13,14 +13,14 @@ using client_parts::steady_clock;
 
 namespace {
 
-/// One `consume`: what its threads share.
+/// The state that the threads of one `consume` share.
 class work {
 public:
   work(consumer::impl& from, const std::function<void(const message&)>& handler,
        const consume_options& options)
       : from_{from}, handler_{handler}, options_{options} {}
 
-  /// Of each thread. Ends when all have reason to.
+  /// Each thread's loop. Ends when the `consume` ends.
   void run() noexcept {
     try {
       if (options_.idle_exit)
@@ -47,7 +47,7 @@ public:
 
 private:
   static constexpr milliseconds look_up{1'000}; ///< how long a thread sleeps without a message
-  static constexpr milliseconds look_soon{10};  ///< while it hears whether that is silence
+  static constexpr milliseconds look_soon{10};  ///< the sleep while `is_idle` checks a silence
 
   [[nodiscard]] milliseconds patience() const {
     if (!options_.idle_exit)
@@ -122,7 +122,7 @@ std::uint64_t client::consume(const std::string& topic, const std::string& group
     if (impl_->is_stopped)
       from->interrupt();
   });
-  // Through the handle, which closes it whatever happens here.
+  // The handle closes the consumer whatever happens here.
   waybill::consumer handle{from};
   work shared{*from, handler, options};
   {
@@ -134,7 +134,7 @@ std::uint64_t client::consume(const std::string& topic, const std::string& group
   try {
     handle.close();
   } catch (const client_error&) {
-    shared.rethrow(); // it came first, and is why
+    shared.rethrow(); // the earlier error is the cause
     throw;
   }
   shared.rethrow();

@@ -106,7 +106,7 @@ std::optional<message> consumer::impl::pop(steady_time now) {
     auto first = queue_.pop();
     const auto age = now - first.renewed_at;
     if (lease_.count() > 0 && age >= lease_)
-      continue; // somebody else has it by now, or will: an ack would come too late
+      continue; // the lease is over: an ack would come too late
     last_message_ = popped_at_ = now;
     if (in_hand_.size() >= 2ull * options_.credit_messages) { // most were dropped unsettled
       in_hand_.clear();
@@ -121,7 +121,7 @@ std::optional<message> consumer::impl::pop(steady_time now) {
       order({.kind = settling::extend,
              .partition = first.content.partition(),
              .ranges = {just(first.content.offset())},
-             .reason = {}}); // whoever takes it has a whole lease, nearly
+             .reason = {}}); // the taker gets nearly a whole lease
     return std::move(first.content);
   }
   return std::nullopt;
@@ -143,7 +143,7 @@ std::optional<message> consumer::impl::next(milliseconds patience) {
     if (found || final_)
       break;
     ran_dry(last_taken_);
-    // Where something is unsettled, that may be all that the node gives: it is looked at again.
+    // Unsettled messages may have used up the credit, so the wait ends early to check again.
     const bool is_empty_handed = in_hand_.empty() && unsettled_.empty();
     const auto wakes =
         is_empty_handed ? until : std::min(until, last_taken_ + client_parts::credit_pace::span);
@@ -171,7 +171,7 @@ bool consumer::impl::is_interrupted() const {
 
 void consumer::impl::begin_work(const message& m) {
   const std::lock_guard lock{mutex_};
-  // Its lease may have run in the queue for a while: the keeper looks at it as if for half of one.
+  // The lease may have run in the queue for a while, so the keeper assumes that half is gone.
   worked_on_[{m.partition(), m.offset()}] = steady_clock::now() - lease_ / 2;
 }
 
@@ -193,10 +193,9 @@ std::uint64_t consumer::impl::committed() const {
   return committed_;
 }
 
-// ---- settling ---------------------------------------------------------------------------------
-// What the caller settles may be in the queue once more: after a lease that ran out in the caller's
-// hands, or after a new subscription. Settled is settled: it leaves the queue, and its lease is let
-// go.
+// ---- settling -----------------------------------------------------------------------------------
+// A settled message may be in the queue again, after its lease ran out or after a new subscription.
+// That copy leaves the queue, and its lease is let go.
 
 void consumer::impl::forget(const message& m) {
   if (const auto taken = in_hand_.find({m.partition(), m.offset()}); taken != in_hand_.end()) {
@@ -249,7 +248,7 @@ void consumer::impl::ack_and_wait(const message& m) {
     throw client_error{settled.error()};
 }
 
-/// To the loop; what is ordered without a subscription has no lease that it could change.
+/// Posts the order to the loop. Without a subscription there is no lease for an order to change.
 void consumer::impl::order(settle_order o) {
   core_->post([self = shared_from_this(), o = std::move(o)] { self->send_order(o); });
 }
@@ -304,7 +303,7 @@ void consumer::impl::wait_for_acks(std::unique_lock<std::mutex>& lock, steady_ti
                           "again")};
 }
 
-/// With the reason, if a partition waits for replicas.
+/// A time-out, with the reason if a partition waits for replicas.
 failure consumer::impl::late(const std::string& what) const {
   const auto reason = client_parts::why_it_waits(core_, topic_);
   return {ec::timed_out, what + (reason.empty() ? "" : ". " + reason)};

@@ -1,5 +1,5 @@
-// How much a consumer asks for at a time: see credit_pace.hpp. What it has not begun is with the
-// node, or goes back there, so that a second consumer finds work.
+// A consumer's credit, by the rules of credit_pace.hpp. Messages not yet begun stay at the node or
+// go back there, so that a second consumer finds work.
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
@@ -11,17 +11,17 @@ namespace waybill {
 
 using client_parts::credit_pace;
 
-/// Under the lock: somebody waits, and nothing is here.
+/// Under the lock: a caller waits, and the queue is empty.
 void consumer::impl::ran_dry(steady_time now) {
-  // An ack that is on its way counts for who is fast. Who is slow has its answer in a moment; if
-  // not, a partition waits for replicas, and must not keep the credit of others.
+  // Acks under way count for a fast consumer. A slow consumer gets their answers quickly, unless a
+  // partition waits for replicas. Such a partition must not keep the credit of other partitions.
   if (!dry_since_)
     dry_since_ = now;
   std::uint64_t unsettled = in_hand_.size();
   if (now - popped_at_ < credit_pace::span || now - *dry_since_ >= credit_pace::span)
     for (const auto& [round, acks] : unsettled_)
       unsettled += acks;
-  // Large messages use up the bytes first, of which each partition has its part.
+  // Large messages use up the byte credit first, which the partitions share.
   unsettled = std::max(unsettled, in_hand_bytes_ * pace_.asked() / options_.credit_bytes);
   if (is_telling_credit_ || !pace_.ran_dry(unsettled))
     return;
@@ -29,12 +29,12 @@ void consumer::impl::ran_dry(steady_time now) {
   core_->post([self = shared_from_this()] { self->send_credit(); });
 }
 
-/// One call at a time: what it does is seen before more is asked for.
+/// One call at a time, so that its effect is seen before more is asked for.
 void consumer::impl::tell_credit() {
   {
     const std::lock_guard lock{mutex_};
     if (std::exchange(is_telling_credit_, true))
-      return; // it looks again when it has its answer
+      return; // the call under way looks again after its answer
   }
   send_credit();
 }
@@ -42,7 +42,7 @@ void consumer::impl::tell_credit() {
 void consumer::impl::send_credit() {
   if (is_finished_ || !subscription_) {
     const std::lock_guard lock{mutex_};
-    is_telling_credit_ = false; // the next subscription begins with it
+    is_telling_credit_ = false; // the next subscription begins with the new credit
     return;
   }
   auto request = subscription_->setCreditRequest();
@@ -54,7 +54,7 @@ void consumer::impl::send_credit() {
   request.setBytes(options_.credit_bytes);
   const auto answered = [self = shared_from_this(), id = asked_] {
     if (id != self->asked_)
-      return; // of a subscription that is no more
+      return; // an ended subscription's answer
     {
       const std::lock_guard lock{self->mutex_};
       self->is_telling_credit_ = self->told_credit_ != self->pace_.asked();
@@ -67,7 +67,7 @@ void consumer::impl::send_credit() {
       request.send().then([answered](auto&&) { answered(); },
                           [self = shared_from_this(), answered, id = asked_](kj::Exception&& e) {
                             if (client_parts::is_disconnect(e) || id != self->asked_)
-                              return; // the next subscription begins with it
+                              return; // the next subscription begins with the new credit
                             self->core_->log("the node gives no more credit for '" + self->topic_ +
                                              "': " + client_parts::to_failure(e).detail);
                             {
@@ -78,7 +78,7 @@ void consumer::impl::send_credit() {
                           }));
 }
 
-/// What waits for a worker that is busy for long goes back, the last first.
+/// Gives back messages that wait for a long-busy worker, the newest first.
 void consumer::impl::look_at_pace(steady_time now) {
   std::map<std::uint32_t, std::vector<offset_range>> back;
   credit_pace::advice what;

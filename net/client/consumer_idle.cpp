@@ -1,6 +1,6 @@
-// When a consumer may say that nothing came: everybody who could have delivered something was there
-// for so long. The node is asked for that at the begin of a silence and at its end; a partition
-// that has another leader by then may have messages that nobody could deliver before.
+// Decides when a consumer is idle: every partition's leader was there during the whole silence. The
+// node is asked at the start and at the end of a silence. A partition with a new leader may have
+// messages that could not be delivered before.
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
@@ -20,7 +20,7 @@ constexpr milliseconds ask_again_after{1'000};
 /// No partition has so many messages: its leader says so at once.
 constexpr auto no_offset = std::numeric_limits<std::uint64_t>::max();
 
-/// A node that is started again is back by then.
+/// A restarted node is back within this time.
 constexpr milliseconds patience_when_alone{3'000};
 
 } // namespace
@@ -85,8 +85,8 @@ void consumer::impl::ask_leaders() {
       }));
 }
 
-/// A partition that is out of service until a person has acted is none to wait for. What its leader
-/// would be asked says whether it is that.
+/// A partition that is out of service until a person acts is not waited for. A question for its
+/// leader reveals that state.
 void consumer::impl::leaders_told(steady_time asked, wire::TopicOutcome::Reader outcome) {
   auto* net = over();
   if (outcome.which() != wire::TopicOutcome::OK || !net)
@@ -123,7 +123,7 @@ void consumer::impl::leaders_told(steady_time asked, wire::TopicOutcome::Reader 
               }));
 }
 
-/// `missing`: empty: none is.
+/// @param missing empty: no leader is missing
 void consumer::impl::leaders_known(steady_time asked, std::vector<std::uint64_t> epochs,
                                    const std::string& missing) {
   const std::lock_guard lock{mutex_};

@@ -1,12 +1,12 @@
 // A consumer's inside: a queue that the loop fills and callers empty, and the settling that callers
 // gather and the loop sends.
 //
-// What keeps a message from being lost: it leaves the node's hands only by an ack that the node has
-// committed, so whatever goes wrong here ends in its being delivered again. What waits in the queue
-// has its lease kept alive while somebody takes messages, and is given back (uncounted) when nobody
-// does: a slow consumer must not turn what it never looked at into dead letters. With a session all
-// its leases end: the queue is emptied, and acks for what was held go to the next subscription,
-// which says whether they came too late. With a partition's leader those of the partition end.
+// No message is lost: the node releases a message only for a committed ack, so any failure here
+// ends in a redelivery. Queued messages keep their leases while callers take messages, and are
+// otherwise given back uncounted. So a slow consumer does not turn unseen messages into dead
+// letters. All leases end with their session, and the queue is emptied. Acks for held messages then
+// go to the next subscription, which says whether they came too late. A partition's leases also end
+// with its leader.
 #pragma once
 
 #include "net/client/batch.hpp"
@@ -29,7 +29,7 @@ namespace waybill {
 
 inline constexpr std::size_t ranges_of_a_call = 10'000; ///< the contract's bound
 
-/// The one who makes messages.
+/// Constructs messages, whose fields are private.
 struct consumer_impl {
   static message make(const std::string& topic, std::uint32_t partition, message_offset offset,
                       client_parts::read_message&& content, std::uint32_t attempt,
@@ -42,8 +42,8 @@ struct consumer::impl final : client_parts::link_user, std::enable_shared_from_t
 
   impl(std::shared_ptr<client_parts::core> owner, std::shared_ptr<client_parts::lifeline> line,
        std::string topic_name, std::string group_name, consume_options chosen);
-  /// Blocks until the node has taken the subscription, or whoever hears of it by `begun` has
-  /// interrupted it. @throws client_error
+  /// Blocks until the node has taken the subscription, or the receiver of `begun` has interrupted
+  /// it. @throws client_error
   static std::shared_ptr<impl> open(std::shared_ptr<client_parts::core> owner,
                                     std::shared_ptr<client_parts::lifeline> line,
                                     const std::string& topic, const std::string& group,
@@ -61,8 +61,8 @@ struct consumer::impl final : client_parts::link_user, std::enable_shared_from_t
   std::uint64_t flush();
   void close();
   void say(const std::string& line) const { core_->log(line); }
-  /// For `consume`: `next` returns at once from now on; a message's lease is kept while it is
-  /// worked on; since when nothing came, while there was a subscription.
+  /// For `consume`. After `interrupt`, `next` returns at once. A message keeps its lease between
+  /// `begin_work` and `end_work`. `idle_since`: the start of the silence under a subscription.
   void interrupt();
   [[nodiscard]] bool is_interrupted() const;
   void begin_work(const message& m);
@@ -86,7 +86,7 @@ private:
     void session_down(const failure& why) override;
     void refused(const failure& why) override;
     std::weak_ptr<impl> owner;
-    client_parts::link& net; ///< there for as long as this is its user
+    client_parts::link& net; ///< lives as long as this way is its user
     const std::string address;
     const std::uint64_t topic_id;
   };
@@ -117,7 +117,7 @@ private:
   std::optional<message> pop(steady_time now);
   void add_ack(const message& m, std::shared_ptr<std::promise<result<void>>> answer);
   void order(settle_order o);
-  void forget(const message& m); ///< locked by its caller
+  void forget(const message& m); ///< the caller holds the lock
   void wait_for_acks(std::unique_lock<std::mutex>& lock, steady_time until);
   [[nodiscard]] failure late(const std::string& what) const;
 
@@ -191,11 +191,12 @@ private:
   client_parts::credit_pace pace_;
   bool is_telling_credit_ = false; ///< a call is due, or under way
   std::uint32_t told_credit_ = 0;
-  std::map<place, std::size_t> in_hand_; ///< taken and not settled, by what callers say; bytes
+  /// Bytes of each message that callers have taken and not settled.
+  std::map<place, std::size_t> in_hand_;
   std::uint64_t in_hand_bytes_ = 0;
   std::uint64_t taken_ = 0; ///< since `pace_` was last asked
   steady_time popped_at_{};
-  std::optional<steady_time> dry_since_;                 ///< somebody waits, and nothing has come
+  std::optional<steady_time> dry_since_;                 ///< a caller waits, and nothing has come
   std::map<std::uint32_t, std::deque<ack_bundle>> acks_; ///< to be sent, by partition
   bool acks_posted_ = false;
   std::uint64_t round_ = 0;
@@ -204,18 +205,18 @@ private:
   std::uint64_t lost_ = 0;
   std::uint32_t takers_ = 0;   ///< callers within `next`
   steady_time last_taken_{};   ///< when `next` was last called
-  steady_time last_message_{}; ///< when it last had one
+  steady_time last_message_{}; ///< when `next` last had a message
   std::optional<steady_time> subscribed_at_;
-  steady_time gone_at_{};                  ///< without a subscription: since when
-  failure gone_why_{ec::none, {}};         ///< and why, as far as that is known
+  steady_time gone_at_{};                  ///< since when there is no subscription
+  failure gone_why_{ec::none, {}};         ///< why, if known
   std::optional<steady_time> alone_since_; ///< no node at all is there
-  bool is_given_up_ = false;               ///< its caller was told so, and waits for nothing more
-  struct {                                 ///< what `is_idle` has heard of the partitions' leaders
+  bool is_given_up_ = false;               ///< the caller was told so, and waits for nothing more
+  struct {                                 ///< the partitions' leaders, as `is_idle` knows them
     bool is_asking = false;
     steady_time asked{};                 ///< the last question that was answered
-    std::optional<steady_time> complete; ///< since then all are there, and the same ones
-    std::optional<steady_time> lacking;  ///< since then one is not
-    std::string missing;                 ///< which, and why
+    std::optional<steady_time> complete; ///< since then all leaders are there, unchanged
+    std::optional<steady_time> lacking;  ///< since then a leader is missing
+    std::string missing;                 ///< which leader, and why
     std::vector<std::uint64_t> epochs;   ///< of the leaders
   } leaders_;
   std::uint64_t generation_ = 0; ///< of subscriptions
@@ -232,13 +233,13 @@ private:
   std::optional<wire::Subscription::Client> subscription_;
   std::uint32_t partitions_ = 0;    ///< of the topic
   bool is_asking_ = false;          ///< `subscribe` is not answered yet
-  std::vector<settle_order> early_; ///< for what was delivered before that answer
+  std::vector<settle_order> early_; ///< orders for messages delivered before that answer
   std::uint64_t session_ = 0;
   std::uint64_t asked_ = 0;
   std::multimap<std::uint32_t, steady_time> acking_; ///< calls by partition, and since when
-  bool acks_stall_ = false; ///< this session's connection is gone, the word of it is not here yet
+  bool acks_stall_ = false; ///< this session's connection is gone, but the link has not said so yet
   std::optional<steady_time> acks_at_;
-  std::optional<steady_time> acks_late_at_; ///< those without an answer stop no others then
+  std::optional<steady_time> acks_late_at_; ///< from then on, unanswered acks hold up no other acks
   std::optional<steady_time> subscribe_at_;
   std::optional<steady_time> keep_at_;
   std::optional<steady_time> looks_at_pace_at_;

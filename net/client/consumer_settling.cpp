@@ -1,5 +1,5 @@
-// The loop's half of a consumer: acks sent in few large calls and pipelined, other settling as it
-// comes, and the leases of what waits or is worked on.
+// The loop's half of a consumer: sends acks in few large pipelined calls, and other settling at
+// once. Keeps the leases of queued messages and of those being worked on.
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
@@ -15,13 +15,13 @@ using client_parts::steady_clock;
 namespace {
 
 constexpr std::size_t ack_calls_max = 4; ///< without an answer
-/// A partition that waits for replicas answers no ack: its calls count for so long, and then those
-/// of others go on.
+/// A partition that waits for replicas answers no ack. Its calls count only this long, so that
+/// other partitions' acks go on.
 constexpr milliseconds ack_patience{500};
 constexpr std::uint32_t tries_max = 5; ///< of a call that the node answers with a fault
 constexpr milliseconds again_after{100};
-constexpr std::size_t early_max =
-    10'000; ///< orders before there is a subscription; then: the lease
+/// Orders kept until there is a subscription; beyond that, leases run out.
+constexpr std::size_t early_max = 10'000;
 constexpr milliseconds keep_interval_min{10};
 
 failure too_late() {
@@ -63,8 +63,9 @@ std::vector<offset_range> lost_of(wire::SettleOutcome::Ok::Reader ok) {
 std::optional<std::pair<std::uint32_t, consumer::impl::ack_bundle>> consumer::impl::take_bundle() {
   const std::lock_guard lock{mutex_};
   acks_posted_ = false;
-  // Each call costs the node a record and a share of a sync: a few acks go on gathering while a
-  // call of their partition is under way; so many that the node may be waiting for room do not.
+  // Each call costs the node a record and a share of a sync. So a few acks keep gathering while
+  // their partition has a call under way. Many acks go at once, because the node may be waiting for
+  // room.
   const auto many = pace_.asked() / 8;
   const auto first = std::ranges::find_if(acks_, [&](const auto& each) {
     const auto calls = acking_.count(each.first);
@@ -128,7 +129,7 @@ void consumer::impl::send_bundle(std::uint32_t partition, ack_bundle bundle) {
         if (is_gone && session == self->session_)
           self->acks_stall_ = true; // until the next session
         self->ack_again(partition, std::move(*shared), !is_gone);
-        self->send_acks(); // those that waited for this call
+        self->send_acks(); // acks that waited for this call
       }));
 }
 
@@ -154,7 +155,7 @@ void consumer::impl::ack_answered(std::uint32_t partition, ack_bundle& bundle,
     settle_acks(bundle, bundle.ranges, refusal.why);
 }
 
-/// In this client's own books, if it keeps any. Both are merged.
+/// Enters the acks in this client's own books, if it keeps any. Both lists are merged.
 void consumer::impl::note_committed(std::uint32_t partition, const std::vector<offset_range>& acked,
                                     const std::vector<offset_range>& lost) {
   auto* const books = core_->books();
@@ -171,8 +172,8 @@ void consumer::impl::note_committed(std::uint32_t partition, const std::vector<o
   }
 }
 
-/// An ack may settle what has been delivered once more since it was sent, and what nobody has taken
-/// yet: whoever has the answer never sees the message again.
+/// An acked message may have been delivered again and still be queued. It is removed, so that a
+/// caller with the ack's answer never sees the message again.
 void consumer::impl::forget_settled(std::uint32_t partition, const std::vector<offset_range>& acked,
                                     const std::vector<offset_range>& lost) {
   const std::lock_guard lock{mutex_};
@@ -201,12 +202,12 @@ void consumer::impl::ack_again(std::uint32_t partition, ack_bundle bundle, bool 
   waker_->at(*acks_at_);
 }
 
-/// `lost` came too late, or were refused, because of `why`; the others are committed.
+/// The acks in `lost` came too late or were refused, because of `why`; the rest are committed.
 void consumer::impl::settle_acks(ack_bundle& bundle, const std::vector<offset_range>& lost,
                                  const failure& why) {
   auto merged = bundle.ranges;
   client_parts::merge_ranges(merged);
-  // An offset that was acked twice counts once as taken: the second of them came too late.
+  // An offset that was acked twice counts once as taken: the second ack came too late.
   std::uint64_t distinct = 0;
   for (const auto& each : merged)
     distinct += each.end.value - each.first.value;
@@ -241,14 +242,15 @@ void consumer::impl::settle_acks(ack_bundle& bundle, const std::vector<offset_ra
 
 void consumer::impl::send_order(settle_order o) {
   if (is_finished_ || !over() || o.ranges.empty())
-    return; // its leases have ended with the session
+    return; // the order's leases have ended with the session
   auto* net = core_->net();
   if (!subscription_) {
-    if (is_asking_ && early_.size() < early_max) // deliveries may overtake that answer
+    // Deliveries may overtake the answer to `subscribe`.
+    if (is_asking_ && early_.size() < early_max)
       early_.push_back(std::move(o));
     return;
   }
-  // Copied into each promise (kj::cp): `then` would keep a reference to what has a name.
+  // Copied into each promise (kj::cp): `then` would keep a reference to a named lambda.
   const auto on_answer = [self = shared_from_this(), o,
                           sent = steady_clock::now()](auto&& response) {
     if (auto* heard = self->over())
@@ -298,7 +300,7 @@ void consumer::impl::send_order(settle_order o) {
   }
 }
 
-/// Tried a few times; if it does not work out, the lease runs out, and the message comes again.
+/// An order is tried a few times. After that the lease runs out, and the message comes again.
 void consumer::impl::order_failed(settle_order o, const failure& why, bool retry) {
   auto* net = core_->net();
   if (!net || is_finished_)
@@ -322,7 +324,7 @@ void consumer::impl::renewed(const settle_order& o, steady_time sent,
   const std::lock_guard lock{mutex_};
   queue_.filter(o.partition, o.ranges, [&](queued& each) {
     each.renewed_at = std::max(each.renewed_at, sent);
-    return !contains(lost, each.content.offset()); // else somebody else has it
+    return !contains(lost, each.content.offset()); // else another consumer has the message
   });
 }
 
@@ -371,7 +373,7 @@ void consumer::impl::send_orders(std::map<std::uint32_t, std::vector<offset_rang
   }
 }
 
-/// All that has its time: a subscription to be tried again, acks to be sent again, leases.
+/// Runs the timed work: repeats of a subscription or of acks, and the keeping of leases.
 void consumer::impl::tick() {
   if (is_finished_)
     return;

@@ -1,4 +1,4 @@
-// The loop's half of a consumer: subscribing in each session, and taking what is delivered.
+// The loop's half of a consumer: subscribes in each session, and takes deliveries.
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
@@ -30,7 +30,7 @@ wire_failure unknown_answer() {
 
 } // namespace
 
-/// What the node calls. It may outlive the consumer by as long as the connection holds it.
+/// The capability that the node calls. The connection may keep it alive beyond the consumer.
 class consumer::impl::receiver final : public wire::Receiver::Server {
 public:
   receiver(std::weak_ptr<impl> owner, std::uint64_t generation)
@@ -86,7 +86,7 @@ void consumer::impl::session_down(const failure& why) {
 
 void consumer::impl::refused(const failure& why) { end_for_good(why); }
 
-/// Its leases have ended: what waits in the queue will be delivered again.
+/// The subscription's leases have ended: queued messages will be delivered again.
 void consumer::impl::subscription_gone() {
   subscription_.reset();
   is_asking_ = false;
@@ -113,7 +113,7 @@ void consumer::impl::subscribe_now() {
   {
     const std::lock_guard lock{mutex_};
     if (is_closed_ && unsettled_.empty())
-      return; // while acks are open it is closed only after they are answered
+      return; // a closed consumer still subscribes while acks are unanswered
     generation = generation_;
     credit = told_credit_ = pace_.asked();
   }
@@ -216,7 +216,7 @@ void consumer::impl::ended(std::uint64_t generation, const wire_failure& why) {
   subscribe_later();
 }
 
-/// Others get these messages now: whoever takes one here would work in vain, or after them.
+/// Other consumers get these messages now: work on them here would be in vain, or out of order.
 void consumer::impl::leases_ended(std::uint64_t generation, std::uint32_t partition) {
   {
     const std::lock_guard lock{mutex_};
@@ -228,7 +228,8 @@ void consumer::impl::leases_ended(std::uint64_t generation, std::uint32_t partit
     subscribe_anew();
 }
 
-/// All that was held is void, so that this costs nothing: the new leader may be on another node.
+/// The new leader may be on another node. Subscribing anew costs nothing, because all leases are
+/// void.
 void consumer::impl::subscribe_anew() {
   auto* net = core_->net();
   if (!subscription_ || !net || is_finished_)
@@ -247,7 +248,7 @@ void consumer::impl::end_for_good(const failure& why) {
   subscription_gone();
   leave_way();
   if (auto* net = core_->net())
-    net->remove(*this); // no session is of use to it any more
+    net->remove(*this); // the consumer needs no session any more
   std::map<std::uint32_t, std::deque<ack_bundle>> left;
   {
     const std::lock_guard lock{mutex_};
@@ -299,7 +300,7 @@ void consumer::impl::delivered(std::uint64_t generation, capnp::List<wire::Chunk
   {
     const std::lock_guard lock{mutex_};
     if (generation != generation_ || is_closed_)
-      return; // of a subscription that is no more: so are its leases
+      return; // the subscription has ended, and so have its leases
   }
   std::vector<queued> fresh;
   for (const auto chunk : chunks)
@@ -317,7 +318,8 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
   auto contents = client_parts::read_batch(chunk.getBatch(), positions, published);
   if (!contents) {
     core_->log(partition_text(topic_, chunk.getPartition()) + ": " + contents.error().detail);
-    for (const auto each : deliveries) // counted: what nobody can read ends as a dead letter
+    // Counted, so that an unreadable message ends as a dead letter.
+    for (const auto each : deliveries)
       send_order(
           {.kind = settling::nack,
            .partition = chunk.getPartition(),
@@ -336,7 +338,7 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
   }
 }
 
-/// Up to the credit. More than that is the node's mistake: it goes back, so that memory stays
+/// Queues up to the credit. Any excess is the node's mistake and goes back, so that memory stays
 /// bounded.
 void consumer::impl::enqueue(std::vector<queued> fresh) {
   std::map<std::uint32_t, std::vector<offset_range>> excess;

@@ -1,6 +1,6 @@
-// Where a consumer subscribes: at the node that leads all of the topic, or over the client's own
-// connection, as without it. It is chosen anew for each subscription, for then nothing is held that
-// a change could take away.
+// A consumer subscribes at the node that leads the whole topic, or else over the client's own
+// connection. The way is chosen anew for each subscription, when no held message can be lost by a
+// change.
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/node_links.hpp"
@@ -11,8 +11,8 @@ namespace waybill {
 
 namespace {
 
-/// So long a subscription waits to learn who leads, and for the connection to that node: a part of
-/// what any server gets, for there is another way.
+/// How long a subscription waits to learn the leader, and to connect to it. Shorter than for other
+/// servers, because there is another way.
 kj::Duration way_patience(const client_options& options) {
   return client_parts::to_kj(options.connect_timeout / 4);
 }
@@ -46,7 +46,7 @@ client_parts::link* consumer::impl::over() const {
   return home && home->is_up() ? home : nullptr;
 }
 
-/// Acks that were sent over the connection before will get no answer, or one that tells nothing.
+/// Acks sent over the previous connection will get no answer, or a useless one.
 void consumer::impl::begin_session() {
   ++session_;
   acking_.clear();
@@ -79,7 +79,7 @@ void consumer::impl::find_way() {
                            [subscribe](kj::Exception&&) { subscribe(nullptr); }));
 }
 
-/// @returns false: all that is known speaks for the client's own connection
+/// @returns false: the client's own connection is the best known way
 bool consumer::impl::go_to_leader(wire::LeadersOutcome::Reader found) {
   auto* home = core_->net();
   if (found.which() != wire::LeadersOutcome::OK || !home || !home->is_up())
@@ -98,7 +98,7 @@ bool consumer::impl::go_to_leader(wire::LeadersOutcome::Reader found) {
                         .then([weak = weak_from_this(), id = asked_] {
                           const auto self = weak.lock();
                           if (!self || id != self->asked_)
-                            return; // it has subscribed there
+                            return; // the consumer has subscribed there
                           self->leave_way();
                           self->subscribe_now();
                         }));

@@ -152,12 +152,12 @@ void core::post(std::function<void()> task) {
     is_first = tasks_.empty();
     tasks_.push_back(std::move(task));
   }
-  if (is_first) // the loop takes all that is there at once
+  if (is_first) // the loop takes all waiting tasks at once
     wake();
 }
 
 void core::run_there(const std::function<void()>& task) {
-  // Owned by the closure: if the loop ends before it runs, the promise breaks, and nobody hangs.
+  // The closure owns the promise. If the loop ends first, the promise breaks and the caller wakes.
   auto done = std::make_shared<std::promise<void>>();
   auto finished = done->get_future();
   post([&task, done = std::move(done)] {
@@ -197,7 +197,7 @@ kj::Promise<void> core::drain(kj::AsyncInputStream& wakes, kj::PromiseFulfiller<
           } catch (const std::exception& e) {
             log(std::string{"a task of the library failed: "} + e.what());
           }
-          task = nullptr; // what it held goes now, not with the last of them
+          task = nullptr; // frees the task's captures now, not after the last task
         }
         if (stop) {
           ended.fulfill();

@@ -1,5 +1,5 @@
-// What all objects of one client share: its options, and the one background thread with a KJ loop
-// on which every connection, timer and answer lives. Work is handed over as closures.
+// The shared part of one client's objects: its options, and one background thread with a KJ loop.
+// Every connection, timer and answer lives on that loop. Work is handed over as closures.
 #pragma once
 
 #include "net/client/client.hpp"
@@ -30,7 +30,7 @@ struct server_address {
   [[nodiscard]] std::string text() const;
 };
 
-/// Where a node listens unless it is told otherwise (net.listen).
+/// A node's default port (net.listen).
 inline constexpr std::uint16_t usual_port = 7411;
 
 /// HOST or HOST:PORT, several with commas between; `[…]` around an IPv6 address that has a port.
@@ -38,7 +38,7 @@ inline constexpr std::uint16_t usual_port = 7411;
 /// @errors `bad_argument`
 [[nodiscard]] result<std::vector<server_address>> parse_servers(const std::string& text);
 
-/// The loop thread holds one as well, so an object may outlive its client by as long as it likes.
+/// The loop thread holds a reference too, so an object may outlive its client by any time.
 class core : public std::enable_shared_from_this<core> {
 public:
   core(std::vector<server_address> addresses, client_options chosen, const server_url& url = {});
@@ -46,22 +46,22 @@ public:
   core(const core&) = delete;
   core& operator=(const core&) = delete;
 
-  /// Any thread: `task` will run on the loop, in the order of posting. After the loop's end it is
-  /// destroyed instead.
+  /// Any thread: `task` will run on the loop, in the order of posting. After the loop's end the
+  /// task is destroyed instead.
   void post(std::function<void()> task);
   /// Any thread but the loop's: runs `task` there and waits for it.
   void run_there(const std::function<void()>& task);
   [[nodiscard]] bool on_loop() const noexcept;
-  /// Calls that block may not be made by a callback. @throws client_error `bad_argument`
+  /// A callback must not make blocking calls. @throws client_error `bad_argument`
   void must_not_be_on_loop(const char* call) const;
-  /// Loop only, and null at its end: the client's own connection, to any of its servers.
+  /// The client's own connection, to any of its servers. Loop only; null at the loop's end.
   [[nodiscard]] link* net() const noexcept { return link_; }
-  /// Likewise: those to single nodes.
+  /// The connections to single nodes; likewise.
   [[nodiscard]] node_links* nodes() const noexcept { return node_links_; }
   /// A line for people. Any thread.
   void log(const std::string& line) const noexcept;
 
-  /// This client's own; null: none is kept. Any thread.
+  /// This client's own books; null: none are kept. Any thread.
   [[nodiscard]] own_books* books() const noexcept { return books_.get(); }
 
   const std::vector<server_address> servers;
@@ -87,7 +87,7 @@ private:
   std::unique_ptr<own_books> books_;
 };
 
-/// Keeps the loop running; every handle of a user holds one. The last one to go ends the thread.
+/// Keeps the loop running; every public handle holds a lifeline. The last to go ends the thread.
 class lifeline {
 public:
   explicit lifeline(std::shared_ptr<core> of);
@@ -100,8 +100,8 @@ private:
   std::thread thread_;
 };
 
-/// Calls `task` at the earliest of the times asked for, on the loop, from an event of its own:
-/// `task` may ask again, and may end the object that holds this.
+/// Calls `task` on the loop at the earliest requested time, from an event of its own. So `task` may
+/// ask again, and may end the waker's owner.
 class waker {
 public:
   waker(kj::Timer& timer, kj::TaskSet& tasks, std::function<void()> task)

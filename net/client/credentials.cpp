@@ -1,4 +1,4 @@
-// See credentials.hpp.
+// Parses server URLs, reads secrets and certificates, and begins a client's TLS sessions.
 #include "net/client/credentials.hpp"
 
 #include "net/tls/private_file.hpp"
@@ -54,7 +54,7 @@ result<server_url> parse_url(const std::string& text) {
     const auto who = rest.substr(0, at);
     const auto colon = who.find(':');
     made.user = colon == std::string_view::npos ? "" : unescaped(who.substr(0, colon));
-    made.secret = unescaped(who.substr(colon + 1)); // all of it where there is no colon
+    made.secret = unescaped(who.substr(colon + 1)); // the whole text if there is no colon
     rest.remove_prefix(at + 1);
   }
   const auto mark = std::min(rest.find('?'), rest.size());

@@ -75,7 +75,7 @@ admin_answer<letters_page> read_letters(wire::DeadLettersOutcome::Reader outcome
   return {std::move(page), false};
 }
 
-/// What one call of those that move dead letters says.
+/// The answer of one call that moves dead letters.
 struct moved_letters {
   std::vector<std::uint64_t> removed, offsets;
   std::vector<std::uint32_t> partitions;
@@ -108,8 +108,8 @@ struct letters_of {
   std::uint32_t partition;
 };
 
-/// `make` makes the request of a session; the letters are entered here. In calls of at most
-/// `offsets_of_a_call`.
+/// Moves letters in calls of at most `offsets_of_a_call`. `make` makes a session's request, and
+/// this function fills in the letters.
 template <class MakeRequest>
 moved_letters move_letters(const std::shared_ptr<client_parts::core>& core, const char* what,
                            const letters_of& from, std::span<const message_offset> offsets,

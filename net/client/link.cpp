@@ -18,13 +18,13 @@ constexpr milliseconds pause_first{50};
 constexpr milliseconds pause_max{2'000};
 /// A session that ended sooner, and answered nothing, is no success: the next attempt waits longer.
 constexpr milliseconds short_session{1'000};
-/// How often a node is looked at, how long it may say nothing before it is asked for a sign of life
-/// (sooner when somebody waits for it), and how long after that it is given up.
+/// The interval between looks at a node. The silence before a probe, shorter while a user waits.
+/// The wait for the probe's answer before the node is given up.
 constexpr milliseconds look_every{250};
 constexpr milliseconds silence_when_waiting{1'000};
 constexpr milliseconds silence_when_idle{5'000};
 constexpr milliseconds probe_patience{2'000};
-/// With a node that cannot help either; twice as long after each.
+/// The least stay with a node that cannot help either; doubles after each such node.
 constexpr milliseconds stay_first{500};
 constexpr milliseconds stay_max{30'000};
 std::string why_not(const kj::Exception& e) {
@@ -172,7 +172,7 @@ void link::try_others(const std::string& why) {
   const auto now = steady_clock::now();
   if (!is_up() || to_.servers.size() == 1 || now < left_at_ + stay_)
     return;
-  const bool was_of_use = now - left_at_ > 4 * stay_; // else this one was left as soon as may be
+  const bool was_of_use = now - left_at_ > 4 * stay_; // else this node was left as soon as allowed
   stay_ = was_of_use ? stay_first : std::min(stay_ * 2, stay_max);
   left_at_ = now;
   drop(why);
@@ -187,10 +187,10 @@ void link::lost(std::uint64_t number, const std::string& why) {
   told_trouble_ = true;
   if (was_heard_ || steady_clock::now() - up_since_ >= short_session)
     pause_ = pause_first;
-  // The parts end in an event of their own: this may be one of theirs.
+  // The parts end in a separate event, because the present event may be one of theirs.
   tasks_.add(kj::evalLater([gone = kj::mv(session_)]() mutable { gone = nullptr; }));
   session_ = nullptr;
-  next_server_ = (next_server_ + 1) % to_.servers.size(); // another one is the better guess
+  next_server_ = (next_server_ + 1) % to_.servers.size(); // another server is the better guess
   looking_ = true;
   const failure down{ec::unreachable, trouble_};
   tasks_.add(timer_.afterDelay(to_kj(pause_)).then([this] {
@@ -247,7 +247,7 @@ void link::probe() {
   tasks_.add(session_->session.pingRequest().send().ignoreResult().then(
       [answered, number = session_->number] { answered(number); },
       [answered, number = session_->number](kj::Exception&& e) {
-        if (!is_disconnect(e)) // that is told otherwise
+        if (!is_disconnect(e)) // a disconnect is reported elsewhere
           answered(number);    // an older node: it does not know the call, but it is there
       }));
 }

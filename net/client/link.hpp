@@ -1,5 +1,5 @@
-// A connection: finds a server, logs in, notices that it is lost, finds the next. Or one to a
-// single node, which is there or not. Loop thread only.
+// A connection: finds a server, logs in, notices a loss, finds the next server. A link to a single
+// node tries only that node. Loop thread only.
 #pragma once
 
 #include "net/client/core.hpp"
@@ -17,15 +17,15 @@
 
 namespace waybill::client_parts {
 
-/// The node to ask is, or will be, another one: that is looking for a leader, and no attempt.
+/// True if another node must be asked, now or soon. Looking for a leader counts as no attempt.
 [[nodiscard]] constexpr bool is_searching(ec code) {
   return code == ec::not_leader || code == ec::partition_offline || code == ec::stopping ||
          code == ec::unreachable;
 }
-/// Before that, or a resend in order. It stays as short: a new leader is there within a moment.
+/// The pause before such a look, or a resend in order. It never grows: a new leader comes quickly.
 inline constexpr milliseconds look_again{50};
 
-/// What the node takes, from `login`; made sane.
+/// The node's limits, from `login`; made sane.
 struct node_limits {
   std::uint32_t message_bytes_max = 1u << 20;
   std::uint32_t batch_bytes_max = 4u << 20;
@@ -35,42 +35,42 @@ struct node_limits {
   std::uint64_t connection_bytes_max = 64u << 20; ///< of calls without an answer
 };
 
-/// Who needs a session. Told of every change, from an event of its own (never from within a call to
-/// the link).
+/// An object that needs a session. Every change is told from a separate event, never from within a
+/// call to the link.
 class link_user {
 public:
   virtual ~link_user() = default;
   virtual void session_up() = 0;
-  /// All that was asked in that session will get no answer.
+  /// No call of that session will get an answer.
   virtual void session_down(const failure& why) = 0;
   /// A server is there and refuses us for good.
   virtual void refused(const failure& why) = 0;
-  /// Whether an answer is due. Then a node that hangs is found out soonest.
+  /// True if an answer is due. The link then detects a hanging node sooner.
   [[nodiscard]] virtual bool is_waiting() const { return false; }
 };
 
 /// Where a link leads.
 struct destination {
-  std::vector<server_address> servers; ///< each in turn, for as long as somebody is here
-  /// Else this node alone, at the first of them. What fails is not tried again: users are
+  std::vector<server_address> servers; ///< tried in turn while the link has users
+  /// If set, only this node, at the first of `servers`. A failure is not retried: users are
   /// `refused`, or hear `session_down`, and leave.
   std::string node{};
   std::function<void()> unused{}; ///< the last user has left
 };
 
-/// Every session has a number: what was asked in one is nothing to the next.
+/// Every session has a number, so that a call of one session never counts in the next.
 class link : private kj::TaskSet::ErrorHandler {
 public:
   link(core& owner, kj::Network& network, kj::Timer& timer, destination to);
   ~link() noexcept;
   KJ_DISALLOW_COPY(link);
 
-  /// Looks for a server as long as somebody is here. `user` hears `session_up` (soon, if there is
-  /// one). It is held until it is removed.
+  /// The link looks for a server while it has users. `user` hears `session_up` (soon, if a session
+  /// exists), and is held until it is removed.
   void add(const std::shared_ptr<link_user>& user);
   void remove(link_user& user);
   [[nodiscard]] bool has_users() const noexcept { return !users_.empty(); }
-  /// One to a single node: it failed, or was lost.
+  /// True if a link to a single node failed or was lost.
   [[nodiscard]] bool has_ended() const noexcept { return has_ended_; }
   [[nodiscard]] bool was_up() const noexcept { return was_up_; }
 
@@ -80,11 +80,11 @@ public:
   /// The name of the node that answers. @pre is_up()
   [[nodiscard]] const std::string& node() const { return session_->node; }
   [[nodiscard]] const node_limits& limits() const noexcept { return limits_; }
-  /// Bytes of the batches that are under way over it, of all producers. Whoever sends one keeps
-  /// this, and takes the batch off when it has an answer or none can come.
+  /// Bytes of all producers' batches under way on this link. A sender keeps this pointer, and
+  /// subtracts its batch when the answer has come or cannot come.
   [[nodiscard]] const std::shared_ptr<std::uint64_t>& load() const noexcept { return load_; }
-  /// Whether such a batch may go now. With so much under way that the node stops reading, it would
-  /// hear no ping either, and be taken for dead.
+  /// True if such a batch may go now. With too much under way the node stops reading, misses the
+  /// ping, and is taken for dead.
   [[nodiscard]] bool has_room_for(std::uint64_t bytes) const noexcept {
     return *load_ == 0 || *load_ + bytes <= limits_.connection_bytes_max / 2;
   }
@@ -95,8 +95,8 @@ public:
 
   /// The node answered something.
   void heard() noexcept;
-  /// This node cannot help, and another one may: if there are others, they are tried, with pauses
-  /// that grow while that is of no use either.
+  /// This node cannot help, but another may. Any other servers are tried, with pauses that grow
+  /// while they cannot help either.
   void try_others(const std::string& why);
   /// Ends the session as if the connection were lost.
   void drop(const std::string& why);
@@ -110,15 +110,15 @@ private:
   kj::Promise<void> log_in(const server_address& server, kj::Own<tls::stream> stream);
   void tls_failed(const std::string& server, const tls::trouble& why);
   void login_refused(const session_parts& parts, wire::LoginOutcome::Reader outcome);
-  /// This server will not do, whenever it is asked. When none of them will, that is final.
+  /// This server refuses for good. When all servers do, the refusal is final.
   void turned_away(const failure& why);
   kj::Promise<void> judge_login(kj::Own<session_parts> parts, wire::LoginOutcome::Reader outcome);
   void came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader ok);
   void attempt_failed(const std::string& why);
   void refuse(const failure& why);
   void lost(std::uint64_t number, const std::string& why);
-  /// Looks for signs of life for as long as this session lasts: the node may hang, or be cut off,
-  /// and no system tells of that.
+  /// Looks for signs of life while this session lasts. The system does not report a node that hangs
+  /// or is cut off.
   void watch(std::uint64_t number);
   void look_for_signs();
   void probe();
@@ -153,16 +153,16 @@ private:
   bool was_heard_ = false; ///< in this session
   bool has_ended_ = false;
   bool was_up_ = false;
-  bool told_trouble_ = false;   ///< one line for each time that no server is there
-  bool tls_is_wanted_ = false;  ///< by a node, which has said so; until a handshake finds none
+  bool told_trouble_ = false;   ///< one log line per outage
+  bool tls_is_wanted_ = false;  ///< a node asked for TLS; until a handshake finds none
   std::size_t turned_away_ = 0; ///< servers in a row
   std::size_t next_server_ = 0;
   std::size_t failed_in_a_row_ = 0;
   milliseconds pause_;
-  steady_time left_at_{}; ///< a node that could not help
-  milliseconds stay_{};   ///< with the next one, at least
+  steady_time left_at_{}; ///< when a node that could not help was left
+  milliseconds stay_{};   ///< the least time to stay with the next node
   std::string trouble_;
-  milliseconds silent_for_{}; ///< as counted by looking, so that a pause of our own is none of it
+  milliseconds silent_for_{}; ///< counted in looks, so that a pause of this process does not count
   steady_time up_since_{};
 };
 

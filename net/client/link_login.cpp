@@ -11,14 +11,14 @@ namespace waybill::client_parts {
 namespace {
 
 constexpr std::uint32_t protocol_version = wire::PROTOCOL_VERSION;
-/// With several servers, the first round gives each no more than this, and each next round twice as
-/// much: one that hangs must not hold up the way to the others.
+/// With several servers, each gets this long in the first round, and twice as long in each next
+/// round. So a hanging server cannot hold up the rest.
 constexpr milliseconds first_patience{1'000};
-/// A node takes a second to say that a secret is wrong, and half of one to check a password.
+/// A node takes a second to refuse a wrong secret, and half a second to check a password.
 constexpr milliseconds secret_takes{1'500};
 constexpr std::size_t client_name_bytes_max = 128;
 
-/// What one RPC message may hold: batches of 16 MiB at the most, several to a delivery.
+/// The size limit of one RPC message: a delivery may hold several batches (`batch_bytes_most`).
 capnp::ReaderOptions reader_options() {
   capnp::ReaderOptions options;
   options.traversalLimitInWords = (128u << 20) / sizeof(capnp::word);
@@ -105,13 +105,13 @@ kj::Promise<void> link::log_in(const server_address& server, kj::Own<tls::stream
   request.setClient(core_.options.name.substr(0, client_name_bytes_max));
   request.setVersion(protocol_version);
   const auto patience = attempt_patience() + (secret->empty() ? milliseconds{0} : secret_takes);
-  // Both ways out need the parts, and the one that is not taken must not end them.
+  // Both continuations need the parts, and the unused one must not destroy them.
   const auto held = std::make_shared<kj::Own<session_parts>>(kj::mv(parts));
   return timer_.timeoutAfter(to_kj(patience), request.send())
       .then([this,
              held](auto&& response) { return judge_login(kj::mv(*held), response.getOutcome()); },
             [this, held](kj::Exception&& e) -> kj::Promise<void> {
-              // Under TLS 1.3 a refused certificate is heard of behind the handshake.
+              // Under TLS 1.3 the refusal of a certificate arrives after the handshake.
               const auto* secured = (*held)->stream->secured();
               if (!secured || !secured->ended() ||
                   secured->ended()->what != tls::trouble::kind::refused)
@@ -163,7 +163,7 @@ kj::Promise<void> link::judge_login(kj::Own<session_parts> parts,
     attempt_failed(parts->server + ": its answer to the login is of a kind that this library does "
                                    "not know; is the node newer?");
   }
-  // Not before this answer is done with: it is part of that connection.
+  // The parts end later, because the answer in use belongs to their connection.
   return kj::evalLater([gone = kj::mv(parts)]() mutable { gone = nullptr; });
 }
 

@@ -1,3 +1,4 @@
+// A consumer's queue: a list in order of arrival, and an index by partition and offset.
 #include "net/client/local_queue.hpp"
 
 #include "storage/model/assert.hpp"

@@ -1,5 +1,5 @@
-// What a consumer has been given and nobody has taken yet: in the order of arrival, and found by
-// message, for what is settled must not be handed out again. Not for several threads at once.
+// A consumer's delivered messages that no caller has taken yet, in order of arrival. Messages can
+// be found by place, because a settled message must not be handed out again. Not thread-safe.
 #pragma once
 
 #include "net/client/client.hpp"
@@ -23,20 +23,20 @@ class local_queue {
 public:
   [[nodiscard]] bool empty() const { return order_.empty(); }
   [[nodiscard]] std::size_t size() const { return order_.size(); }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; } ///< of all that is here, together
+  [[nodiscard]] std::size_t bytes() const { return bytes_; } ///< of all queued messages
 
-  /// At the end. A message that is here already came with a lease that is over: that one goes.
+  /// Appends a message. An earlier copy in the queue has an ended lease, and is removed.
   void push(queued_message what);
-  /// The first to come. @pre not empty
+  /// The oldest message. @pre not empty
   [[nodiscard]] queued_message pop();
-  /// The last. @pre not empty
+  /// The newest message. @pre not empty
   [[nodiscard]] queued_message pop_last();
   void forget(std::uint32_t partition, message_offset offset);
-  void forget(std::uint32_t partition); ///< all that is here of it
+  void forget(std::uint32_t partition); ///< all of the partition's messages
   void clear();
 
-  /// Calls `keep(queued_message&)` for each message in the ranges, and forgets those of which it
-  /// says false.
+  /// Calls `keep(queued_message&)` for each message in the ranges, and forgets the message if the
+  /// answer is false.
   template <class Keep>
   void filter(std::uint32_t partition, const std::vector<offset_range>& ranges, Keep keep) {
     for (const auto& range : ranges) {

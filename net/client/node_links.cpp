@@ -1,12 +1,13 @@
+// Opens and ends the connections to single nodes, and remembers addresses to avoid.
 #include "net/client/node_links.hpp"
 
 namespace waybill::client_parts {
 namespace {
 
 constexpr std::chrono::minutes avoid_for{1};
-/// Whoever waited so long in vain does not come back.
+/// An address that has not answered in this time, when its last user leaves, is avoided.
 constexpr milliseconds slow{250};
-/// More than a cluster has nodes; an address beyond is tried again and logged again.
+/// More than a cluster has nodes. An address beyond this count is tried and logged again.
 constexpr std::size_t avoided_max = 10'000;
 
 } // namespace
@@ -27,7 +28,7 @@ link* node_links::find(const std::string& node, const std::string& address) {
     return nullptr;
   }
   destination to{*std::move(servers), node, [this] {
-                   // Not within its own call: it may be the one that ends.
+                   // Deferred, because the calling link may be the one that ends.
                    tasks_.add(kj::evalLater([this] { end_unused(); }));
                  }};
   auto& made = places_[node];

@@ -1,5 +1,5 @@
-// Connections to single nodes, beside the client's own: what goes to a partition's leader saves a
-// hop there. Shared by all who need them. Loop thread only.
+// Connections to single nodes, beside the client's own: a call that goes straight to a partition's
+// leader saves a hop. Shared by producers and consumers. Loop thread only.
 #pragma once
 
 #include "net/client/link.hpp"
@@ -10,25 +10,25 @@
 
 namespace waybill::client_parts {
 
-/// Where nodes have clients connect is told as the nodes see it, and may lead nowhere from here (a
-/// tunnel, another network), or to somebody else. An address that does is left alone for a while,
-/// which is logged once: all of it goes over the client's own connection, as without this.
+/// A node's client address may lead nowhere from here (a tunnel, another network), or to another
+/// server. Such an address is avoided for a while, which is logged once. Its traffic then goes over
+/// the client's own connection.
 class node_links {
 public:
-  /// @param tasks of somebody who outlives this
+  /// @param tasks must outlive this object
   node_links(core& owner, kj::Network& network, kj::Timer& timer, kj::TaskSet& tasks);
 
-  /// The connection to that node; null: none can be had now. It is there for as long as it has
-  /// users: add one before anything else happens.
+  /// The connection to that node; null: none can be had now. The link lives only while it has
+  /// users, so add a user at once.
   [[nodiscard]] link* find(const std::string& node, const std::string& address);
-  /// What answers there is of no use.
+  /// Marks the server at this address as useless.
   void avoid(const std::string& address, const std::string& why);
 
 private:
   struct place {
     std::string address;
     std::unique_ptr<link> net;
-    steady_time since{}; ///< it is being connected
+    steady_time since{}; ///< when connecting began
   };
   void end_unused();
 

@@ -1,4 +1,4 @@
-// What a node's process has used and done: one call, and a copy of its answer.
+// The figures of a node's process: one call, and a copy of its answer.
 #include "net/client/admin_call.hpp"
 #include "net/client/client_impl.hpp"
 

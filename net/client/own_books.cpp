@@ -1,4 +1,4 @@
-// See own_books.hpp.
+// The sums of a client's own books, their text, and the thread that writes the file.
 #include "net/client/own_books.hpp"
 
 #include "net/client/replace_file.hpp"
@@ -24,26 +24,26 @@ failure unreadable(const std::string& what) {
   return {ec::bad_argument, what + " is not a ledger of Waybill's: name another file"};
 }
 
-/// Where the file itself lies: a link to it would be replaced, and the program may go to another
-/// directory while it works.
+/// The file's real, absolute path: writing would replace a symbolic link, and the program may
+/// change its directory.
 std::string place_of(const std::string& path) {
   std::error_code error;
   auto found = std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
   if (error)
-    found = path; // who writes it says why
+    found = path; // writing will report the error
   if (std::filesystem::exists(found, error) && !std::filesystem::is_regular_file(found, error))
     throw client_error{unreadable("`" + path + "`")}; // a pipe would be read for ever
   return found.string();
 }
 
-/// Of who keeps the ledger. That cannot be locked itself: each writing puts another file there.
+/// Locks `PATH.lock`. The ledger itself cannot be locked, because each write replaces the file.
 own_books::held_file lock_of(const std::string& path) {
   const auto name = path + ".lock";
   own_books::held_file held{std::fopen(name.c_str(), "ae"), &std::fclose};
   if (!held)
     throw client_error{{ec::not_found, "the ledger `" + path + "` cannot be kept: `" + name +
                                            "`: " + std::generic_category().message(errno)}};
-  // Where a file system knows no locks, nobody is kept out.
+  // A file system without locks keeps no client out.
   if (::flock(::fileno(held.get()), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     throw client_error{{ec::bad_argument, "the ledger `" + path +
                                               "` is in use by another client: each needs a file of "
@@ -140,7 +140,7 @@ own_books::own_books(const std::string& path, std::function<void(const std::stri
       throw client_error{there.error()};
     sums_ = *std::move(there);
   }
-  if (const auto written = save(); !written) // now, and not after the work
+  if (const auto written = save(); !written) // fails now, and not after the work
     throw client_error{written.error()};
   writer_ = std::thread{[this] { run(); }};
 }

@@ -23,7 +23,7 @@ namespace {
 std::uint64_t random_number() {
   std::random_device source;
   std::uint64_t drawn = 0;
-  while (drawn == 0) // 0 is nobody
+  while (drawn == 0) // 0 means no instance
     drawn = (static_cast<std::uint64_t>(source()) << 32) | source();
   return drawn;
 }
@@ -85,7 +85,7 @@ std::shared_ptr<producer::impl> producer::impl::open(std::shared_ptr<core> owner
                       "the producer could not be opened in time" +
                           (trouble.empty() ? std::string{} : ": " + trouble)};
     });
-  if (is_late) // the last refusal knows less: only that nobody could open it at that moment
+  if (is_late) // the last refusal says only that opening failed at that moment
     if (auto reason = client_parts::why_it_waits(owner, topic); !reason.empty())
       why = failure{ec::timed_out, std::move(reason)};
   made->close(milliseconds{0}, left_behind::handed_back);
@@ -104,7 +104,7 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
     return failure{ec::message_too_large, "a message of " + std::to_string(bytes) +
                                               " bytes is larger than the node takes (" +
                                               std::to_string(limits_.message_bytes_max) + ")"};
-  // Otherwise the node would refuse all else in the batch along with it.
+  // Otherwise the node would refuse the whole batch because of this message.
   if (const auto why = objection_to({m.deliver_at, m.delay, m.expires, m.time_to_live}))
     return failure{ec::bad_argument, "a message has " + *why};
   const auto words = client_parts::empty_batch_words + client_parts::words_of(m);
@@ -137,7 +137,7 @@ std::optional<failure> producer::impl::wait_for_room(std::unique_lock<std::mutex
   if (core_->on_loop()) // only this thread makes room
     return failure{ec::overloaded, "there is no room for another message, and a callback cannot "
                                    "wait for it: raise waiting_messages_max or waiting_bytes_max"};
-  seal_all(); // who lingers now lingers in vain
+  seal_all(); // lingering batches cannot fill up now
   changed_.wait(lock, [&] { return closed_failure() || has_room(); });
   return closed_failure();
 }
@@ -152,8 +152,8 @@ std::uint32_t producer::impl::choose_partition(const outgoing_message& m) {
   return keyless_;
 }
 
-/// Round the partitions that are in service, past those that are behind while others are not; to
-/// one without a leader only if there is no other.
+/// Rotates over the partitions in service, skipping blocked ones while a free one exists. A
+/// partition without a leader is the last choice.
 void producer::impl::next_keyless() {
   std::optional<std::uint32_t> behind;
   for (std::size_t step = 1; step <= lanes_.size(); ++step) {
@@ -246,7 +246,7 @@ void producer::impl::refuse(outgoing_message m, message_done done, failure why) 
 
 namespace {
 
-/// By this machine's clock, for the sake of those that it would share a batch with.
+/// Checks the times by this machine's clock, so that a bad message does not fail its whole batch.
 std::optional<failure> never_delivered(const outgoing_message& m) {
   const auto now = std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
   if (const auto why =
@@ -262,7 +262,7 @@ void producer::impl::submit(outgoing_message m, message_done done, haste how) {
   const auto words = client_parts::words_of(m);
   std::unique_lock lock{mutex_};
   auto why = objection(m, bytes);
-  if (!why) // of a numbered batch, which may be a repeat, the node knows better
+  if (!why) // numbered batches skip this check: they may be repeats, so the node decides
     why = never_delivered(m);
   if (!why && numbering_ == numbering::callers)
     why = failure{ec::bad_argument, "this producer's batches are numbered by its caller: "
@@ -286,7 +286,7 @@ void producer::impl::submit(outgoing_message m, message_done done, haste how) {
   }
   if (!l->open) {
     l->open = start_batch(partition);
-    is_news = true; // it has to linger
+    is_news = true; // the new batch has to linger
   }
   put(l->open, std::move(m), std::move(done), bytes, words);
   if (how == haste::no_lingering && !std::exchange(l->in_a_hurry, true))
@@ -351,7 +351,7 @@ void producer::impl::submit_numbered(std::uint32_t partition, batch_number numbe
                                      std::vector<outgoing_message> messages, batch_done done) {
   std::unique_lock one_at_a_time{numbered_, std::defer_lock};
   if (!core_->on_loop())
-    one_at_a_time.lock(); // who waits for room must not be passed by a higher number
+    one_at_a_time.lock(); // a batch that waits for room must not be passed by a higher number
   std::size_t bytes = 0;
   std::size_t words = client_parts::empty_batch_words;
   std::unique_lock lock{mutex_};
@@ -402,7 +402,7 @@ std::vector<leftover> producer::impl::close(milliseconds patience, left_behind w
   {
     std::unique_lock lock{mutex_};
     if (std::exchange(is_closing_, true))
-      return {}; // the first one has everything
+      return {}; // the first `close` took everything
     seal_all();
     changed_.notify_all();
     if (patience.count() > 0)
@@ -436,7 +436,7 @@ producer::~producer() {
   try {
     impl_->close(milliseconds{0}, impl::left_behind::nobody_asks);
   } catch (const std::exception&) {
-    // A destructor has nobody to tell; what was left has been logged and alarmed.
+    // A destructor cannot report; leftovers have been logged and alarmed.
   }
 }
 

@@ -1,28 +1,28 @@
 // A producer's inside. Two halves: callers fill batches under a lock; the loop numbers, sends,
 // repeats and settles them.
 //
-// What keeps a message from being doubled or lost:
+// Why no message is doubled or lost:
 // - A batch gets its number at its first send and keeps number and bytes for ever. The node takes a
-//   number once, and only after the one named as `previous`. So whatever is sent again, late, twice
-//   or over another connection is taken at most once, and in order.
-// - `previous` is not part of a batch's identity: it says what this partition has when the batch is
-//   taken. Each opening tells it anew (`last`), and each confirm raises it.
-// - A batch that is given up may be in the log or may still be under way to it. The producer is
-//   then opened again in that partition before anything else is sent to it: `last` says whether it
-//   was taken, and the next batch names that number. Were the old one taken after that answer, the
-//   next one is refused as `out_of_order`, and the opening is repeated; were it to arrive after the
-//   next one, its number is too low to be taken as new. Its number is never given to another batch.
-// - The opening asks to go on, not to take over (but the first): a producer that somebody else has
-//   opened since must end, not win the name back.
-// - A node that has forgotten the producer cannot recognise a repeat: batches that it may have
-//   taken are then handed back as `too_old_to_know`, and never sent as new.
+//   number once, and only after the one named as `previous`. So a batch sent again, late, twice or
+//   over another connection is taken at most once, and in order.
+// - `previous` is not part of a batch's identity: it names the partition's last batch when this
+//   batch is taken. Each opening tells it anew (`last`), and each confirm raises it.
+// - A batch that is given up may be in the log, or still under way. So the producer is opened again
+//   in that partition before it sends more. `last` says whether the batch was taken, and the next
+//   batch names that number. If the old batch is taken after that answer, the next batch is refused
+//   as `out_of_order`, and the opening is repeated. If the old batch arrives after the next, its
+//   number is too low to be taken as new. That number is never given to another batch.
+// - Only the first opening asks to take over; later openings ask to go on. A producer whose name
+//   was opened elsewhere since must end, not win the name back.
+// - A node that has forgotten the producer cannot recognise a repeat. Batches that the node may
+//   have taken are handed back as `too_old_to_know`, and never sent as new.
 //
-// Ways. Every node takes batches for every partition, so the client's own connection will do, and
-// is where each partition begins. A confirm says when another node leads it: then that one is asked
-// for, connected to, and the producer opened there for that partition alone. Until that is answered
-// the partition goes on over its old way; then all that is unconfirmed is sent again over the new
-// one, which is a repeat like any other, whichever of the two arrives first. A way that is lost
-// takes nothing along: its partitions go on over the client's connection.
+// Ways. Every node takes batches for every partition, so each partition begins on the client's own
+// connection. A confirm says when another node leads the partition. The producer then finds that
+// node, connects, and opens itself there for that partition alone. The partition keeps its old way
+// until the opening is answered. Then all unconfirmed batches go again over the new way: an
+// ordinary repeat, whichever copy arrives first. When a way is lost, its partitions go on over the
+// client's connection.
 #pragma once
 
 #include "net/client/batch.hpp"
@@ -48,7 +48,7 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
 
   impl(std::shared_ptr<client_parts::core> owner, std::shared_ptr<client_parts::lifeline> line,
        std::string topic_name, producer_options chosen);
-  /// Blocks until the node has opened it. @throws client_error
+  /// Blocks until the node has opened the producer. @throws client_error
   static std::shared_ptr<impl> open(std::shared_ptr<client_parts::core> owner,
                                     std::shared_ptr<client_parts::lifeline> line,
                                     const std::string& topic, producer_options options);
@@ -82,13 +82,13 @@ private:
         net->heard();
     }
     std::weak_ptr<impl> owner;
-    client_parts::link* net; ///< null: it was given up
+    client_parts::link* net; ///< null: the way was given up
     std::size_t calls = 0;   ///< batches without an answer
     std::string address{};   ///< of a single node
   };
   using way_handle = std::shared_ptr<way>;
 
-  /// Of opening: one at a time, and after a failure a pause.
+  /// Paces openings: one at a time, with a pause after a failure.
   struct opening_turn {
     std::uint64_t under_way = 0; ///< 0: none
     steady_time next{};          ///< not before
@@ -106,9 +106,9 @@ private:
   struct lane { ///< one partition's
     // Under the lock.
     batch_handle open;               ///< being filled
-    bool is_filling = false;         ///< it stands in `filling_`
-    bool in_a_hurry = false;         ///< somebody waits for `open`
-    bool is_blocked = false;         ///< so many batches stand in `queue` as may be under way
+    bool is_filling = false;         ///< the lane is in `filling_`
+    bool in_a_hurry = false;         ///< a caller waits for `open`
+    bool is_blocked = false;         ///< `queue` holds as many batches as may be under way
     bool has_no_leader = false;      ///< as far as is known
     std::deque<batch_handle> sealed; ///< to be taken over by the loop, in order
     batch_number given_last;         ///< the highest number that the caller gave
@@ -119,22 +119,25 @@ private:
     batch_number known;             ///< the highest that the node has taken, as far as we know
     batch_number confirmed;
     steady_time retry_at{}; ///< nothing is sent before
-    /// Why it is out of service; then nothing is sent, for what the node has is not known.
+    /// Why the partition is out of service. Nothing is sent then: the node's last batch is not
+    /// known.
     std::optional<failure> out_of_service;
-    way_handle over;                              ///< where the producer is open for it
-    std::optional<wire::Producer::Client> holder; ///< there; none: it is not open
-    way_handle to_leader;                         ///< where it should be, as far as is known
-    bool is_elsewhere = false;                    ///< the last confirm said so
+    way_handle over; ///< the way on which the producer is open for this lane
+    std::optional<wire::Producer::Client> holder; ///< the opening on `over`; none: not open
+    way_handle to_leader;                         ///< the way to the leader, as far as is known
+    bool is_elsewhere = false;                    ///< the last confirm said that another node leads
     opening_turn opening;
-    bool was_open = false; ///< by this producer: then it goes on, and takes nothing over
-    batch_number earlier;  ///< the highest that the node had when it was first open
+    /// This producer opened the lane before, so it goes on and takes nothing over.
+    bool was_open = false;
+    batch_number earlier; ///< the node's highest number at the lane's first opening
   };
-  /// What the node is asked when it opens the producer.
+  /// A request to open the producer.
   struct opening {
     way_handle over;
     bool take_over = false;
-    bool was_forgotten = false; ///< by the node, as it said
-    /// With what was confirmed when it was asked. None: the first opening, of all partitions.
+    bool was_forgotten = false; ///< the node said that it forgot the producer
+    /// Each lane's confirmed number at the time of asking. Empty: the first opening, of all
+    /// partitions.
     std::map<std::uint32_t, batch_number> lanes{};
     std::uint64_t id = 0;
   };
@@ -251,11 +254,11 @@ private:
   std::optional<failure> last_refusal_; ///< of an opening
 
   // The loop's.
-  /// Ran out of time, and are in no lane any more: the node is asked why.
+  /// Batches that timed out and left their lanes, while the node is asked why.
   std::deque<std::pair<batch_handle, failure>> late_;
   bool is_asking_why_ = false;
   std::set<std::uint32_t> active_;
-  std::set<std::uint32_t> leaderless_; ///< lanes that `has_no_leader` is said of
+  std::set<std::uint32_t> leaderless_; ///< lanes with `has_no_leader` set
   std::uint32_t send_from_ = 0;
   bool pump_scheduled_ = false;
   steady_time pump_rests_until_{};
@@ -264,14 +267,14 @@ private:
   std::uint64_t openings_ = 0;
   opening_turn first_opening_;               ///< of all partitions
   way_handle home_;                          ///< the client's own connection
-  std::map<std::string, way_handle> direct_; ///< those to single nodes, by name
+  std::map<std::string, way_handle> direct_; ///< ways to single nodes, by name
   std::uint64_t topic_id_ = 0;               ///< 0: not known yet
-  std::size_t finds_ = 0;                    ///< how often somebody was asked who leads
+  std::size_t finds_ = 0;                    ///< how often a node was asked for the leaders
   bool is_finding_ = false;                  ///< at this moment
   steady_time find_at_{};                    ///< not before
   milliseconds find_pause_{0};
   std::unique_ptr<client_parts::waker> waker_;
-  std::optional<batch_compressor> compressor_; ///< from the first batch on that it is wanted for
+  std::optional<batch_compressor> compressor_; ///< made for the first batch that needs it
 };
 
 } // namespace waybill

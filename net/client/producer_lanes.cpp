@@ -18,7 +18,7 @@ namespace {
 
 using client_parts::look_again;
 constexpr milliseconds room_again{10};
-/// The pump looks at every lane that has work. With many of them it rests after each round, or each
+/// The pump looks at every lane that has work. With many lanes it rests after each round, or each
 /// answer would cost a look at all.
 constexpr std::size_t lanes_without_rest = 256;
 constexpr std::chrono::microseconds rest_for_lane{4};
@@ -51,9 +51,9 @@ bool ends_the_producer(ec code) {
   return code == ec::fenced || code == ec::unknown_topic || code == ec::not_allowed;
 }
 
-/// How long a batch that cannot be sent goes on gathering. Its oldest message's time is that of all
-/// of them, so no other one loses more than a hundredth of its own. Long enough to matter where
-/// confirms are slow: only so many batches are under way, and with little in each little gets on.
+/// How long a blocked batch goes on gathering. All its messages share the oldest one's deadline, so
+/// none loses more than a hundredth of its time. This matters when confirms are slow: batches in
+/// flight are limited, so small batches mean little throughput.
 milliseconds gather_max(const producer_options& o) {
   return std::max({o.linger, milliseconds{10}, o.retry.delivery_timeout / 100});
 }
@@ -80,8 +80,8 @@ void producer::impl::pump() {
   for (const auto partition : std::vector<std::uint32_t>(active_.begin(), active_.end()))
     expire(partition, now);
   if (is_finished_)
-    return; // a callback closed it
-  // Behind that, for what is gone may have blocked what gathers.
+    return; // a callback closed the producer
+  // After `expire`, because an expired batch may have blocked a gathering one.
   const auto linger_due = collect(now);
   open_lanes(now);
   send_all(now);
@@ -91,7 +91,7 @@ void producer::impl::pump() {
     waker_->at(wake);
 }
 
-/// Takes over what callers sealed, and seals what has lingered. @returns when the next one has
+/// Takes over sealed batches, and seals those that have lingered. @returns when the next is due
 producer::impl::steady_time producer::impl::collect(steady_time now) {
   auto wake = steady_time::max();
   const std::lock_guard lock{mutex_};
@@ -112,9 +112,9 @@ void producer::impl::collect_lane(lane& l, std::uint32_t partition, steady_time 
   if (l.is_blocked && partition == keyless_)
     next_keyless();
   if (l.open) {
-    // What could not be sent yet goes on gathering; an answer comes by here.
+    // A blocked batch goes on gathering; the next answer runs this check again.
     const auto due = l.open->accepted + (l.is_blocked ? gather_max(options_) : options_.linger);
-    // Somebody waits for this one: with nothing under way there is nothing to wait for.
+    // A caller waits for this batch, and with nothing under way lingering gains nothing.
     const bool is_urgent = l.in_a_hurry && l.queue.empty() && l.sealed.empty();
     if (due <= now || is_urgent)
       seal(l.open->partition);
@@ -127,7 +127,7 @@ void producer::impl::collect_lane(lane& l, std::uint32_t partition, steady_time 
   }
 }
 
-/// @param now as it was for whoever looked what is due: a time that has come since is not passed by
+/// @param now the same reading that `collect` used, so that no deadline falls between two readings
 producer::impl::steady_time producer::impl::next_wake(steady_time linger_due,
                                                       steady_time now) const {
   auto wake = linger_due;
@@ -165,11 +165,11 @@ void producer::impl::expire(std::uint32_t partition, steady_time now) {
       ++i;
       continue;
     }
-    // Its answer is welcome however late it comes; it has had its time, though.
+    // A late answer is still welcome, but this send's time is up.
     b->last_error = {ec::timed_out, "no answer within " +
                                         std::to_string(options_.retry.attempt_timeout.count()) +
                                         " ms"};
-    retry_or_give_up(l, b, now); // takes it, and all behind it, out of what is under way
+    retry_or_give_up(l, b, now); // this batch and all later ones are no longer under way
   }
 }
 
@@ -190,7 +190,7 @@ failure producer::impl::expired_failure(const outgoing_batch& b) const {
 
 // ---- sending ----------------------------------------------------------------------------------
 
-/// From another lane on each time, so that a node's bound on calls starves none.
+/// Starts at another lane each time, so that a node's bound on calls starves no lane.
 void producer::impl::send_all(steady_time now) {
   std::vector<std::uint32_t> order(active_.lower_bound(send_from_), active_.end());
   order.insert(order.end(), active_.begin(), active_.lower_bound(send_from_));
@@ -203,12 +203,12 @@ void producer::impl::send_all(steady_time now) {
     if (!l.holder || l.retry_at > now || l.out_of_service)
       continue;
     const auto& limits = l.over->net->limits();
-    // Never more than the node remembers: it must know every one of them when it is sent again.
+    // Never more batches than the node remembers: the node must recognise each repeat.
     const auto batches_max = std::min(options_.batches_in_flight_max, limits.remembered_batches);
     while (l.next < l.queue.size() && l.next < batches_max &&
            l.over->calls < limits.in_flight_max) {
       if (!l.over->net->has_room_for(l.queue[l.next]->message_bytes)) {
-        l.retry_at = now + room_again; // others may make it
+        l.retry_at = now + room_again; // other producers may make room
         break;
       }
       send(l, l.next++, now);
@@ -226,7 +226,7 @@ void producer::impl::number(lane& l, std::size_t at) {
   l.last = std::max(l.last, b.number);
   const auto before = at > 0 ? l.queue[at - 1]->number : batch_number{};
   if (b.number > l.known)
-    b.previous = std::max(l.known, before); // what the node has when this one's turn comes
+    b.previous = std::max(l.known, before); // the node's last batch when this batch's turn comes
   else if (!b.was_sent)
     b.previous = before < b.number ? before : batch_number{}; // a repeat, of an earlier process
   WAYBILL_ASSERT(b.previous < b.number);
@@ -275,7 +275,7 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
        size](kj::Exception&& e) {
         --over->calls;
         *load -= size;
-        // With the connection gone, `way_down` sees to it.
+        // `way_down` handles a lost connection.
         if (client_parts::is_disconnect(e))
           return;
         over->heard();
@@ -297,7 +297,7 @@ std::optional<std::size_t> producer::impl::place_of(const lane& l, const batch_h
 void producer::impl::answered(const batch_handle& b, std::uint64_t send_id,
                               wire::PublishOutcome::Reader outcome) {
   if (b->is_settled)
-    return; // it was answered before, or given up
+    return; // the batch was answered before, or given up
   if (outcome.which() == wire::PublishOutcome::OK) {
     if (outcome.getOk().getElsewhere() && send_id == b->current_send)
       told_elsewhere(lanes_[b->partition]);
@@ -310,14 +310,14 @@ void producer::impl::answered(const batch_handle& b, std::uint64_t send_id,
     refusal = client_parts::to_failure(outcome.getError());
   if (is_surely_not_taken(refusal.why.code))
     --b->open_ends;
-  if (send_id == b->current_send) // of an earlier send: a later one will tell
+  if (send_id == b->current_send) // else a later send's answer decides
     turned_down(b, refusal.why, refusal.retry);
 }
 
-/// The node that it goes to passes its batches on.
+/// The lane's node forwards its batches to another leader.
 void producer::impl::told_elsewhere(lane& l) {
   if (l.to_leader && l.to_leader != l.over)
-    return; // it is on its way there
+    return; // the lane is moving there already
   l.is_elsewhere = true;
   find_leaders();
 }
@@ -326,7 +326,7 @@ void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Re
   auto& l = lanes_[b->partition];
   set_leaderless(b->partition, false);
   const auto place = place_of(l, b);
-  WAYBILL_ASSERT(place); // what is not settled is in its queue
+  WAYBILL_ASSERT(place); // an unsettled batch is in its lane's queue
   l.queue.erase(l.queue.begin() + static_cast<std::ptrdiff_t>(*place));
   if (*place < l.next)
     --l.next;
@@ -337,8 +337,8 @@ void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Re
   b->encoded = nullptr;
   receipt r{topic_, b->partition, {}, client_parts::to_position(ok.getEntry())};
   const auto first = ok.getFirstOffset();
-  // What an earlier process has sent may be in its ledger, which this one goes on with: counted
-  // twice, it would look like a loss.
+  // An earlier process's batches may be in the ledger that this process continues. Counted twice,
+  // they would look like a loss.
   if (auto* const books = core_->books(); books && b->number > l.earlier)
     books->add({topic_, b->partition, {}, r.entry.written.value, 0},
                {message_offset{first}, message_offset{first + b->messages.size()}});
@@ -373,7 +373,7 @@ void producer::impl::turned_down(const batch_handle& b, const failure& why, bool
   } else if (why.code == ec::out_of_order && *place > 0) {
     rewind(l, 0, now + look_again); // its predecessor did not arrive: in order, from the first
   } else if (why.code == ec::out_of_order) {
-    // The node has another last number than we were told: ask again. It is an attempt.
+    // The node's last number differs from what it told: open again. This counts as an attempt.
     const auto wait = b->attempts > 0 ? options_.retry.interval : milliseconds{0};
     reopen(l);
     retry_or_give_up(l, b, now + wait);
@@ -390,7 +390,7 @@ void producer::impl::turned_down(const batch_handle& b, const failure& why, bool
   }
 }
 
-/// The node goes, and its leaders before it; or it is cut off from its cluster.
+/// The node is stopping, its leaders first, or is cut off from its cluster.
 void producer::impl::leave_node(lane& l, const way_handle& over, const failure& why) {
   if (over != home_) {
     l.to_leader.reset();
@@ -400,7 +400,7 @@ void producer::impl::leave_node(lane& l, const way_handle& over, const failure& 
   }
 }
 
-/// Nothing from `from` on is under way any more; answers to it still count, errors do not.
+/// Batches from `from` on are no longer under way. Their confirms still count; their errors do not.
 void producer::impl::rewind(lane& l, std::size_t from, steady_time when) {
   for (auto i = from; i < l.queue.size(); ++i)
     l.queue[i]->current_send = 0;
@@ -424,7 +424,7 @@ void producer::impl::give_up(lane& l, const batch_handle& b, failure why) {
   l.queue.erase(l.queue.begin() + static_cast<std::ptrdiff_t>(*place));
   if (*place < l.next)
     --l.next;
-  // Those behind it named it as what comes before them: whether it is there, an opening tells.
+  // Later batches named this one as `previous`. A new opening tells whether it was taken.
   if (b->was_sent && b->number > l.known)
     reopen(l);
   if (why.code == ec::timed_out && home_->is_up())
@@ -433,7 +433,7 @@ void producer::impl::give_up(lane& l, const batch_handle& b, failure why) {
     settle_failed(b, why, true);
 }
 
-/// Its sender hears of it with the reason, which the node can tell.
+/// Asks the node for the reason before the sender hears of the time-out.
 void producer::impl::settle_late(const batch_handle& b, failure why) {
   b->is_settled = true; // an answer that comes now is too late
   late_.emplace_back(b, std::move(why));
@@ -447,7 +447,7 @@ void producer::impl::settle_late(const batch_handle& b, failure why) {
           }));
 }
 
-/// One by one: a callback may close the producer, which takes the others.
+/// One by one: a callback may close the producer, which takes the remaining batches.
 void producer::impl::settle_all_late(const client_parts::waiting_partitions& reasons) {
   while (!late_.empty()) {
     auto [b, why] = std::move(late_.front());

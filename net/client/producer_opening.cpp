@@ -1,5 +1,5 @@
-// The loop's half of a producer, as a whole: opening it wherever it sends, what the nodes say they
-// have, and every way to the end.
+// The loop's half of a producer, as a whole: its openings, the nodes' last batch numbers, and every
+// way to its end.
 #include "net/client/producer_impl.hpp"
 
 #include "net/client/node_links.hpp"
@@ -17,13 +17,14 @@ using client_parts::steady_clock;
 
 namespace {
 constexpr std::uint32_t partitions_max = 100'000; ///< more than any node has: nonsense
-constexpr std::uint64_t number_max = 1ull << 62;  ///< nobody counts so far, and nothing wraps
+/// Never reached by counting, and safe from wrapping.
+constexpr std::uint64_t number_max = 1ull << 62;
 } // namespace
 
 // ---- asking -----------------------------------------------------------------------------------
 
-/// First the whole producer; from then on each lane that has something to send, where it is not
-/// open yet, or should be open elsewhere.
+/// Opens the whole producer first. Then opens each lane that has batches to send and is not open
+/// yet, or should be open elsewhere.
 void producer::impl::open_lanes(steady_time now) {
   if (!is_ready_) {
     if (first_opening_.may_begin(now) && home_->is_up())
@@ -32,7 +33,8 @@ void producer::impl::open_lanes(steady_time now) {
   }
   std::map<std::pair<way_handle, bool>, opening> due; ///< the name is taken over once in a lane
   auto wanted = active_;
-  wanted.insert(leaderless_.begin(), leaderless_.end()); // whether they are led, an opening tells
+  // An opening tells whether they have a leader now.
+  wanted.insert(leaderless_.begin(), leaderless_.end());
   for (const auto partition : wanted) {
     auto& l = lanes_[partition];
     const bool is_idle = l.queue.empty();
@@ -50,8 +52,8 @@ void producer::impl::open_lanes(steady_time now) {
   }
 }
 
-/// Who numbers the batches himself had to know what the node has before he began, and there was no
-/// leader to tell it.
+/// A caller that numbers batches needed the node's last number before it began, and no leader was
+/// there to tell it.
 bool producer::impl::is_too_late(std::uint32_t partition) {
   const auto& l = lanes_[partition];
   if (l.was_open)
@@ -71,7 +73,7 @@ bool producer::impl::is_too_late(std::uint32_t partition) {
 void producer::impl::ask_to_open(opening what) {
   auto* net = core_->net();
   if (!net || !what.over->is_up())
-    return; // a session comes
+    return; // the next session opens again
   what.id = ++openings_;
   auto request = what.over->net->session().openProducerRequest();
   request.setTopic(topic_);
@@ -104,7 +106,7 @@ void producer::impl::ask_to_open(opening what) {
               }));
 }
 
-/// Whether nobody was asked since, for one of its lanes at least.
+/// True if this is still the latest opening of at least one of its lanes.
 bool producer::impl::is_awaited(const opening& asked) const {
   if (is_finished_ || final_)
     return false;
@@ -151,8 +153,8 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
   pump_soon();
 }
 
-/// Forgotten by the node: nobody holds the name. What is under way there belongs to the opening
-/// that is no more.
+/// The node has forgotten the producer, so the name is free. Batches under way belong to the lost
+/// opening.
 void producer::impl::open_again(const opening& asked) {
   opening again{.over = asked.over, .take_over = true, .was_forgotten = true};
   for (const auto& [partition, confirmed] : asked.lanes) {
@@ -191,7 +193,7 @@ void producer::impl::first_opened(const way_handle& over,
   changed_.notify_all();
 }
 
-/// Under the lock. One without a leader is asked for again when it has something to send.
+/// Under the lock. A lane without a leader is opened again when it has something to send.
 void producer::impl::not_open_at_first(std::uint32_t partition, const failure& why) {
   if (why.code != ec::not_leader)
     return take_out_of_service(partition, why);
@@ -209,7 +211,7 @@ void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcom
   for (const auto& [partition, confirmed] : asked.lanes) {
     auto& l = lanes_[partition];
     if (l.opening.under_way != asked.id)
-      continue; // another one was asked for since
+      continue; // a newer opening was asked for
     const auto why = closed.find(partition);
     const bool is_cut_off = why != closed.end() && why->second.code == ec::unreachable;
     if (is_cut_off ||
@@ -239,13 +241,13 @@ void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcom
                 asked.was_forgotten);
 }
 
-/// Sends nothing to this partition until a node has said again what it has.
+/// Sends nothing to this partition until a node has told its last batch again.
 void producer::impl::reopen(lane& l) {
   close(l);
   pump_soon();
 }
 
-/// It has no leader, or the way there was of no use.
+/// The partition has no leader, or the way to the leader failed.
 void producer::impl::not_opened(lane& l, const failure& why) {
   for (auto& b : l.queue)
     b->last_error = why;
@@ -256,19 +258,19 @@ void producer::impl::not_opened(lane& l, const failure& why) {
     look_for_leader(l);
 }
 
-/// Under the lock. Until the client has another session.
+/// Under the lock. Lasts until the client has another session.
 void producer::impl::take_out_of_service(std::uint32_t partition, const failure& why) {
   lanes_[partition].out_of_service = why;
   if (keyless_ == partition)
     next_keyless();
 }
 
-/// @param confirmed when the node was asked: more may have been since, over the way before
+/// @param confirmed the number when the node was asked; the old way may have confirmed more since
 void producer::impl::resume_lane(std::uint32_t partition, batch_number told, batch_number confirmed,
                                  bool was_forgotten) {
   auto& l = lanes_[partition];
-  // A producer that is known by earlier batches was not forgotten: the log has lost its end, and
-  // what is not in it was not taken.
+  // A producer known by earlier batches was not forgotten. Rather, the log has lost its end, and
+  // batches missing from the log were not taken.
   const bool has_forgotten = was_forgotten || (told < confirmed && told == batch_number{});
   const bool has_lost = !has_forgotten && told < confirmed;
   if (told < confirmed)
@@ -302,7 +304,7 @@ void producer::impl::open_refused(const opening& asked, const failure& why, bool
     fail_all(why);
     return;
   }
-  if (is_final) { // the address led to somebody else
+  if (is_final) { // the address led to another server
     if (core_->nodes())
       core_->nodes()->avoid(asked.over->address, why.detail);
     leave(*asked.over);
@@ -321,7 +323,7 @@ void producer::impl::open_refused(const opening& asked, const failure& why, bool
 
 // ---- the ends ---------------------------------------------------------------------------------
 
-/// Its room is free: before its callbacks, which may send.
+/// Frees the batch's room. Runs before its callbacks, which may send.
 void producer::impl::release(const outgoing_batch& b) {
   const std::lock_guard lock{mutex_};
   waiting_bytes_ -= b.message_bytes;
@@ -329,7 +331,7 @@ void producer::impl::release(const outgoing_batch& b) {
   changed_.notify_all();
 }
 
-/// Nobody waits for it any more: after its callbacks, so that who flushes has heard of everything.
+/// Ends the wait for the batch. Runs after its callbacks, so that `flush` returns after them.
 void producer::impl::count_out(const outgoing_batch& b) {
   const std::lock_guard lock{mutex_};
   const auto round = unsettled_.find(b.round);
@@ -391,7 +393,7 @@ std::vector<producer::impl::batch_handle> producer::impl::take_everything() {
 void producer::impl::fail_all(const failure& why) {
   if (is_finished_)
     return;
-  leave_all(); // no session is of use to it any more
+  leave_all(); // the producer needs no session any more
   {
     const std::lock_guard lock{mutex_};
     if (!final_)
@@ -405,7 +407,7 @@ void producer::impl::fail_all(const failure& why) {
 void producer::impl::finish(std::vector<leftover>& into, left_behind what) {
   if (std::exchange(is_finished_, true))
     return;
-  leave_all(); // with the last who holds it a producer is closed at its node
+  leave_all(); // the node closes a producer when its last holder goes
   for (const auto& b : take_everything()) {
     const auto state = b->was_sent ? send_state::unknown : send_state::not_sent;
     if (what == left_behind::handed_back)

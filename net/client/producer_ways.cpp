@@ -14,10 +14,10 @@ using client_parts::steady_clock;
 
 namespace {
 
-/// Between two questions who leads: at least so long, and longer while the answers are of no use.
+/// The least pause between two questions for the leaders; it grows while the answers are useless.
 constexpr milliseconds find_pause_first{100};
 constexpr milliseconds find_pause_max{60'000};
-/// The longest while a partition has no leader where its messages go.
+/// The longest pause while a lane's node knows no leader for it.
 constexpr milliseconds find_pause_searching{1'000};
 
 } // namespace
@@ -45,7 +45,7 @@ void producer::impl::join(client_parts::link& net) {
   net.add(home_);
 }
 
-// ---- They come and go -------------------------------------------------------------------------
+// ---- Ways come and go ---------------------------------------------------------------------------
 
 void producer::impl::way_up(const way& w) {
   if (is_finished_)
@@ -95,7 +95,7 @@ void producer::impl::way_refused(const way& w, const failure& why) {
   pump_soon();
 }
 
-/// It is opened anew, wherever there is a way, before anything else is sent.
+/// The lane is opened anew, on any way, before it sends more.
 void producer::impl::close(lane& l) {
   l.holder.reset();
   l.over.reset();
@@ -103,7 +103,7 @@ void producer::impl::close(lane& l) {
   rewind(l, 0, {});
 }
 
-/// One to a single node; the client's own connection is looked for again by itself.
+/// Leaves a way to a single node. The client's own connection reconnects by itself.
 void producer::impl::leave(const way& w) {
   const auto found =
       std::ranges::find_if(direct_, [&w](const auto& each) { return each.second.get() == &w; });
@@ -138,7 +138,7 @@ producer::impl::way_handle producer::impl::any_way() const {
   return found == direct_.end() ? nullptr : found->second;
 }
 
-/// Null: there is none now.
+/// Null: no way is up now.
 producer::impl::way_handle producer::impl::way_for(const lane& l) const {
   if (l.to_leader && l.to_leader->is_up())
     return l.to_leader;
@@ -147,7 +147,8 @@ producer::impl::way_handle producer::impl::way_for(const lane& l) const {
 
 // ---- To the leaders ---------------------------------------------------------------------------
 
-/// The node that it goes to knows no leader. It may be cut off from that one alone, and others not.
+/// The lane's node knows no leader. Only that node may be cut off from the leader, so others are
+/// asked.
 void producer::impl::look_for_leader(lane& l) {
   l.is_elsewhere = true;
   set_leaderless(static_cast<std::uint32_t>(&l - lanes_.data()), true);
@@ -198,7 +199,7 @@ void producer::impl::find_leaders() {
 
 void producer::impl::found_leaders(wire::LeadersOutcome::Ok::Reader ok) {
   if (topic_id_ != 0 && topic_id_ != ok.getTopicId())
-    return; // deleted and made anew: whoever is asked to publish says so
+    return; // the topic was deleted and made anew: the next publish is told so
   topic_id_ = ok.getTopicId();
   for (const auto node : ok.getNodes()) {
     std::optional<way_handle> there;
@@ -223,7 +224,7 @@ void producer::impl::found_leaders(wire::LeadersOutcome::Ok::Reader ok) {
   pump_soon();
 }
 
-/// Null: it cannot be reached directly.
+/// Null: the node cannot be reached directly.
 producer::impl::way_handle producer::impl::way_to(wire::LeadingNode::Reader node) {
   const auto name = client_parts::to_text(node.getName());
   if (home_->is_up() && home_->net->node() == name)

@@ -1,4 +1,4 @@
-// A topic that is emptied: one call of the contract.
+// Purging a topic: one call of the contract.
 #include "net/client/admin_call.hpp"
 #include "net/client/client_impl.hpp"
 

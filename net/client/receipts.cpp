@@ -21,7 +21,7 @@ namespace {
 
 /// Questions under way at once: fewer than a node takes from one client, unless told otherwise.
 constexpr std::size_t questions_max = 64;
-/// With one of them; whoever asks about it alone has more.
+/// The wait for one question among many; a single `verify` waits longer.
 constexpr milliseconds patience{5'000};
 
 std::string verdict_text(wire::ReplicaVerdict::Verdict says) {
@@ -89,8 +89,8 @@ auto question(wire::Session::Client& session, const receipt& r) {
 
 using verdicts = std::vector<std::optional<verification>>;
 
-/// Of one question among others: what is refused is left open, and a lost connection is
-/// everybody's.
+/// One question among many. A refusal leaves its receipt open; a lost connection fails all
+/// questions.
 kj::Promise<std::optional<verification>>
 asked_one(client_parts::core& core, wire::Session::Client& session, const receipt& r) {
   const auto span = std::min(patience, core.options.call_timeout / 2);
@@ -109,7 +109,8 @@ asked_one(client_parts::core& core, wire::Session::Client& session, const receip
           });
 }
 
-/// Asks about some of `all`, a few at a time. A partition that leaves one open is not asked again.
+/// Asks about some of `all`, a few at a time. A partition that leaves a receipt open is not asked
+/// again.
 class survey {
 public:
   survey(std::shared_ptr<client_parts::core> core, std::span<const receipt> all)
@@ -173,8 +174,8 @@ verification client::verify(const receipt& r) {
   });
 }
 
-/// An entry holds its messages without a gap: when its lowest and its highest one here are there,
-/// in this very entry, then all between them are.
+/// An entry's offsets have no gaps. So if its lowest and highest receipt are in that very entry,
+/// all receipts between them are too.
 std::vector<std::optional<verification>> client::verify_all(std::span<const receipt> all) {
   std::map<std::tuple<std::string_view, std::uint32_t, log_position>, std::vector<std::size_t>>
       entries;

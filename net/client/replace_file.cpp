@@ -1,4 +1,4 @@
-// See replace_file.hpp.
+// Writes and syncs `PATH.new`, renames it, and syncs the folder.
 #include "net/client/replace_file.hpp"
 
 #include <cerrno>
@@ -47,14 +47,14 @@ result<void> replace_file(const std::string& path, std::string_view bytes,
   const auto fresh = path + ".new";
   {
     const open_file file{calls, fresh, O_WRONLY | O_CREAT | O_TRUNC};
-    if (!file.put(bytes) || !file.sync()) // before it has the name: else that may lead to nothing
+    if (!file.put(bytes) || !file.sync()) // sync before the rename, or the name may lead to nothing
       return fails(errno);
   }
   if (calls.rename(fresh.c_str(), path.c_str()) != 0)
     return fails(errno);
   const auto folder = std::filesystem::path{path}.parent_path();
   const open_file names{calls, folder.empty() ? "." : folder.string(), O_RDONLY | O_DIRECTORY};
-  if (!names.sync() && errno != EINVAL) // that says: this file system has no such notion
+  if (!names.sync() && errno != EINVAL) // EINVAL: this file system does not sync folders
     return fails(errno);
   return {};
 }

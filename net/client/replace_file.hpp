@@ -14,8 +14,8 @@
 
 namespace waybill::client_parts {
 
-/// The system's calls that this takes, `errno` included. A test has a disk of its own behind them,
-/// to cut its power after each.
+/// The system calls that replacing needs, `errno` included. A test puts its own disk behind them,
+/// to cut the power after each call.
 struct file_calls {
   std::function<int(const char* path, int flags)> open = [](const char* path, int flags) {
     return ::open(path, flags, 0644);
@@ -26,8 +26,8 @@ struct file_calls {
   std::function<int(const char* from, const char* to)> rename = ::rename;
 };
 
-/// By way of `PATH.new`, so one caller at a time. Once it has answered well, the new file lasts.
-/// @errors `not_found`: it cannot be written; the old one is there, or the new one
+/// Writes through `PATH.new`, so one caller at a time. After success the new file is durable.
+/// @errors `not_found`: the file cannot be written; the old or the new file is there
 [[nodiscard]] result<void> replace_file(const std::string& path, std::string_view bytes,
                                         const file_calls& calls = {});
 

@@ -1,5 +1,5 @@
-// Puts together what several partitions have, each in its own order, by the time at which it was
-// published. Source: a merge of sorted runs.
+// Merges the messages of several partitions by time of publication, keeping each partition's order.
+// Source: a merge of sorted runs.
 #pragma once
 
 #include <cstddef>
@@ -23,7 +23,7 @@ public:
     for (std::size_t lane = 0; lane < lanes; ++lane)
       lacking_.insert(lane);
   }
-  /// Behind what waits there.
+  /// Appends the items to the lane.
   void add(std::size_t lane, std::vector<Item> items) {
     auto& queue = waiting_[lane];
     const bool was_empty = queue.empty();
@@ -32,7 +32,7 @@ public:
     if (was_empty && !queue.empty())
       show(lane);
   }
-  /// Nothing more comes there, until it is opened again.
+  /// The lane gets no more items until `open_again`.
   void end(std::size_t lane) {
     ended_.insert(lane);
     lacking_.erase(lane);
@@ -43,7 +43,7 @@ public:
       if (waiting_[lane].empty())
         lacking_.insert(lane);
   }
-  /// A lane without which nobody can say what is next; none: `take` answers.
+  /// A lane that needs items before the next item is known; none: `take` can answer.
   [[nodiscard]] std::optional<std::size_t> lacks() const {
     return lacking_.empty() ? std::nullopt : std::optional{*lacking_.begin()};
   }
@@ -51,7 +51,7 @@ public:
     std::size_t lane = 0;
     Item item;
   };
-  /// The next one of all; none: every lane has ended.
+  /// The next item of all lanes; none: every lane has ended.
   std::optional<taken> take() {
     if (heads_.empty())
       return std::nullopt;

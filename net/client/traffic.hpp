@@ -1,5 +1,5 @@
-// Whether bytes still leave: on a slow line an answer takes its time, for all that was sent before
-// has to go first. Only a node that takes nothing any more, and answers nothing, is gone.
+// Tells whether bytes still leave. On a slow line an answer is late, because earlier bytes must go
+// first. A node counts as gone only if it neither takes bytes nor answers.
 #pragma once
 
 #include <kj/async-io.h>
@@ -12,8 +12,8 @@ class traffic {
 public:
   explicit traffic(kj::AsyncIoStream& stream) : stream_{stream} {}
 
-  /// Whether there was more to send than the line takes, and the other side took some of it since
-  /// the last call. False when the system does not tell.
+  /// True if bytes wait for the line and the peer took some since the last call. False when the
+  /// system does not tell.
   [[nodiscard]] bool moves();
 
 private:

@@ -52,7 +52,7 @@ void put_update(wire::UserChange::Builder to, const user_update& from) {
   if (from.token) {
     auto wish = to.getToken().initMake();
     wish.setName(from.token->name);
-    // A span that is over must not turn into "for ever".
+    // A negative span must not turn into "for ever".
     const auto lasts = from.token->lasts.count();
     wish.setLastsMs(lasts < 0 ? 1 : static_cast<std::uint64_t>(lasts));
     put_texts(wish.initFrom(count(from.token->from)), from.token->from);

@@ -18,15 +18,15 @@ struct token_info {
   std::vector<std::string> from{};  ///< networks; none: any
 };
 
-/// Connections of one user to the node that has answered, alike in address, client and login.
+/// One user's connections to the answering node that share address, client and login.
 struct visit_info {
   std::string address; ///< empty: the Unix socket
   std::string client;
   std::string by; ///< `token NAME`, `password`, `certificate`, `system-user`, `nothing`
   bool has_tls = false;
   std::uint32_t open = 0;            ///< now
-  wall_time last{};                  ///< when one logged in
-  std::vector<std::string> topics{}; ///< that they have published to or consumed; the first ten
+  wall_time last{};                  ///< the last login
+  std::vector<std::string> topics{}; ///< published to or consumed; the first ten
 };
 
 struct user_info {
@@ -35,7 +35,7 @@ struct user_info {
   bool is_local = false, has_password = false;
   std::vector<std::string> certificates{};
   std::vector<token_info> tokens{};
-  std::map<std::string, std::uint64_t> limits{}; ///< those of its own; 0: no limit
+  std::map<std::string, std::uint64_t> limits{}; ///< the user's own limits; 0: no limit
   std::vector<visit_info> visits{};
 };
 
@@ -53,22 +53,22 @@ struct token_wish {
   std::vector<std::string> from{};    ///< networks such as `10.0.0.0/8`; none: any
 };
 
-/// All of it is done, or nothing. What is absent stays as it is.
+/// Applied wholly or not at all. Absent fields stay unchanged.
 struct user_update {
   std::vector<std::string> grant{}, withdraw{};
   std::vector<std::string> certify{}, uncertify{}; ///< a DNS name, e-mail address or URI each
   std::optional<bool> is_local{};
   std::optional<std::string> password{}; ///< 15 characters at least; empty: none from now on
-  std::optional<token_wish> token{};     ///< a further one
+  std::optional<token_wish> token{};     ///< a further token
   std::string revoke{};                  ///< a token, by name or id
-  /// `connections`, `partitions`, `publish-bytes`, `deliver-bytes`. None: as each node has it.
+  /// `connections`, `partitions`, `publish-bytes`, `deliver-bytes`. None: each node's default.
   std::map<std::string, std::optional<std::uint64_t>> limits{};
   bool end_connections = false;
 };
 
 struct updated_user {
   user_info user;
-  std::string token{}; ///< the one that was made: nobody can ask for it again
+  std::string token{}; ///< the new token: it cannot be asked for again
 };
 
 } // namespace waybill

@@ -1,3 +1,4 @@
+// Asks a node what it is waiting for, and puts the answer into words.
 #include "net/client/waiting.hpp"
 
 #include "net/client/wire_values.hpp"

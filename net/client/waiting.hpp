@@ -1,5 +1,5 @@
-// Why something ran out of time: its node is asked whether a partition waits for replicas, or the
-// node itself for the coordinator.
+// Explains a time-out: asks the node whether a partition waits for replicas, or the node itself for
+// the coordinator.
 #pragma once
 
 #include "net/client/core.hpp"
@@ -10,17 +10,17 @@
 
 namespace waybill::client_parts {
 
-/// By partition: whom it waits for, since when, and what to do.
+/// By partition: which nodes it waits for, since when, and what to do.
 using waiting_partitions = std::map<std::uint32_t, std::string>;
 
-/// On the loop. Never fails: where nobody answers within two seconds there are none.
+/// On the loop. Never fails: without an answer in two seconds, the result is empty.
 [[nodiscard]] kj::Promise<waiting_partitions> ask_who_waits(link& net, const std::string& topic);
 
-/// Likewise: what the node says of the coordinator, if it does not answer; empty: it does.
+/// Likewise: the node's words about a coordinator that does not answer; empty: it answers.
 [[nodiscard]] kj::Promise<std::string> ask_for_coordinator(link& net);
 
-/// The same as `ask_who_waits` for who blocks; of several partitions the first, and how many
-/// others. Empty: none waits. Any thread but the loop's, without a lock that the loop needs.
+/// A blocking `ask_who_waits`: names the first waiting partition, and counts the rest. Empty: no
+/// partition waits. Any thread but the loop's, without a lock that the loop needs.
 [[nodiscard]] std::string why_it_waits(const std::shared_ptr<core>& owner,
                                        const std::string& topic);
 

@@ -29,7 +29,7 @@ failure to_failure(const kj::Exception& e) {
   const auto text = plain_words(e.getDescription().cStr());
   if (is_disconnect(e))
     return {ec::unreachable, "the connection was lost: " + text};
-  if (e.getType() == kj::Exception::Type::OVERLOADED) // KJ's own time-outs are
+  if (e.getType() == kj::Exception::Type::OVERLOADED) // KJ's own time-outs have this type
     return {ec::timed_out,
             "the node has not answered in time" + (text == "no answer in time" ? "" : ": " + text)};
   if (e.getType() == kj::Exception::Type::UNIMPLEMENTED)

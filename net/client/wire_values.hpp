@@ -1,5 +1,5 @@
-// From the contract's values to ours. Nothing that a peer sends is believed: codes out of range,
-// texts of any length, lists of any size become values within bounds, or a failure.
+// From the contract's values to ours. A peer is never trusted: its codes, texts and lists become
+// bounded values, or a failure.
 #pragma once
 
 #include "net/client/client.hpp"
@@ -12,11 +12,11 @@
 
 namespace waybill::client_parts {
 
-inline constexpr std::size_t text_bytes_max = 4'096; ///< of what is kept of a peer's text
+inline constexpr std::size_t text_bytes_max = 4'096; ///< the most that is kept of a peer's text
 
 struct wire_failure {
   failure why;
-  bool retry = false; ///< the node's word, or the code's where it says nothing
+  bool retry = false; ///< as the node says; else as the code implies
 };
 
 [[nodiscard]] wire_failure to_failure(wire::Error::Reader error);
@@ -28,7 +28,7 @@ struct wire_failure {
 [[nodiscard]] wall_time to_time(std::int64_t ms);
 [[nodiscard]] offset_range to_range(wire::Range::Reader range);
 void write_ranges(capnp::List<wire::Range>::Builder to, const std::vector<offset_range>& from);
-/// Sorted, with overlapping and adjacent ones made one.
+/// Sorts the ranges, and merges those that overlap or touch.
 void merge_ranges(std::vector<offset_range>& ranges);
 
 } // namespace waybill::client_parts

@@ -1,4 +1,4 @@
-// A request over HTTP and its answer, as plain values: whoever serves a path knows nothing of KJ.
+// A request over HTTP and its answer, as plain values, so that routes need not know KJ.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -11,7 +11,7 @@ namespace waybill::http {
 
 struct request {
   std::string path;   ///< from the first slash on, as it was sent
-  std::string query;  ///< what stands behind its question mark
+  std::string query;  ///< the text after the question mark
   std::string accept; ///< the header; empty: there was none
 };
 
@@ -25,8 +25,8 @@ struct answer {
 /// To be called once. Any thread.
 using answerer = std::function<void(answer)>;
 
-/// Serves one path. It is called on the server's loop, and so must not wait for anybody: who has to
-/// ask first answers later.
+/// Serves one path. `serve` runs on the server's loop and must not wait. A route that has to ask
+/// first answers later.
 struct route {
   std::string path;
   std::function<void(const request&, answerer)> serve;

@@ -1,4 +1,4 @@
-// See host_names.hpp.
+// Checks a `Host` header against addresses, `localhost` and the configured names.
 #include "net/http/host_names.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// By which names this server may be asked. A page of another site can have its own name lead to
-// this machine (DNS rebinding), and then its scripts may read what is answered here: but their
-// browser says which name it was. Pure.
+// The host names that this server answers to. Another site can point its own name at this machine
+// (DNS rebinding), so that its scripts may read our answers. The browser's `Host` header reveals
+// that name. Pure.
 #pragma once
 
 #include <span>

@@ -1,4 +1,4 @@
-// See http_server.hpp.
+// The HTTP server's thread: listens, accepts connections within their limit, and ends.
 #include "net/http/http_server.hpp"
 
 #include "net/http/site.hpp"
@@ -30,7 +30,7 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
 
   // On the loop.
   std::uint64_t open = 0;
-  bool full = false; ///< the last one to come found no room
+  bool full = false; ///< the last connection found no room
   kj::Own<kj::PromiseFulfiller<void>> end;
   kj::Timer* timer = nullptr;
 
@@ -64,7 +64,7 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
 
   kj::Promise<void> accept(kj::ConnectionReceiver& from, kj::HttpServer& server,
                            kj::TaskSet& connections) {
-    // `evalNow`: an accept that fails throws, where it could not wait.
+    // `evalNow`: an accept that fails at once throws, and returns no promise.
     return kj::evalNow([&from] { return from.accept(); })
         .then(
             [this, &from, &server, &connections](kj::Own<kj::AsyncIoStream> stream) {
@@ -76,7 +76,8 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
                             std::to_string(options.limits.connections_max) + ") are open");
               return accept(from, server, connections);
             },
-            // There are no file descriptors left, most likely. There will be: who waits, waits.
+            // Most likely no file descriptor is left. That passes, and new connections wait
+            // meanwhile.
             [this, &from, &server, &connections](kj::Exception&&) {
               return timer->afterDelay(accept_again).then([this, &from, &server, &connections] {
                 return accept(from, server, connections);
@@ -94,8 +95,8 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
     options.connections(open);
   }
 
-  /// One that broke off, or spoke no HTTP: whoever it was has been answered, and is nobody's
-  /// concern.
+  /// A connection broke off or spoke no HTTP. The peer has had its answer, so nothing is left to
+  /// do.
   void taskFailed(kj::Exception&&) override {}
 };
 

@@ -1,6 +1,5 @@
-// Serves HTTP: one thread with a KJ loop of its own, apart from the one that serves clients, so
-// that whoever looks at a node never stands in a producer's way. What it serves is a table of
-// routes.
+// Serves a table of routes over HTTP. The server has its own thread and KJ loop, so that looking at
+// a node never holds up a producer.
 #pragma once
 
 #include "config/limits.hpp"
@@ -24,7 +23,7 @@ struct server_options {
   http_limits limits;
   std::vector<route> routes;
   std::function<void(const std::string&)> log; ///< a line for people
-  /// How many connections are open, whenever that has changed.
+  /// Called with the number of open connections whenever it changes.
   std::function<void(std::uint64_t)> connections;
   /// A request was answered. `route`: its path, or `other`.
   std::function<void(const std::string& route, unsigned status)> answered;
@@ -33,19 +32,19 @@ struct server_options {
   std::string key = "http.listen"; ///< the setting that has `listen`, for an error
 };
 
-/// `GET` and `HEAD` alone. Bounds: `http.connections-max`; who sends or reads too slowly is cut
-/// off.
+/// `GET` and `HEAD` alone. Bounds: `http.connections-max`; a peer that sends or reads too slowly is
+/// cut off.
 class http_server {
 public:
   /// Listens when it returns. @errors `bad_argument`: the address cannot be listened on; says why
   [[nodiscard]] static result<std::unique_ptr<http_server>> start(server_options options);
-  /// Ends all connections and the thread. One that hangs is left behind after a moment, with what
-  /// its options hold.
+  /// Ends all connections and the thread. A hanging thread is left behind after a moment, with
+  /// everything that its options hold.
   ~http_server();
   http_server(const http_server&) = delete;
   http_server& operator=(const http_server&) = delete;
   [[nodiscard]] std::uint16_t port() const noexcept;
-  /// Whether its loop turns: it has done within `patience` what it was given now.
+  /// True if the loop runs a task, posted now, within `patience`.
   [[nodiscard]] bool answers(std::chrono::milliseconds patience) const;
 
 private:

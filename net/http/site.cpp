@@ -1,4 +1,4 @@
-// See site.hpp.
+// Checks HTTP requests, hands them to their routes, and sends the answers.
 #include "net/http/site.hpp"
 
 #include "net/http/host_names.hpp"
@@ -9,8 +9,9 @@ namespace waybill::http {
 
 namespace {
 
-constexpr auto answer_patience = 30 * kj::SECONDS; ///< with whoever has to ask first
-constexpr auto send_patience = 60 * kj::SECONDS;   ///< with who reads: it holds the whole answer
+constexpr auto answer_patience = 30 * kj::SECONDS; ///< for a route that has to ask first
+/// For a slow reader, which holds the whole answer.
+constexpr auto send_patience = 60 * kj::SECONDS;
 
 kj::StringPtr words_of(unsigned status) {
   switch (status) {
@@ -37,7 +38,7 @@ kj::StringPtr words_of(unsigned status) {
 
 kj::StringPtr zero_ended(std::string_view constant) { return {constant.data(), constant.size()}; }
 
-/// What somebody sent, as it may stand in an answer.
+/// A peer's text, made safe for an answer.
 std::string shown(std::string_view text) {
   constexpr std::size_t bytes_max = 100;
   std::string plain{text.substr(0, bytes_max)};
@@ -95,7 +96,7 @@ kj::Promise<void> site::request(kj::HttpMethod method, kj::StringPtr url,
   });
 }
 
-/// Whoever answers may do so from any thread, and after the one who asked has gone.
+/// A route may answer from any thread, even after the peer has gone.
 kj::Promise<answer> site::ask(const route& whom, const http::request& what) {
   auto waiting = kj::newPromiseAndFulfiller<answer>();
   const auto number = ++asked_;
@@ -147,7 +148,7 @@ kj::Promise<void> site::handleApplicationError(kj::Exception why,
     options_.log("a request over HTTP failed: " + std::string{why.getDescription().cStr()});
     return refuse(*to, 500, "The node could not answer; its log says why.\n");
   }
-  return kj::READY_NOW; // the answer was on its way, and who reads it too slow
+  return kj::READY_NOW; // the answer was on its way, and the peer reads too slowly
 }
 
 kj::Promise<void> site::handleNoResponse(kj::HttpService::Response& response) {

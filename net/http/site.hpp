@@ -1,4 +1,4 @@
-// What a request comes to: the table of routes, and what is refused before anybody is asked.
+// Handles a request: finds its route, or refuses the request before any route is asked.
 #pragma once
 
 #include "net/http/http_server.hpp"
@@ -10,10 +10,10 @@
 
 namespace waybill::http {
 
-/// Lives on the loop, and until it has ended.
+/// Lives on the loop, until the loop has ended.
 class site final : public kj::HttpService, public kj::HttpServerErrorHandler {
 public:
-  /// @param options outlives it
+  /// @param options outlives the site
   /// @param out carries answers of other threads to the loop
   site(const server_options& options, std::shared_ptr<rpc::outbox> out, kj::Timer& timer);
   [[nodiscard]] const kj::HttpHeaderTable& headers() const { return *table_; }
@@ -22,7 +22,7 @@ public:
                             const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
                             Response& response) override;
 
-  // KJ's own would print what went wrong inside into the answer.
+  // KJ's own handlers would print internal errors into the answer.
   kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError why,
                                               kj::HttpService::Response& response) override;
   kj::Promise<void> handleApplicationError(kj::Exception why,

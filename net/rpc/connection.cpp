@@ -1,3 +1,4 @@
+// A connection's calls, sessions and deliveries, and the port through which actors reach them.
 #include "net/rpc/connection.hpp"
 
 #include "net/rpc/convert.hpp"
@@ -11,8 +12,8 @@ namespace {
 constexpr std::size_t unanswered_max = 8;              ///< deliveries; as the contract says
 constexpr std::uint64_t delivery_bytes_max = 1u << 20; ///< of one call, beyond its first chunk
 
-/// A session that was opened for a client who has vanished meanwhile is told so: nobody else
-/// would, and it would hold for ever what it holds.
+/// Tells a new session that its client has vanished meanwhile. Otherwise the session would hold its
+/// resources for ever.
 void let_go(const client_answer& what) {
   if (const auto* in = std::get_if<logged_in>(&what))
     caf::anon_send(in->session, atom::vanished_v);
@@ -24,8 +25,7 @@ void let_go(const client_answer& what) {
 
 } // namespace
 
-// ---- The port: any thread
-// ---------------------------------------------------------------------------
+// ---- The port: any thread -----------------------------------------------------------------------
 
 void connection_port::answer(call_id call, client_answer what) {
   out_->push([alive = alive_, call, what = std::move(what)]() mutable {
@@ -65,8 +65,7 @@ void connection_port::session_ended(caf::actor_addr session, failure why) {
   });
 }
 
-// ---- The loop
-// ---------------------------------------------------------------------------------------
+// ---- The loop -----------------------------------------------------------------------------------
 
 connection::connection(gate& at, std::shared_ptr<outbox> out, const tls::stream& line)
     : gate_{at}, guest_{at, *this, line}, alive_{std::make_shared<connection*>(this)},
@@ -148,8 +147,7 @@ void connection::tell_ended(const caf::actor_addr& session, const failure& why) 
     }
 }
 
-// ---- Login and administration
-// -------------------------------------------------------------------------
+// ---- Login and administration -------------------------------------------------------------------
 
 kj::Promise<client_answer> connection::login(std::string user, const secret& given,
                                              std::string client) {
@@ -183,8 +181,8 @@ kj::Promise<client_answer> connection::open_admin() {
   });
 }
 
-/// The session behind administration failed: a new one, so that the connection is as before. Who
-/// was asked may have ended without an answer: then the next one is asked, with the next call.
+/// Replaces a failed administration session, so that the connection goes on as before. If the
+/// supervisor ended without an answer, the next call asks its successor.
 void connection::renew_admin() {
   admin_ = admin_session_actor{};
   if (has_ended())
@@ -203,8 +201,7 @@ kj::Promise<client_answer> connection::ask_admin(admin_call what) {
   return kj::mv(call.answer);
 }
 
-// ---- Deliveries
-// ---------------------------------------------------------------------------------------
+// ---- Deliveries ---------------------------------------------------------------------------------
 
 subscription_id connection::add_receiver(wire::Receiver::Client client) {
   const subscription_id id{next_subscription_++};
@@ -218,7 +215,7 @@ void connection::bind_receiver(subscription_id subscription, const caf::actor_ad
     return;
   found->second.session = session;
   if (found->second.is_asked)
-    ask(subscription, found->second); // its answer may have come before
+    ask(subscription, found->second); // the receiver's answer may have come already
 }
 
 void connection::remove_receiver(subscription_id subscription) { receivers_.erase(subscription); }
@@ -243,7 +240,7 @@ void connection::send_deliveries(subscription_id to) {
     send_one(to, r);
 }
 
-/// @returns whether its user has had as many bytes as it may for now; then it goes on by itself
+/// @returns whether the user has used up its bytes for now; delivery then resumes by itself
 bool connection::hold_back(subscription_id to, receiver& r) {
   const auto wait = guest_.delivery_wait();
   if (wait == milliseconds{0})
@@ -276,7 +273,7 @@ void connection::send_one(subscription_id to, receiver& r) {
   tasks_->add(request.send().ignoreResult().then([this, to] { answered(to); }));
 }
 
-/// For a sign of life: any answer is one, so nothing is sent where some are due.
+/// Asks for a sign of life. Any answer counts, so nothing is sent while answers are due.
 void connection::ask(subscription_id to, receiver& r) {
   r.is_asked = true;
   if (r.unanswered == 0)
@@ -291,14 +288,14 @@ void connection::answered(subscription_id to) {
   --r.unanswered;
   if (const auto session = sessions_.find(r.session); r.is_asked && session != sessions_.end()) {
     r.is_asked = false;
-    // As the client's own word that says nothing of any message; nobody waits for its answer.
+    // Sent as an empty settle from the client; no call waits for the answer.
     caf::anon_send(session->second, atom::settle_v, call_id{0}, std::uint32_t{0},
                    settle_request{0, {}, settle_kind::extend, {}, {}, {}});
   }
   send_deliveries(to);
 }
 
-/// A message may be delivered again, to who has it already, before its ack has come.
+/// A message may be delivered again to the consumer that has it, before its ack has come.
 void connection::settled(subscription_id to, std::uint32_t partition,
                          const std::vector<offset_range>& messages) {
   const auto found = receivers_.find(to);
@@ -316,7 +313,7 @@ void connection::settled(subscription_id to, std::uint32_t partition,
   });
 }
 
-/// What has not gone out yet stays here; what has is overtaken by nothing: calls arrive in order.
+/// Unsent chunks are dropped. Sent chunks cannot be overtaken, because calls arrive in order.
 void connection::leases_ended(subscription_id to, std::uint32_t partition) {
   const auto found = receivers_.find(to);
   if (found == receivers_.end())
@@ -326,13 +323,13 @@ void connection::leases_ended(subscription_id to, std::uint32_t partition) {
   auto request = found->second.client.leasesEndedRequest();
   request.setPartition(partition);
   tasks_->add(request.send().ignoreResult().catch_([](kj::Exception&& e) {
-    if (e.getType() != kj::Exception::Type::UNIMPLEMENTED) // it works on them in vain
+    if (e.getType() != kj::Exception::Type::UNIMPLEMENTED) // an older client works on them in vain
       kj::throwFatalException(kj::mv(e));
   }));
 }
 
-/// A receiver that throws, or a connection that breaks: the first is the client's defect and stops
-/// its deliveries (the leases run out), the second ends this connection by itself.
+/// A receiver that throws is the client's defect: its deliveries stop, and the leases run out. A
+/// broken connection ends by itself.
 void connection::taskFailed(kj::Exception&& e) {
   if (e.getType() != kj::Exception::Type::DISCONNECTED)
     options().log("a client's receiver failed: " + std::string{e.getDescription().cStr()});

@@ -1,5 +1,5 @@
 // One client's connection on the KJ loop: calls that wait for actors, sessions that were opened
-// over it, deliveries on their way out. Everything here happens on the loop, but for the port.
+// over it, deliveries on their way out. Everything but the port runs on the loop.
 #pragma once
 
 #include "net/rpc/outbox.hpp"
@@ -14,7 +14,7 @@ namespace waybill::rpc {
 
 class connection;
 
-/// How actors reach a connection: through the outbox, by number; one that is gone hears nothing.
+/// Actors reach a connection through the outbox, by number. An ended connection hears nothing.
 class connection_port final : public client_port {
 public:
   connection_port(std::shared_ptr<outbox> out, std::shared_ptr<connection*> alive)
@@ -33,13 +33,14 @@ private:
 
 class connection final : public kj::TaskSet::ErrorHandler {
 public:
-  /// `at` outlives it, and `line` is there until `end`.
+  /// `at` outlives the connection, and `line` lives until `end`.
   connection(gate& at, std::shared_ptr<outbox> out, const tls::stream& line);
-  /// The client has vanished: every session is told, and nothing goes out any more. The
-  /// capabilities that it held may live a little longer than the connection.
+  /// The client has vanished: every session is told, and nothing goes out any more. The client's
+  /// capabilities may live a little longer than the connection.
   void end();
 
-  /// A call that waits for its answer. `by`: the session that owes it, once there is one.
+  /// A call that waits for its answer. `begin`'s `by` is the session that owes the answer, if any
+  /// yet.
   struct waiting_call {
     call_id id;
     kj::Promise<client_answer> answer;
@@ -51,7 +52,7 @@ public:
   [[nodiscard]] visitor& guest() { return guest_; }
   /// A call that was read before the end may still be served after it, when the line is gone.
   [[nodiscard]] bool has_ended() const { return tasks_.get() == nullptr; }
-  /// What somebody on another thread answers. @param ask is given a function, to be called once
+  /// An answer from another thread. @param ask is given a function, to be called once
   template <class Answer, class Ask>
   [[nodiscard]] kj::Promise<Answer> await(Ask ask) {
     auto call = begin();
@@ -63,12 +64,11 @@ public:
     return call.answer.then([place](client_answer&&) { return **std::move(place); });
   }
 
-  /// Whether there is room for a further producer or subscription, those counted that are being
-  /// opened.
+  /// True if a further producer or subscription fits, counting those being opened.
   [[nodiscard]] bool room_for_session() const {
     return sessions_.size() + opening_ < options().limits.sessions_max;
   }
-  /// One is being opened, until `opened` or `not_opened`.
+  /// Counts a session as being opened, until `opened` or `not_opened`.
   void opens() { ++opening_; }
   void opened(const caf::actor& session) {
     --opening_;
@@ -78,10 +78,11 @@ public:
   /// The session is told that its client is gone, unless it ended by itself.
   void vanished(const caf::actor_addr& session);
   void closed(const caf::actor_addr& session) { sessions_.erase(session); }
-  /// Its grant has gone: it ends as if its client had closed it, so that what is under way is
-  /// answered and nothing counts as an attempt. Later calls, and its receiver, are told why.
+  /// Ends a session whose grant has gone, as if its client had closed it. So calls under way are
+  /// answered, and nothing counts as an attempt. Later calls and the session's receiver are told
+  /// why.
   void dismiss(const caf::actor_addr& session, const failure& why);
-  /// Why a session has ended; none: it lives.
+  /// Why a session has ended; null: the session lives.
   [[nodiscard]] const failure* ended(const caf::actor_addr& session) const;
 
   [[nodiscard]] subscription_id add_receiver(wire::Receiver::Client receiver);
@@ -94,7 +95,7 @@ public:
   /// Whether a login has succeeded.
   [[nodiscard]] bool is_known() const { return stands_ == login_state::known; }
   [[nodiscard]] bool may_log_in() const { return stands_ == login_state::stranger; }
-  /// Whatever its grants are: `guest().ask` looks at them.
+  /// Checks no grants; `guest().ask` does.
   [[nodiscard]] kj::Promise<client_answer> ask_admin(admin_call what);
 
 private:
@@ -107,7 +108,7 @@ private:
     wire::Receiver::Client client;
     std::deque<chunk> queue;
     std::size_t unanswered = 0;
-    bool is_asked = false; ///< its session is to hear of the next answer
+    bool is_asked = false; ///< the session must hear of the next answer
     caf::actor_addr session;
     bool is_held_back = false; ///< until its user's account is level
   };
@@ -138,10 +139,10 @@ private:
   std::size_t opening_ = 0; ///< sessions that were asked for and not answered yet
   std::map<call_id, pending> calls_;
   std::map<caf::actor_addr, caf::actor> sessions_; ///< producers and subscriptions
-  std::map<caf::actor_addr, failure> ended_;       ///< those that failed, while their objects live
+  std::map<caf::actor_addr, failure> ended_;       ///< failed sessions, while their objects live
   std::map<subscription_id, receiver> receivers_;
   admin_session_actor admin_;
-  caf::actor_addr asked_;      ///< who owes the answer to a login
+  caf::actor_addr asked_;      ///< the actor that owes the answer to a login
   kj::Own<kj::TaskSet> tasks_; ///< null: the connection has ended
 };
 

@@ -1,3 +1,4 @@
+// Writes the actors' answers as the contract's structs, and reads the arguments of calls.
 #include "net/rpc/convert.hpp"
 
 #include "net/rpc/convert_parts.hpp"
@@ -499,8 +500,8 @@ seek_target read(wire::SeekTarget::Reader from, bool for_good) {
   return target;
 }
 
-/// One of a later version of the contract, which nobody knows here, is an offset that no log has;
-/// and so is a look at a look.
+/// An unknown target, from a later contract, becomes an offset that no log has. So does a look
+/// nested in a look.
 seek_target read(wire::SeekTarget::Reader from) {
   using kind = seek_target::kind;
   switch (from.which()) {

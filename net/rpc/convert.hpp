@@ -1,4 +1,5 @@
-// Between the contract's structs and what actors say: field by field, nothing decided here.
+// Converts between the contract's structs and the actors' messages, field by field. Decides
+// nothing.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -35,7 +36,7 @@ void write(wire::AdoptOutcome::Builder to, const client_answer& from);
 void write(wire::TraceOutcome::Builder to, const client_answer& from);
 void write(wire::FindMessagesOutcome::Builder to, const client_answer& from);
 void write(wire::BrowseOutcome::Builder to, const client_answer& from);
-/// Chunks [first, end) of one delivery.
+/// Fills the list with one delivery's chunks, from `first` on.
 void write(capnp::List<wire::Chunk>::Builder to, const chunk* first);
 [[nodiscard]] policy_update read(wire::Policy::Reader from);
 [[nodiscard]] retention_update read(wire::Retention::Reader from);

@@ -1,4 +1,4 @@
-// What people ask about groups, as the contract's structs.
+// Answers about groups, as the contract's structs.
 #include "net/rpc/convert_parts.hpp"
 
 #include <algorithm>
@@ -15,7 +15,8 @@ void put_backlog(wire::TopicInfo::Builder to, const topic_details& from) {
       all.leased += each.leased;
       all.delayed += each.delayed;
       all.dead_held += each.dead_held;
-      all.consumers = std::max(all.consumers, each.consumers); // they are in every partition
+      // Every partition has the same consumers.
+      all.consumers = std::max(all.consumers, each.consumers);
       if (all.oldest == wall_time{} || (each.oldest != wall_time{} && each.oldest < all.oldest))
         all.oldest = each.oldest;
     }

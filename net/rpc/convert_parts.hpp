@@ -1,4 +1,4 @@
-// What conversions to the contract's structs are made of. For convert*.cpp alone.
+// Helpers for conversions to the contract's structs. For convert*.cpp alone.
 #pragma once
 
 #include "net/rpc/convert.hpp"
@@ -9,7 +9,7 @@
 namespace waybill::rpc {
 
 inline kj::StringPtr text(const std::string& from) { return {from.data(), from.size()}; }
-/// @pre it is a literal
+/// @pre `from` is a literal
 inline kj::StringPtr text(std::string_view from) { return {from.data(), from.size()}; }
 
 inline capnp::Data::Reader data_of(std::string_view from) {

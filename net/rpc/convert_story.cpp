@@ -1,5 +1,4 @@
-// Messages that somebody looks at, and their lives: for `browseMessages`, `traceMessage` and
-// `findMessages`.
+// Browsed messages and their histories: for `browseMessages`, `traceMessage` and `findMessages`.
 #include "net/rpc/convert_parts.hpp"
 
 namespace waybill::rpc {

@@ -1,11 +1,11 @@
-// See gate.hpp.
+// Users' limits, the record of visits, and the rate-limited log of refusals.
 #include "net/rpc/gate.hpp"
 
 namespace waybill::rpc {
 
 namespace {
 
-constexpr std::size_t past_visits_max = 10'000; ///< then those go that have no connection
+constexpr std::size_t past_visits_max = 10'000; ///< beyond it, visits without a connection go
 constexpr std::size_t told_max = 1'000;         ///< lines a minute: a scan fills no disk
 constexpr milliseconds told_for{60'000};
 

@@ -1,5 +1,5 @@
-// What all connections of the server share about users: how many each has, how fast it may go, and
-// who has been here. On the loop.
+// The state of users that all connections share: connection counts, paces and past visits. On the
+// loop.
 #pragma once
 
 #include "actors/rules/access/logins.hpp"
@@ -13,7 +13,7 @@
 
 namespace waybill::rpc {
 
-/// Connections that are alike in all of this.
+/// Connections that agree in all these fields count as one visit.
 struct visit_key {
   std::string user, address, client, by;
   bool has_tls = false;
@@ -25,7 +25,7 @@ struct visit {
   std::set<std::string> topics{}; ///< the first few
 };
 
-/// Of one user on this node, while the node runs.
+/// One user's usage of this node, while the node runs.
 struct user_account {
   std::uint64_t connections = 0;
   std::uint64_t partitions_coming = 0; ///< of topics that are being made
@@ -34,7 +34,7 @@ struct user_account {
 
 class gate {
 public:
-  /// Both outlive it.
+  /// Both arguments outlive the gate.
   gate(const server_options& options, kj::Timer& timer) : options_{options}, timer_{timer} {}
 
   [[nodiscard]] const server_options& options() const { return options_; }
@@ -44,21 +44,21 @@ public:
   }
 
   [[nodiscard]] user_account& account_of(const std::string& user) { return accounts_[user]; }
-  /// Its own, or the node's; 0: there is none.
+  /// The user's own limit, or else the node's; 0: no limit.
   [[nodiscard]] std::uint64_t limit_of(const user& who, user_limit which) const;
 
-  /// It stays where it is as long as `open` is not 0.
+  /// The reference stays valid while `open` is not 0.
   [[nodiscard]] visit& visit_of(const visit_key& which);
   [[nodiscard]] const std::map<visit_key, visit>& visits() const { return visits_; }
 
-  /// All connections are to be looked at then, whether or not users change: a token ends.
+  /// Has all connections reviewed at that time, even if no user changes: a token ends then.
   void review_at(wall_time when) { review_at_ = std::min(review_at_, when); }
-  /// Whether such a time has come; it says so once.
+  /// True, once, when such a time has come.
   [[nodiscard]] bool is_review_due(wall_time at) {
     return review_at_ <= at && std::exchange(review_at_, wall_time::max()) <= at;
   }
 
-  /// A refusal, into the node's log: the same once a minute for one address.
+  /// Logs a refusal. The same refusal of one address is logged once a minute.
   void tell(const std::string& address, const std::string& words);
 
 private:
@@ -66,7 +66,7 @@ private:
   kj::Timer& timer_;
   std::map<std::string, user_account> accounts_;
   std::map<visit_key, visit> visits_;
-  std::size_t visits_tidied_ = 0; ///< how many were left then
+  std::size_t visits_tidied_ = 0; ///< visits left after the last tidying
   wall_time review_at_ = wall_time::max();
   std::set<std::string> told_;
   milliseconds told_since_{};

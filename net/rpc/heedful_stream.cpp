@@ -1,3 +1,4 @@
+// Counts a peer's calls and answers, and pauses reading when the peer is too far ahead.
 #include "net/rpc/heedful_stream.hpp"
 
 #include <capnp/message.h>
@@ -46,7 +47,7 @@ void heedful_stream::count(capnp::MessageReader& message) {
                "more calls have not been finished than a peer may have that has not logged in");
     break;
   case capnp::rpc::Message::FINISH:
-    calls_ -= calls_ > 0 ? 1 : 0; // the RPC system ends who finishes what was no call
+    calls_ -= calls_ > 0 ? 1 : 0; // the RPC system disconnects a peer that finishes an unknown call
     break;
   default:
     break;
@@ -67,7 +68,7 @@ kj::Promise<void> heedful_stream::writeMessages(
   return watch(inner_.writeMessages(messages));
 }
 
-/// Whether this is what a stranger waits for.
+/// Notes whether this message is the answer that a stranger waits for.
 void heedful_stream::look_for_answer(kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>> message) {
   if (!asked_)
     return;
@@ -82,7 +83,7 @@ kj::Promise<void> heedful_stream::watch(kj::Promise<void> written) {
   return written.then(
       [this] {
         writing_ = false;
-        // After all that is due now: if another answer was waiting, it is being written by then.
+        // Runs after all due events: any other waiting answer is being written by then.
         looking_ = kj::evalLast([this] {
                      if (!writing_)
                        resume();

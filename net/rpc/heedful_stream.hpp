@@ -1,7 +1,7 @@
-// A connection's messages, counted: what a peer costs that sends calls and takes no answers, or
-// never says that it is done with them, has bounds. The RPC system itself has none for either: it
-// keeps every answer until the peer has taken it, and what it knows of a call until the peer ends
-// it (about 4 KiB). Of a stranger, who has not logged in, nothing large is taken in at all.
+// Counts a connection's messages, to bound the cost of a peer that takes no answers or never
+// finishes its calls. The RPC system bounds neither. It keeps every answer until the peer takes it,
+// and a call's state (about 4 KiB) until the peer ends the call. A stranger, who has not logged in,
+// may send nothing large.
 #pragma once
 
 #include <capnp/rpc.capnp.h>
@@ -19,7 +19,7 @@ public:
   /// @param calls_max calls that the peer has not ended; beyond it reading fails, which ends the
   /// connection
   /// @param bytes_max of a message that is read
-  /// @param has_logged_in whether the peer has, at the moment of the call
+  /// @param has_logged_in whether the peer is logged in at this moment
   heedful_stream(kj::AsyncIoStream& stream, std::size_t calls_max, std::uint64_t bytes_max,
                  std::function<bool()> has_logged_in)
       : inner_{stream}, calls_max_{calls_max}, bytes_max_{bytes_max}, has_logged_in_{std::move(
@@ -39,7 +39,7 @@ public:
 private:
   /// Messages that are still read while answers wait for the peer.
   static constexpr std::size_t ahead_max = 200;
-  /// A message of a stranger: a login with the longest names has some 1,000 bytes.
+  /// The limit of a stranger's message: a login with the longest names has some 1,000 bytes.
   static constexpr std::uint64_t stranger_bytes_max = 16u << 10;
   static constexpr std::size_t stranger_calls_max = 16;
 
@@ -54,14 +54,14 @@ private:
   std::size_t calls_max_;
   std::uint64_t bytes_max_;
   std::function<bool()> has_logged_in_;
-  bool is_known_ = false; ///< it has logged in once
-  /// A stranger's call without an answer. What comes behind it is read after that: a client may
-  /// send large calls right behind its login.
+  bool is_known_ = false; ///< the peer has logged in once
+  /// A stranger's unanswered call. Reading waits for the answer, because a client may send large
+  /// calls right after its login.
   std::optional<std::uint32_t> asked_;
   std::size_t calls_ = 0;                      ///< not ended by the peer
   bool writing_ = false;                       ///< the RPC system writes one message at a time
   std::size_t ahead_ = 0;                      ///< read since the peer last had all its answers
-  kj::Own<kj::PromiseFulfiller<void>> reader_; ///< waits for the peer; null: nobody does
+  kj::Own<kj::PromiseFulfiller<void>> reader_; ///< waits for the peer; null: no reader waits
   kj::Promise<void> looking_ = nullptr;
 };
 

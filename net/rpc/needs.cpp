@@ -1,4 +1,4 @@
-// See needs.hpp.
+// The terms of each administrative call, and the filter for its answer.
 #include "net/rpc/needs.hpp"
 
 namespace waybill::rpc {

@@ -1,5 +1,5 @@
-// Which grants each administrative call needs, what its user may see of the answer, and how the
-// access log tells of it. A call without its line here does not compile.
+// For each administrative call: the grants it needs, the visible part of its answer, and its line
+// in the access log. A call without terms here does not compile.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -8,13 +8,13 @@
 namespace waybill::rpc {
 
 struct call_terms {
-  std::vector<need> needs; ///< all of them
-  std::string logged{};    ///< as the command line would say it; empty: it changes nothing
+  std::vector<need> needs; ///< all are required
+  std::string logged{};    ///< as the command line would say it; empty: the call changes nothing
 };
 [[nodiscard]] call_terms terms_of(const admin_call& what);
 
-/// Takes the topics and groups out of an answer that these grants do not show.
-/// @param topic that the call was about; empty: none
+/// Removes from an answer the topics and groups that these grants do not show.
+/// @param topic the call's topic; empty: none
 void leave_out_unseen(client_answer& answer, std::span<const grant> grants,
                       const std::string& topic);
 

@@ -1,4 +1,4 @@
-// See opened_services.hpp.
+// The capabilities of an open producer and of a subscription.
 #include "net/rpc/opened_services.hpp"
 
 #include "net/rpc/convert.hpp"
@@ -11,14 +11,13 @@ namespace {
 
 constexpr std::size_t ranges_max = 10'000;
 
-/// @returns its number with the visitor
+/// @returns the number under which the visitor knows the session
 std::uint64_t stand_on(connection& over, const need& on, const caf::actor_addr& session) {
   return over.guest().stand_on(
       on, [&over, session](const failure& why) { over.dismiss(session, why); });
 }
 
-// ---- Producers
-// ----------------------------------------------------------------------------------------
+// ---- Producers ----------------------------------------------------------------------------------
 
 class producer_service final : public wire::Producer::Server {
 public:
@@ -75,8 +74,7 @@ private:
   bool closed_ = false; ///< its session answers no more
 };
 
-// ---- Consumers
-// ----------------------------------------------------------------------------------------
+// ---- Consumers ----------------------------------------------------------------------------------
 
 class subscription_service final : public wire::Subscription::Server {
 public:
@@ -123,7 +121,7 @@ public:
     auto call = over_->begin(session_.address());
     caf::anon_send(session_, atom::credit_v, call.id, params.getMessages(), params.getBytes());
     return call.answer.then([](client_answer answer) {
-      // Its results have no place for an error: a peer that asks for too much is a faulty one.
+      // This call's results have no error field: a peer that asks for too much is faulty.
       if (const auto* why = std::get_if<failure>(&answer))
         kj::throwFatalException(KJ_EXCEPTION(FAILED, why->detail));
     });

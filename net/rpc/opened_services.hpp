@@ -1,5 +1,5 @@
-// What a session opens for its client: producers and subscriptions. Each stands on a grant that was
-// looked at before, and ends with it. On the loop.
+// The producers and subscriptions that a session opens for its client. Each needs a grant that was
+// checked before, and ends with that grant. On the loop.
 #pragma once
 
 #include "net/rpc/connection.hpp"

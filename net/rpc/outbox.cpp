@@ -1,3 +1,4 @@
+// A queue of closures, and the eventfd that wakes the loop for them.
 #include "net/rpc/outbox.hpp"
 
 #include <kj/debug.h>

@@ -1,5 +1,5 @@
-// From any thread to the KJ loop: what sessions tell a connection waits here until the loop, woken
-// once for many, carries it out. Source: docs/design.md, section 3 ("Facts measured").
+// Carries work from any thread to the KJ loop. Sessions' messages for a connection wait here, and
+// one wake-up of the loop serves many. Source: docs/architecture.md.
 #pragma once
 
 #include <kj/async-io.h>
@@ -19,7 +19,7 @@ public:
 
   /// To be run on the loop, in the order of the calls. Any thread; never blocks for long.
   void push(std::function<void()> work);
-  /// Runs what arrives until the promise is dropped. Call once, on the loop.
+  /// Runs arriving work until the promise is dropped. Call once, on the loop.
   [[nodiscard]] kj::Promise<void> run(kj::LowLevelAsyncIoProvider& io);
 
 private:

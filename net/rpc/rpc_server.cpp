@@ -1,3 +1,4 @@
+// The server's thread: accepts clients, bounds those without a login, and reviews their grants.
 #include "net/rpc/rpc_server.hpp"
 
 #include "net/listening.hpp"
@@ -19,10 +20,11 @@ namespace {
 
 /// Connections without a login. Beyond so many the oldest goes, so that honest ones get through.
 constexpr std::size_t strangers_max = 1'024, strangers_of_address_max = 64;
-/// Who has just come is not pushed out: when all clients come back at once, the next ones wait.
+/// A new connection is not pushed out this soon. When all clients come back at once, later ones
+/// wait.
 constexpr milliseconds stranger_spared{500}, stranger_of_address_spared{2'000};
 constexpr auto room_again = 5 * kj::MILLISECONDS;
-/// What has lost its grant ends within this, beside the way from the coordinator.
+/// A session that has lost its grant ends within this time, plus the delay from the coordinator.
 constexpr auto look_every = 200 * kj::MILLISECONDS;
 
 } // namespace
@@ -35,14 +37,14 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
 
   // On the loop.
   bool deaf = false; ///< accepting fails at this moment
-  bool full = false; ///< the last one to come found no room
+  bool full = false; ///< the last connection found no room
   kj::Own<kj::PromiseFulfiller<void>> end;
   kj::Timer* timer = nullptr;
   std::optional<gate> door;
   kj::Own<kj::TaskSet> clients, accepting;
   using by_arrival = std::map<std::uint64_t, served_client*>;
-  by_arrival open, strangers; ///< the second also has some that have logged in by now
-  milliseconds last_login{};  ///< when the last of these was noticed
+  by_arrival open, strangers; ///< `strangers` may hold some that have logged in by now
+  milliseconds last_login{};  ///< when the last such login was noticed
   std::uint64_t arrivals = 0;
   table_ptr reviewed_users;
   tls::keys_ptr reviewed_keys;
@@ -85,10 +87,10 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     if (options.socket.empty())
       return {};
     try {
-      std::error_code ignored; // what is in the way shows when it is listened at
+      std::error_code ignored; // listening will report any obstacle
       if (std::filesystem::is_socket(options.socket, ignored) &&
           !is_listened_at(io, options.socket))
-        std::filesystem::remove(options.socket, ignored); // of a node that was killed
+        std::filesystem::remove(options.socket, ignored); // left by a node that was killed
       listen_at("unix:" + options.socket);
       // Everybody may connect: the login decides.
       std::filesystem::permissions(options.socket, std::filesystem::perms{0666}, ignored);
@@ -112,7 +114,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
   kj::Promise<void> accept(kj::ConnectionReceiver& from) {
     if (!make_room_for_stranger())
       return timer->afterDelay(room_again).then([this, &from] { return accept(from); });
-    // `evalNow`: an accept that fails throws, where it could not wait.
+    // `evalNow`: an accept that fails at once throws, and returns no promise.
     return kj::evalNow([&from] { return from.accept(); })
         .then(
             [this, &from](kj::Own<kj::AsyncIoStream> stream) {
@@ -125,7 +127,8 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
                             std::to_string(options.limits.connections_max) + ") are open");
               return accept(from);
             },
-            // There are no file descriptors left, most likely. There will be: who waits, waits.
+            // Most likely no file descriptor is left. That passes, and new connections wait
+            // meanwhile.
             [this, &from](kj::Exception&& e) {
               if (!std::exchange(deaf, true))
                 options.log("no connection can be accepted at this moment: " + describe(e) +
@@ -152,15 +155,15 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
       options.connections(open.size());
   }
 
-  // ---- Who has not logged in
+  // ---- Clients without a login ------------------------------------------------------------------
 
   void forget_known() {
     if (std::erase_if(strangers, [](const auto& each) { return !each.second->is_stranger(); }) > 0)
       last_login = door->now();
   }
 
-  /// A crowd that is getting in is slow for its size. Who was pushed out of it would come again,
-  /// and cost a second handshake.
+  /// A crowd logs in slowly because of its size. A client that was pushed out would come again, and
+  /// cost a second handshake.
   [[nodiscard]] bool are_strangers_getting_in() const {
     return door->now() - last_login < stranger_spared;
   }
@@ -198,7 +201,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
                  : std::next(each);
   }
 
-  // ---- Who has
+  // ---- Clients with a login ---------------------------------------------------------------------
 
   void review() {
     const auto now = tls::time_now();

@@ -1,5 +1,5 @@
 // Serves the contract of net/waybill.capnp: one thread with a KJ loop, a bridge to the session
-// actors. Source: docs/design.md, sections 3 and 8.
+// actors. Source: docs/architecture.md, docs/clients.md.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -21,11 +21,11 @@ class key_ring;
 
 namespace waybill::rpc {
 
-/// Who may come, and how. What is pointed to outlives the server.
+/// The rules and means of admission. All objects pointed to outlive the server.
 struct server_access {
   const tls::key_ring* keys = nullptr;
   std::string key_folder;   ///< where certificates are looked for, for the log
-  bool takes_plain = false; ///< from other machines too
+  bool takes_plain = false; ///< plain text is allowed from other machines too
   user_store* users = nullptr;
   login_desk* logins = nullptr;
   access_log* log = nullptr;
@@ -39,12 +39,13 @@ struct server_options {
   bool development = false; ///< told to clients at login
   net_limits limits;
   std::uint64_t remembered_batches = 0; ///< `producers.remembered-batches`, told to clients
-  /// Who takes new sessions now; empty while nobody does. Called on the server's thread.
+  /// The supervisor that takes new sessions now; empty while there is none. Called on the server's
+  /// thread.
   std::function<session_supervisor_actor()> sessions;
   std::function<void(const std::string&)> log; ///< a line for people; any thread
-  /// How many connections are open, whenever that has changed. Called on the server's thread.
+  /// Called on the server's thread with the number of open connections whenever it changes.
   std::function<void(std::uint64_t)> connections{};
-  std::string socket{}; ///< the path of a Unix socket that is listened at besides; empty: none
+  std::string socket{}; ///< the path of an additional Unix socket; empty: none
   waybill::user_limits user_limits{};
   server_access access{};
 };
@@ -61,7 +62,7 @@ public:
   ~rpc_server();
   /// The port that it listens on.
   [[nodiscard]] std::uint16_t port() const noexcept;
-  /// Whether its loop turns: it has done within `patience` what it was given now.
+  /// True if the loop runs a task, posted now, within `patience`.
   [[nodiscard]] bool answers(std::chrono::milliseconds patience) const;
   /// No new connections; the open ones go on.
   void stop_accepting();

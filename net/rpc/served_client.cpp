@@ -1,4 +1,4 @@
-// See served_client.hpp.
+// Serves one client: the choice of TLS, the handshake, and the RPC system.
 #include "net/rpc/served_client.hpp"
 
 #include "net/rpc/services.hpp"
@@ -8,19 +8,18 @@ namespace waybill::rpc {
 
 namespace {
 
-/// A message beyond this is no call of ours: the connection ends. Above what any call may carry, so
-/// that an oversized batch gets an answer that says so.
+/// A message beyond this slack is no call of ours, and ends the connection. The slack exceeds any
+/// call, so that an oversized batch gets an answer that says so.
 constexpr std::uint64_t slack_bytes = 48u << 20;
 /// As much as the client library reads: the state of all groups of a large topic.
 constexpr std::uint64_t answer_bytes_max = 128u << 20;
-/// What the RPC system keeps for a call until the peer says that it is done with the answer.
+/// The bytes that the RPC system keeps for a call until the peer is done with the answer.
 constexpr std::uint64_t call_bytes = 4u << 10;
-constexpr std::uint64_t calls_least = 1'000; ///< a client at work has so many
+constexpr std::uint64_t calls_least = 1'000; ///< a busy client has this many
 constexpr auto handshake_patience = 5 * kj::SECONDS;
-constexpr auto parting_patience = 1 * kj::SECONDS; ///< for who is refused to read why
+constexpr auto parting_patience = 1 * kj::SECONDS; ///< for a refused client to read why
 
-/// The RPC system sends nothing that is larger than what it would read. What is read has its
-/// bound from the stream.
+/// The RPC system sends nothing larger than it would read. The stream bounds the actual reading.
 capnp::ReaderOptions options_of_answers() {
   capnp::ReaderOptions result;
   result.traversalLimitInWords = answer_bytes_max / sizeof(capnp::word);

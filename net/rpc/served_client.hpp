@@ -1,4 +1,4 @@
-// One client from its socket up: TLS if it asks for that, then the RPC system. On the loop.
+// One client from its socket up: TLS if the client asks for it, then the RPC system. On the loop.
 #pragma once
 
 #include "net/rpc/connection.hpp"
@@ -15,11 +15,12 @@ public:
   ~served_client();
   KJ_DISALLOW_COPY(served_client);
 
-  /// Until the connection has ended, or has to. Once; the promise must not outlive this.
+  /// Serves until the connection has ended, or has to. Call once; the promise must not outlive
+  /// this.
   [[nodiscard]] kj::Promise<void> serve();
   /// Makes that promise ready.
   void cut() { cut_.fulfiller->fulfill(); }
-  /// Cuts it, or ends what it has open, if users or CAs have changed so.
+  /// Cuts the connection, or ends its sessions, if a change of users or CAs requires that.
   void review(const user_table& users, const tls::node_keys& keys, wall_time now);
 
   [[nodiscard]] bool is_stranger() const { return !link_ || !link_->is_known(); }

@@ -1,3 +1,4 @@
+// The capabilities `Depot` and `Session`: login, opening, and the administrative calls.
 #include "net/rpc/services.hpp"
 
 #include "net/rpc/convert.hpp"
@@ -24,7 +25,7 @@ std::optional<failure> too_long(std::initializer_list<capnp::Text::Reader> names
   return std::nullopt;
 }
 
-/// What a producer finds in each partition, when it is opened.
+/// The state of each partition when a producer is opened.
 void write_places(wire::OpenProducerOutcome::Ok::Builder to,
                   const std::vector<opened_producer::place>& places) {
   const auto count = static_cast<kj::uint>(places.size());
@@ -44,8 +45,7 @@ void write_places(wire::OpenProducerOutcome::Ok::Builder to,
   }
 }
 
-// ---- Session
-// ------------------------------------------------------------------------------------------
+// ---- Session ------------------------------------------------------------------------------------
 
 class session_service final : public wire::Session::Server {
 public:
@@ -206,7 +206,8 @@ public:
   kj::Promise<void> transferDeadLetters(TransferDeadLettersContext context) override {
     const auto params = context.getParams();
     transfer_wish to{read(params.getToTopic()), {}};
-    if (params.getToPartition() >= 0) // one that no topic has is refused as that
+    // A huge number is clamped, and refused as an unknown partition.
+    if (params.getToPartition() >= 0)
       to.partition = static_cast<std::uint32_t>(std::min<std::int64_t>(
           params.getToPartition(), std::numeric_limits<std::int32_t>::max()));
     return redrive(context, letters_action::transfer, std::move(to));
@@ -311,7 +312,7 @@ private:
     return too_long(names);
   }
 
-  /// For who may not: `again` is called if the coordinator knows of a grant for it by now.
+  /// For a visitor without the grant: calls `again` if the coordinator has that grant by now.
   template <class Context>
   kj::Promise<void> refuse_unless(const need& what, Context context,
                                   kj::Promise<void> (session_service::*again)(Context)) {
@@ -353,8 +354,7 @@ private:
   std::shared_ptr<connection> over_;
 };
 
-// ---- Depot
-// --------------------------------------------------------------------------------------------
+// ---- Depot --------------------------------------------------------------------------------------
 
 class depot_service final : public wire::Depot::Server {
 public:

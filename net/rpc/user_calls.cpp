@@ -1,4 +1,4 @@
-// See user_calls.hpp.
+// The calls that list and change users, and ban nodes.
 #include "net/rpc/user_calls.hpp"
 
 #include "net/rpc/convert.hpp"
@@ -11,7 +11,7 @@ constexpr std::size_t user_text_bytes_max = 256;
 constexpr milliseconds own_token_max = std::chrono::hours{12};
 constexpr std::uint64_t token_ms_max = std::uint64_t{100} * 366 * 24 * 3'600'000;
 
-/// A change as it has come: what is secret in it is still to be hashed.
+/// A change as received: its secrets are not hashed yet.
 struct wished_change {
   user_change change;
   secret password{}, token{};
@@ -55,7 +55,7 @@ private:
       made_.logged += made_.password.empty() ? " --no-password" : " --password";
     }
     change.revoked = text(from_.getRevoke());
-    if (is_token(secret{change.revoked})) // the whole of one, which no log may have
+    if (is_token(secret{change.revoked})) // a whole token, which no log may hold
       change.revoked = token_id(secret{change.revoked});
     made_.logged += change.revoked.empty() ? "" : " --revoke " + change.revoked;
     if (!from_.getToken().isMake())
@@ -121,7 +121,7 @@ private:
   std::optional<failure> wrong_;
 };
 
-/// What a user may do to itself. Whoever has stolen a token gets no other secret by it.
+/// The changes that a user may make to itself. A stolen token must not yield another secret.
 bool is_own_matter(const identity& who, const user_change& c) {
   const bool is_of_secrets = c.name == who.user && c.what == user_change::kind::set &&
                              c.granted.empty() && c.withdrawn.empty() && c.certified.empty() &&
@@ -209,7 +209,7 @@ kj::Promise<result<user>> carry_out(connection& over, const wished_change& wish)
   });
 }
 
-/// Calls `again` if it turns out to be an administrator after all.
+/// Calls `again` if the visitor turns out to be an administrator after all.
 template <class Context, class Again>
 kj::Promise<void> refuse_unless_administrator(connection& over, Context context, Again again) {
   return over.guest().refusal({need{}}).then(

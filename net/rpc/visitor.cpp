@@ -1,4 +1,4 @@
-// See visitor.hpp.
+// A visitor's login, the checks of its grants and limits, and the sessions that need a grant.
 #include "net/rpc/visitor.hpp"
 
 #include "net/rpc/connection.hpp"
@@ -182,7 +182,7 @@ kj::Promise<client_answer> visitor::ask(admin_call what) {
       });
 }
 
-/// A topic has no owner: what counts for a user is what it manages.
+/// A topic has no owner, so a user's limit counts the topics that the user manages.
 kj::Promise<client_answer> visitor::within_limits(admin_call what) {
   const auto* making = std::get_if<create_topic_call>(&what);
   const auto table = making ? users().table() : nullptr;
@@ -209,7 +209,7 @@ kj::Promise<client_answer> visitor::within_limits(admin_call what) {
       .attach(kj::defer([account = account_, further] { account->partitions_coming -= further; }));
 }
 
-// ---- What stands on a grant
+// ---- Sessions that need a grant -----------------------------------------------------------------
 
 std::uint64_t visitor::stand_on(const need& what, std::function<void(const failure&)> end) {
   if (visit_ && visit_->topics.size() < visit_topics_max)
@@ -217,7 +217,7 @@ std::uint64_t visitor::stand_on(const need& what, std::function<void(const failu
   if (has_name())
     begin_line(to_string(least_grant(what)))->answered(nullptr);
   standing_.emplace(++last_standing_, standing{what, std::move(end)});
-  if (!may({&what, 1})) // its grant has gone while it was being opened
+  if (!may({&what, 1})) // the grant has gone while the session was being opened
     gate_.review_at({});
   return last_standing_;
 }

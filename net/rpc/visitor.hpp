@@ -1,5 +1,5 @@
-// Who is at one connection, and what it may do. Grants are looked at when something is asked or
-// opened, and again when users have changed: a publish costs no check. On the loop.
+// The user at one connection, and its grants. Grants are checked when something is asked or opened,
+// and again when users change. So a publish costs no check. On the loop.
 #pragma once
 
 #include "actors/access/login_desk.hpp"
@@ -11,8 +11,8 @@ namespace waybill::rpc {
 
 class connection;
 
-/// The access log's line for a call that is under way. It is written in any case, for a call may
-/// take effect after its client has left.
+/// The access log's line for a call under way. The line is always written, because a call may take
+/// effect after its client has left.
 class access_line {
 public:
   access_line(access_log& log, access_event what) : log_{log}, what_{std::move(what)} {
@@ -22,7 +22,7 @@ public:
   access_line(const access_line&) = delete;
   access_line& operator=(const access_line&) = delete;
 
-  /// @param why null: it was done
+  /// @param why null: the call succeeded
   void answered(const failure* why) {
     what_.is_answered = true;
     what_.refusal = why ? why->detail : "";
@@ -42,27 +42,27 @@ private:
 
 class visitor {
 public:
-  /// `line` is there until `leave`, and has done its handshake if it has one; the others outlive
-  /// it.
+  /// `line` lives until `leave`, and has finished any handshake. `at` and `over` outlive the
+  /// visitor.
   visitor(gate& at, connection& over, const tls::stream& line);
 
-  /// Whether it may do without TLS, or has it. Else nothing of its login is looked at.
+  /// True if the connection has TLS or needs none. Otherwise its login is not looked at.
   [[nodiscard]] bool is_private_enough() const;
-  /// Why it is not, for the client; the node's log is told.
+  /// The refusal of a plain connection, for the client. The node's log is told too.
   [[nodiscard]] failure refuse_plain() const;
   [[nodiscard]] kj::Promise<result<void>> log_in(std::string user, const secret& given,
                                                  std::string client);
-  /// Its login is over, or has come to nothing.
+  /// The login is over, or has failed.
   void leave();
-  /// @pre it has logged in
+  /// @pre the visitor has logged in
   [[nodiscard]] const identity& who() const { return *who_; }
 
-  /// By the users as they are known now.
+  /// Judges by the users as they are known now.
   [[nodiscard]] bool may(std::span<const need> needs) const;
   [[nodiscard]] bool administers() const { return may(std::array{need{}}); }
-  /// For who `may` not: asks the coordinator whether that is still so. None: now it may.
+  /// After `may` said no: asks the coordinator whether that still holds. None: the visitor may now.
   [[nodiscard]] kj::Promise<std::optional<failure>> refusal(std::vector<need> needs);
-  /// If it may. The answer has what it may see.
+  /// Makes the call if the grants allow it. The answer holds only what the visitor may see.
   [[nodiscard]] kj::Promise<client_answer> ask(admin_call what);
   /// @param what as the command line would say it
   [[nodiscard]] kj::Own<access_line> begin_line(const std::string& what) const;
@@ -71,7 +71,7 @@ public:
   /// @returns its number, for `let_go`
   [[nodiscard]] std::uint64_t stand_on(const need& what, std::function<void(const failure&)> end);
   void let_go(std::uint64_t number) { standing_.erase(number); }
-  /// Ends what has lost its grant. @returns false: the connection has to end
+  /// Ends the sessions that have lost their grant. @returns false: the connection has to end
   [[nodiscard]] bool review(const user_table& users, wall_time now);
 
   /// These bytes were published. @returns how long their receipt has to wait
@@ -97,7 +97,7 @@ private:
   [[nodiscard]] result<void> enter(const identity& as, const std::string& client);
   [[nodiscard]] bool has_name() const;
   void take_limits(const user& from);
-  /// Its grants as they are now; none where its login is over.
+  /// The visitor's present grants; none once its login is over.
   [[nodiscard]] std::span<const grant> grants_in(const user_table& users) const;
   [[nodiscard]] kj::Promise<client_answer> within_limits(admin_call what);
   [[nodiscard]] user_store& users() const { return *gate_.options().access.users; }
@@ -108,7 +108,7 @@ private:
   const tls::socket_peer peer_;
   std::optional<identity> who_;
   user_account* account_ = nullptr;
-  visit* visit_ = nullptr;                            ///< null: it is not logged in
+  visit* visit_ = nullptr;                            ///< null: not logged in
   std::uint64_t publish_pace_ = 0, deliver_pace_ = 0; ///< bytes a second; 0: any
   std::map<std::uint64_t, standing> standing_;
   std::uint64_t last_standing_ = 0;

@@ -1,4 +1,4 @@
-// See authority.hpp. Source: RFC 5280, section 4.2.
+// Makes keys, CAs and certificates with OpenSSL. Source: RFC 5280, section 4.2.
 #include "net/tls/authority.hpp"
 
 #include "net/tls/openssl.hpp"
@@ -55,7 +55,7 @@ bool add_extensions(X509& made, X509& issuer, const extensions& all) {
   return true;
 }
 
-/// @param by none: it signs itself
+/// @param by none: the certificate signs itself
 result<key_pair> make(const std::string& subject, validity when, const extensions& all,
                       std::optional<signer> by) {
   ERR_clear_error();

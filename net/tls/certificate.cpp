@@ -1,4 +1,4 @@
-// See certificate.hpp and openssl.hpp.
+// Parses PEM certificates and keys, and extracts a certificate's facts.
 #include "net/tls/openssl.hpp"
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t shown_bytes_max = 300;
 
-/// Whoever shows a certificate chooses its words, and they go into logs.
+/// The peer chooses a certificate's texts, and they go into logs.
 std::string printable(std::string text) {
   text.resize(std::min(text.size(), shown_bytes_max));
   std::ranges::replace_if(
@@ -66,7 +66,7 @@ bio_ptr reader_of(std::string_view text) {
   return bio_ptr{BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size()))};
 }
 
-/// Without it OpenSSL would ask on the terminal.
+/// Without this callback OpenSSL would ask on the terminal.
 int no_pass_phrase(char*, int, int, void*) { return -1; }
 
 } // namespace

@@ -1,4 +1,4 @@
-// What a certificate says, as plain values.
+// The facts of a certificate, as plain values.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -10,7 +10,7 @@
 
 namespace waybill::tls {
 
-/// A certificate with those that lead to its CA, and its private key: PEM both.
+/// A certificate with its chain to the CA, and its private key: both PEM.
 struct key_pair {
   std::string chain, key;
   friend bool operator==(const key_pair&, const key_pair&) = default;
@@ -31,12 +31,12 @@ struct certificate {
   [[nodiscard]] std::string names_text() const;
 };
 
-/// Every certificate of a PEM text, in its order.
-/// @errors `bad_argument`: there is none, or one is cut short; to stand behind a file's name
+/// Every certificate of a PEM text, in order.
+/// @errors `bad_argument`: there is none, or one is cut short; worded to follow a file's name
 [[nodiscard]] result<std::vector<certificate>> read_certificates(std::string_view pem);
 /// Whether the text is an IPv4 or IPv6 address in digits.
 [[nodiscard]] bool is_address(const std::string& text);
-/// By this machine's clock, which certificates are held against.
+/// This machine's time, against which certificates are checked.
 [[nodiscard]] wall_time time_now();
 
 } // namespace waybill::tls

@@ -1,4 +1,4 @@
-// See context.hpp.
+// Sets up OpenSSL's contexts for clients, servers and links between nodes.
 #include "net/tls/context.hpp"
 
 #include "net/tls/openssl.hpp"

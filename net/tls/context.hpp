@@ -1,6 +1,6 @@
-// What all TLS connections of one role share: whom they trust, and what they show. TLS 1.2 at
-// least, 1.3 between nodes; no renegotiation, compression or resumption, for a session that is
-// resumed is not checked again.
+// The trusted CAs and the own certificate that all TLS connections of one role share. TLS 1.2 at
+// least, 1.3 between nodes. No renegotiation or compression; no resumption, because a resumed
+// session is not checked again.
 #pragma once
 
 #include "net/tls/certificate.hpp"
@@ -13,7 +13,7 @@ struct ssl_ctx_st;
 
 namespace waybill::tls {
 
-/// Whom a client trusts; with neither, the system's list.
+/// The CAs that a client trusts; with neither field, the system's list.
 struct trust {
   std::string authorities{}; ///< PEM
   std::string fingerprint{}; ///< of a CA that the node shows itself
@@ -23,16 +23,16 @@ struct trust {
 class context;
 using context_ptr = std::shared_ptr<const context>;
 
-/// Constant; any thread. All that make one: @errors `bad_argument`, with what is wrong
+/// Constant; any thread. All factories: @errors `bad_argument`, with what is wrong
 class context {
 public:
-  /// @param own none: it shows no certificate
+  /// @param own none: the client shows no certificate
   [[nodiscard]] static result<context_ptr> of_client(const trust& trusted,
                                                      const std::optional<key_pair>& own);
-  /// @param users PEM of who signs users' certificates; empty: none is asked for
+  /// @param users PEM of the CAs that sign users' certificates; empty: no certificate is asked for
   [[nodiscard]] static result<context_ptr> of_server(const key_pair& own, const std::string& users);
   /// For both ends of a link between nodes: each insists on the other's certificate.
-  /// @param grace for so long a certificate is taken after its end
+  /// @param grace how long a certificate is still accepted after its end
   [[nodiscard]] static result<context_ptr>
   of_node(const key_pair& own, const std::string& authorities, std::chrono::milliseconds grace);
   ~context();
@@ -43,7 +43,7 @@ public:
   [[nodiscard]] bool trusts(const std::string& fingerprint) const {
     return anchors_.contains(fingerprint);
   }
-  /// Whether any certificate of a PEM text leads to one of them, whatever their dates say.
+  /// True if any certificate of a PEM text leads to a named CA, whatever the dates say.
   [[nodiscard]] bool vouches_for(const std::string& chain) const;
 
 private:

@@ -1,4 +1,4 @@
-// See keys.hpp.
+// Reads a node's key files, checks them against each other, and makes its TLS contexts.
 #include "net/tls/keys.hpp"
 
 #include "net/tls/private_file.hpp"

@@ -1,5 +1,5 @@
-// A node's folder of certificates (`tls.directory`): read, checked as a whole, and handed to all
-// that make connections. The files are in docs/security.md.
+// A node's folder of certificates (`tls.directory`): read, checked as a whole, and handed to every
+// part that makes connections. The files are in docs/security.md.
 #pragma once
 
 #include "net/tls/context.hpp"
@@ -10,10 +10,10 @@
 
 namespace waybill::tls {
 
-/// What a folder holds, by the files' names; one that is not there is left out.
+/// A folder's contents, by file name; a missing file is left out.
 using key_files = std::map<std::string, std::string, std::less<>>;
-/// A folder that is not there is empty.
-/// @errors `not_allowed`: a file cannot be read, or a key can be by everybody
+/// A missing folder is empty.
+/// @errors `not_allowed`: a file cannot be read, or a key is readable by everybody
 [[nodiscard]] result<key_files> read_key_files(const std::filesystem::path& folder);
 
 struct node_keys {
@@ -21,14 +21,14 @@ struct node_keys {
   context_ptr for_nodes;   ///< likewise
   /// By file: the node's own certificates, and the CA that ends last of each file of CAs.
   std::map<std::string, certificate> dated;
-  std::string authority;        ///< the fingerprint of who has signed what clients are shown
+  std::string authority; ///< the fingerprint of the CA of the certificate that clients are shown
   std::string zookeeper_secret; ///< empty: there is none
 };
 using keys_ptr = std::shared_ptr<const node_keys>;
 
-/// Checks that keys belong to their certificates, that the node's leads to the CA and has its name,
-/// and that nodes and users have different CAs. Dates are not looked at.
-/// @param grace for so long other nodes' certificates are taken after their end
+/// Checks that keys belong to their certificates, and that nodes and users have different CAs. The
+/// node's certificate must lead to the CA and have the node's name. Dates are not checked.
+/// @param grace how long other nodes' certificates are still accepted after their end
 /// @errors `bad_argument`: which file, and what is wrong with it
 [[nodiscard]] result<keys_ptr> make_keys(const key_files& files, const std::string& node,
                                          std::chrono::milliseconds grace);

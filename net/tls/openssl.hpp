@@ -26,10 +26,10 @@ using pkey_ptr = std::unique_ptr<EVP_PKEY, freed_by<EVP_PKEY_free>>;
 /// Every certificate of a PEM text, in its order.
 /// @errors `bad_argument`: there is none, or one is cut short
 [[nodiscard]] result<std::vector<x509_ptr>> parse_certificates(std::string_view pem);
-/// @errors `bad_argument`: there is none, or it wants a pass phrase
+/// @errors `bad_argument`: the text has no key, or the key wants a pass phrase
 [[nodiscard]] result<pkey_ptr> parse_key(std::string_view pem);
 [[nodiscard]] certificate facts_of(X509& from);
-/// What this thread's last call of OpenSSL failed of; its queue of errors is empty afterwards.
+/// Why this thread's last OpenSSL call failed. Empties the thread's queue of errors.
 [[nodiscard]] std::string last_error();
 
 } // namespace waybill::tls

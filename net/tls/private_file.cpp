@@ -1,4 +1,4 @@
-// See private_file.hpp.
+// Reads small files with a check of their mode, and replaces them atomically.
 #include "net/tls/private_file.hpp"
 
 #include "storage/model/text_encoding.hpp"
@@ -82,7 +82,7 @@ result<void> write_file(const std::filesystem::path& file, std::string_view text
   const open_file to{::mkostemp(draft.data(), O_CLOEXEC)};
   if (to.number < 0)
     return cannot("written", file);
-  errno = ENOSPC; // of a write that is short
+  errno = ENOSPC; // the error to report for a short write
   if (::write(to.number, text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
       ::fchmod(to.number, static_cast<mode_t>(who)) != 0 || ::fsync(to.number) != 0 ||
       ::rename(draft.c_str(), file.c_str()) != 0) {

@@ -18,10 +18,11 @@ enum class readers : std::uint16_t { owner = 0600, group = 0640, all = 0644 };
 [[nodiscard]] result<std::string> read_public_file(const std::filesystem::path& file);
 /// Likewise. @errors also `not_allowed`: users beyond its owner and its group can read or write it
 [[nodiscard]] result<std::string> read_private_file(const std::filesystem::path& file);
-/// The one line of such a file, without its end and what editors put before it.
-/// @errors also `bad_argument`: there is none, or more
+/// The single line of such a file, without its line end and any mark that editors put first.
+/// @errors also `bad_argument`: the file has no line, or several
 [[nodiscard]] result<std::string> read_secret_file(const std::filesystem::path& file);
-/// As a whole or not at all, and synced. @errors `not_allowed`, with the file and the reason
+/// Writes the file wholly or not at all, and syncs. @errors `not_allowed`, with the file and the
+/// reason
 [[nodiscard]] result<void> write_file(const std::filesystem::path& file, std::string_view text,
                                       readers who);
 

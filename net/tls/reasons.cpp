@@ -1,4 +1,4 @@
-// See reasons.hpp.
+// Words for TLS alerts and for OpenSSL's errors.
 #include "net/tls/reasons.hpp"
 
 #include "net/tls/openssl.hpp"
@@ -7,7 +7,7 @@ namespace waybill::tls {
 
 namespace {
 
-/// An alert has a number and no words: what is said here is all that can be known.
+/// An alert has only a number, so these words are all that can be known.
 std::optional<std::string> words_of_alert(int alert) {
   const std::string refused = "it has refused this side's certificate, ";
   switch (alert) {

@@ -5,12 +5,13 @@
 
 namespace waybill::tls {
 
-/// This side has refused the other's certificate.
+/// This side has refused the peer's certificate.
 /// @param error OpenSSL's `X509_V_ERR_…`
-/// @param shown the other's own; `faulty`: the one of its chain that the error is about
+/// @param shown the peer's own certificate
+/// @param faulty the certificate in its chain that the error is about
 [[nodiscard]] std::string why_refused(int error, const certificate& shown,
                                       const certificate& faulty);
-/// By this thread's queue of OpenSSL's errors, which is empty afterwards.
+/// Reads and empties this thread's queue of OpenSSL errors.
 [[nodiscard]] trouble why_failed();
 
 } // namespace waybill::tls

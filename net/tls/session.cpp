@@ -1,5 +1,6 @@
-// See session.hpp. OpenSSL's queue of errors belongs to the thread, which serves many connections:
-// it is emptied before each call, or one connection's error would end another.
+// A TLS session over two buffers. OpenSSL's queue of errors belongs to the thread, which serves
+// many connections. The queue is emptied before each call, or one connection's error would end
+// another.
 #include "net/tls/session.hpp"
 
 #include "net/tls/openssl.hpp"
@@ -14,12 +15,12 @@ namespace waybill::tls {
 
 namespace {
 
-/// A connection has the larger buffer only while much comes.
+/// A connection has the larger buffer only while input is heavy.
 constexpr std::size_t input_bytes_few = 2u << 10, input_bytes_many = 120u << 10;
-constexpr std::size_t record_bytes = 16u << 10;       ///< the most that TLS puts into one
+constexpr std::size_t record_bytes = 16u << 10;       ///< the most that TLS puts into one record
 constexpr std::size_t record_overhead = 32;           ///< its head and its tag
 constexpr std::size_t slice_bytes = 7 * record_bytes; ///< of one write to the line
-/// Of alerts to a peer that provokes them and takes none.
+/// Bounds the alerts for a peer that provokes them and reads none.
 constexpr std::size_t output_bytes_max = 1u << 20;
 
 session& session_of(X509_STORE_CTX& check) {
@@ -174,7 +175,7 @@ bool session::has_input() const {
   return !ended_ && (input_begin_ < input_end_ || SSL_pending(native_) > 0);
 }
 
-// ---- What it carries
+// ---- The payload --------------------------------------------------------------------------------
 
 void session::look_at(int outcome) {
   const int error = SSL_get_error(native_, outcome);
@@ -226,7 +227,7 @@ std::size_t session::write(std::span<const std::string_view> parts) {
   for (auto each = parts.begin(); each != parts.end() && taken < slice_bytes; ++each)
     taken = std::min(taken + each->size(), slice_bytes);
   output_.reserve(output_.size() + taken + (taken / record_bytes + 2) * record_overhead);
-  std::array<char, record_bytes> gathered; // not filled: it is large
+  std::array<char, record_bytes> gathered; // not initialised, because it is large
   std::size_t there = 0, left = taken;
   for (auto each = parts.begin(); left > 0; ++each)
     for (auto part = each->substr(0, left); !part.empty();) {

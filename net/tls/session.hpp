@@ -1,5 +1,4 @@
-// One TLS connection without its socket: bytes of the line go in and come out, and whoever owns it
-// carries them.
+// One TLS connection without its socket. The session's owner carries bytes to and from the line.
 #pragma once
 
 #include "net/tls/context.hpp"
@@ -13,7 +12,7 @@ struct x509_store_ctx_st;
 
 namespace waybill::tls {
 
-/// Whom the side that connects expects.
+/// The peer that the connecting side expects.
 struct expected {
   enum class kind : std::uint8_t {
     host, ///< a name or an address, as it was dialled
@@ -26,13 +25,13 @@ struct expected {
 /// Why a session has ended.
 struct trouble {
   enum class kind : std::uint8_t {
-    closed,  ///< as a connection ends
+    closed,  ///< the ordinary end of a connection
     not_tls, ///< the other side speaks something else
-    refused, ///< a certificate, by either side; or they have nothing in common
-    broken   ///< what came was damaged
+    refused, ///< either side refused a certificate, or the sides have nothing in common
+    broken   ///< the incoming bytes were damaged
   };
   kind what = kind::closed;
-  std::string words; ///< of the other side as "it": `its certificate (depot-1) ended on …`
+  std::string words; ///< calls the peer "it": `its certificate (depot-1) ended on …`
 };
 
 /// Whether a connection that begins with these two bytes speaks TLS. Neither Cap'n Proto nor a
@@ -40,10 +39,10 @@ struct trouble {
 [[nodiscard]] constexpr bool begins_handshake(char first, char second) {
   return first == 0x16 && second == 0x03;
 }
-/// What a side without certificates answers to a handshake.
+/// The answer of a side without certificates to a handshake.
 inline constexpr std::string_view no_tls_here = "Waybill: no TLS is spoken here.\n";
 
-/// Takes so many bytes off the beginning of these parts, and those that are empty then.
+/// Removes `bytes` from the front of these parts, and drops the parts that become empty.
 void drop_front(std::vector<std::string_view>& parts, std::size_t bytes);
 
 /// One thread at a time. After `ended` nothing is read or written any more, but `take_output` may
@@ -58,29 +57,29 @@ public:
   session(const session&) = delete;
   session& operator=(const session&) = delete;
 
-  // ---- The line
-  /// Where its next bytes go. @pre not `has_input`
+  // ---- The line ---------------------------------------------------------------------------------
+  /// The buffer for the line's next bytes. @pre not `has_input`
   [[nodiscard]] std::span<char> room();
-  /// So many were put there; 0: the line has ended.
+  /// `bytes` were put into `room`; 0: the line has ended.
   void came(std::size_t bytes);
   /// Whether `read` may have something without further bytes of the line.
   [[nodiscard]] bool has_input() const;
   [[nodiscard]] std::size_t output_bytes() const noexcept { return output_.size(); }
   [[nodiscard]] std::string take_output() { return std::exchange(output_, {}); }
 
-  // ---- What it carries
+  // ---- The payload ------------------------------------------------------------------------------
   /// Goes on with the handshake. @returns whether that is done
   [[nodiscard]] bool shake_hands();
   /// @returns how many bytes; 0: there is none now. @pre the handshake is done
   [[nodiscard]] std::size_t read(std::span<char> into);
-  /// Small parts share a record. Stops when a line's write is worth it.
-  /// @returns how many bytes of them it has taken. @pre the handshake is done
+  /// Small parts share a record. Stops when the output is worth a write to the line.
+  /// @returns how many bytes were taken. @pre the handshake is done
   std::size_t write(std::span<const std::string_view> parts);
 
   [[nodiscard]] const std::optional<trouble>& ended() const noexcept { return ended_; }
-  /// The other side's, once it was checked; none: it has shown none.
+  /// The peer's certificate, once checked; none: the peer has shown none.
   [[nodiscard]] const std::optional<certificate>& peer() const noexcept { return peer_; }
-  /// The fingerprint of the CA that has vouched for it.
+  /// The fingerprint of the CA that vouched for the peer.
   [[nodiscard]] const std::string& anchor() const noexcept { return anchor_; }
 
 private:

@@ -1,4 +1,4 @@
-// See socket_peer.hpp.
+// Asks the kernel for the address and the owner of a socket's other end.
 #include "net/tls/socket_peer.hpp"
 
 #include <algorithm>
@@ -20,7 +20,7 @@ namespace waybill::tls {
 
 namespace {
 
-/// One end of a connection. An IPv4 address is one also where an IPv6 socket has it.
+/// One end of a connection. An IPv4 address counts as IPv4 even on an IPv6 socket.
 struct socket_end {
   int family = AF_UNSPEC;
   std::array<std::uint32_t, 4> address{};
@@ -54,7 +54,7 @@ socket_end end_of(int socket, Ask ask) {
                                               : made;
 }
 
-/// Of the socket that has exactly these two ends.
+/// The owner of the socket that has exactly these two ends.
 std::optional<uid_t> owner_of(const socket_end& own, const socket_end& other) {
   struct {
     nlmsghdr head;
@@ -81,7 +81,7 @@ std::optional<uid_t> owner_of(const socket_end& own, const socket_end& other) {
   const bool is_answered = ::send(kernel, &question, sizeof question, 0) > 0 &&
                            ::recv(kernel, &answer, sizeof answer, MSG_DONTWAIT) == sizeof answer;
   ::close(kernel);
-  // A socket that is closed says user 0; and where there is none, one that listens there is found.
+  // A closed socket reports user 0. If no socket matches, the kernel finds a listening one.
   if (!is_answered || answer.head.nlmsg_type != SOCK_DIAG_BY_FAMILY ||
       answer.found.idiag_state != TCP_ESTABLISHED || answer.found.idiag_inode == 0)
     return std::nullopt;
@@ -95,7 +95,7 @@ bool is_established(int socket) {
          state == TCP_ESTABLISHED;
 }
 
-/// In a user namespace the kernel gives this number to everybody whom it has none for.
+/// In a user namespace the kernel gives this number to every unmapped user.
 bool stands_for_anybody(uid_t user) {
   constexpr uid_t overflow = 65'534;
   if (user != overflow)
@@ -116,7 +116,7 @@ std::optional<uid_t> told_by_kernel(int socket) {
   if (!peer.is_here)
     return std::nullopt;
   const auto found = owner_of(end_of(socket, ::getpeername), end_of(socket, ::getsockname));
-  // After this connection's end somebody else may have got the same two ports.
+  // After this connection's end, another socket may have got the same two ports.
   return is_established(socket) ? found : std::nullopt;
 }
 

@@ -1,4 +1,4 @@
-// See socket_session.hpp.
+// Moves a TLS session's bytes to and from a non-blocking socket.
 #include "net/tls/socket_session.hpp"
 
 #include <cerrno>

@@ -1,5 +1,5 @@
-// See stream.hpp. KJ allows one write at a time, so reading never writes: what TLS has to answer
-// goes out with the next write.
+// Moves a TLS session's bytes over a KJ stream. KJ allows one write at a time, so reading never
+// writes: TLS's own replies go out with the next write.
 #include "net/tls/stream.hpp"
 
 #include <kj/debug.h>
@@ -24,7 +24,7 @@ kj::Promise<bool> stream::secure(std::unique_ptr<session> by) {
 
 kj::Promise<bool> stream::shake_hands() {
   const bool is_done = session_->shake_hands();
-  // A line that takes nothing any more may still have the reason to be read.
+  // A line that refuses writes may still have the reason waiting to be read.
   return flush().catch_([](kj::Exception&&) {}).then([this, is_done]() -> kj::Promise<bool> {
     if (is_done || session_->ended())
       return is_done;

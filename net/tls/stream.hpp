@@ -9,21 +9,21 @@
 
 namespace waybill::tls {
 
-/// A socket's stream whose first two bytes can be looked at, and that can be made to speak TLS.
-/// What concerns the socket itself is passed on to it. A promise of it must not outlive it.
+/// A socket's stream that can peek at its first two bytes, and can switch to TLS. Socket operations
+/// are passed on to the socket. No promise may outlive the stream.
 class stream final : public kj::AsyncIoStream {
 public:
   explicit stream(kj::Own<kj::AsyncIoStream> socket) : socket_{kj::mv(socket)} {}
 
-  /// Whether the other side begins a handshake; what it has sent is read all the same. Once, first
-  /// of all.
+  /// True if the peer begins a handshake; the peeked bytes can still be read. Call once, first of
+  /// all.
   [[nodiscard]] kj::Promise<bool> is_asked_for_tls();
   /// The handshake. @returns whether it has succeeded; else `secured()->ended()` says why not
   [[nodiscard]] kj::Promise<bool> secure(std::unique_ptr<session> by);
-  /// Null: it is plain.
+  /// Null: the stream is plain.
   [[nodiscard]] const session* secured() const noexcept { return session_.get(); }
-  /// Ends writing, and throws away what comes until the other side closes: a socket that is closed
-  /// with unread bytes would take the last words along.
+  /// Ends writing, and discards input until the peer closes. Closing a socket with unread bytes
+  /// would lose the last bytes written.
   [[nodiscard]] kj::Promise<void> linger();
 
   kj::Promise<std::size_t> tryRead(void* into, std::size_t least, std::size_t most) override;
@@ -53,7 +53,7 @@ private:
   kj::Own<kj::AsyncIoStream> socket_;
   std::unique_ptr<session> session_;
   std::array<char, 2> first_{};
-  std::string_view unread_; ///< of these
+  std::string_view unread_; ///< of `first_`
 };
 
 } // namespace waybill::tls
