@@ -1,4 +1,4 @@
-// See grants.hpp.
+// Parses grants, checks calls against them, and words the refusals.
 #include "actors/rules/access/grants.hpp"
 
 #include "actors/rules/delivery/placement.hpp"
@@ -56,7 +56,7 @@ bool covers(const grant& given, const need& what) {
   return false;
 }
 
-/// A client chooses these words, and they go into a log and a command.
+/// A client chooses these names, and they end up in a log and in a suggested command.
 std::string name_or(const std::string& name, const char* otherwise) {
   return is_valid_name(name) ? name : otherwise;
 }

@@ -13,11 +13,11 @@ namespace waybill {
 enum class verb : std::uint8_t { publish, consume, look, manage, administer };
 
 /// In a pattern `*` stands for any letters. A topic that begins with `waybill.` is the broker's
-/// own, and fits only a pattern that begins so too.
+/// own, and matches only a pattern with the same beginning.
 struct grant {
   verb what = verb::administer;
   std::string topic{}; ///< a pattern; empty for `administer`
-  std::string group{}; ///< likewise, of `consume` alone
+  std::string group{}; ///< a pattern; only for `consume`
   friend bool operator==(const grant&, const grant&) = default;
 };
 inline constexpr std::string_view own_topics = "waybill.";
@@ -27,14 +27,14 @@ inline constexpr std::string_view own_topics = "waybill.";
 [[nodiscard]] result<grant> parse_grant(std::string_view text);
 [[nodiscard]] std::string to_string(const grant& what);
 
-/// What a call does, as far as grants care.
+/// The permission that a call needs.
 struct need {
   enum class kind : std::uint8_t {
-    know,      ///< that the topic is there, and where: any grant on it
+    know,      ///< that the topic exists, and where: any grant on the topic
     publish,   ///< to the topic
     consume,   ///< as the group
     read,      ///< bodies, without a group: `consume` with any group
-    see_group, ///< how it stands: `look`, or `consume` as that group
+    see_group, ///< the group's state: `look`, or `consume` as that group
     look,      ///< at the topic, without bodies: `look` or `manage`
     manage,    ///< the topic and its groups
     oversee,   ///< nodes and alarms: `look *` or `manage *`
@@ -46,7 +46,7 @@ struct need {
 };
 
 [[nodiscard]] bool allows(std::span<const grant> grants, const need& what);
-/// The least that would allow it.
+/// The smallest grant that meets the need.
 [[nodiscard]] grant least_grant(const need& what);
 /// `shop may not publish to returns; an administrator can change that: waybill user set …`.
 [[nodiscard]] failure not_granted(const std::string& user, const need& what);

@@ -1,4 +1,4 @@
-// See ip_network.hpp.
+// Parses and compares IPv4 and IPv6 networks.
 #include "actors/rules/access/ip_network.hpp"
 
 #include <algorithm>

@@ -11,10 +11,11 @@ namespace waybill {
 /// An IPv4 network is kept as the IPv6 one that it maps to.
 class ip_network {
 public:
-  /// `10.0.0.0/8`, `fd00::/64`; an address alone is a network of one. None: it is no such text.
+  /// Parses `10.0.0.0/8` or `fd00::/64`; a bare address is a network of one. None: the text is
+  /// invalid.
   [[nodiscard]] static std::optional<ip_network> parse(const std::string& text);
-  /// What one client has to itself: an IPv4 address, or the /64 of an IPv6 one. Texts that are no
-  /// address are all the same one.
+  /// The network that counts as one client: an IPv4 address, or the /64 of an IPv6 address. All
+  /// invalid texts give the same network.
   [[nodiscard]] static ip_network of_client(const std::string& address);
   [[nodiscard]] bool contains(const std::string& address) const;
   friend auto operator<=>(const ip_network&, const ip_network&) = default;

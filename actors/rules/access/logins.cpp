@@ -1,4 +1,4 @@
-// See logins.hpp.
+// Judges logins by token, certificate, password and system user.
 #include "actors/rules/access/logins.hpp"
 
 #include "actors/rules/access/ip_network.hpp"
@@ -9,20 +9,20 @@ namespace waybill {
 
 namespace {
 
-/// No user can have its name.
+/// The name is not a valid one, so no user can have it.
 const user& owner_of_node() {
   static const user owner{.name = "(owner)", .grants = {grant{}}, .limits = {0, 0, 0, 0}};
   return owner;
 }
 
-/// The same words whatever was wrong, so that nobody learns which users there are.
+/// The client gets the same words for every cause, so that it cannot learn which users exist.
 login_refused wrong_login(std::string reason) {
   return {{ec::not_allowed, "user or secret is wrong"}, std::move(reason)};
 }
 
 bool has_ended(wall_time end, wall_time now) { return end != wall_time{} && end <= now; }
 
-/// Takes as long wherever they differ.
+/// Takes the same time wherever the hashes differ.
 bool is_same_hash(std::string_view one, std::string_view other) {
   unsigned differences = one.size() == other.size() ? 0 : 1;
   for (std::size_t i = 0; i < std::min(one.size(), other.size()); ++i)
@@ -138,7 +138,7 @@ login_verdict judge_login(const user_table& table, openness how, const login_cla
 }
 
 login_refused wrong_password(const check_password& asked) {
-  if (asked.then.user.empty()) // what was given for a name may be somebody's password
+  if (asked.then.user.empty()) // do not log the name: it may be somebody's password
     return wrong_login("there is no user of that name");
   return wrong_login(asked.hash.empty() ? asked.then.user + " has no password"
                                         : "the password of " + asked.then.user + " is wrong");

@@ -1,5 +1,5 @@
-// Who a connection is: what its login comes to, and whether that still holds. Pure: hashes are made
-// and checked elsewhere, and the time is an argument.
+// Decides which user a connection logs in as, and whether that login still holds. Pure: hashes are
+// made and checked elsewhere, and the time is an argument.
 #pragma once
 
 #include "actors/rules/access/users.hpp"
@@ -8,17 +8,18 @@
 
 namespace waybill {
 
-/// Whether whoever comes without a name, from anywhere, is taken as before there were users.
+/// Whether the node admits nameless clients from anywhere, as it did before there were users.
 enum class openness : std::uint8_t { closed, insecure };
 
-/// What the connection tells of who is at its other end.
+/// The facts that a connection knows about its client.
 struct visitor_origin {
   std::string address{}; ///< in digits; empty: a Unix socket
   bool is_here = false;  ///< on this machine
-  /// The node's own system user; over the Unix socket root too, but not over TCP: proxies run so.
+  /// The client is the node's own system user. Root counts too over the Unix socket, but not over
+  /// TCP, because proxies run as root.
   bool is_owner = false;
   std::string system_user{};              ///< empty: not known
-  std::vector<std::string> certificate{}; ///< the names in one that was checked
+  std::vector<std::string> certificate{}; ///< the names in a verified certificate
   wall_time certificate_ends{};
 };
 
@@ -36,16 +37,16 @@ struct identity {
   std::string user;
   std::string proof{};      ///< the token's id, or the name in the certificate
   std::uint64_t serial = 0; ///< of the user's record at the login
-  wall_time ends{};         ///< with its token or certificate; the clock's epoch: never
+  wall_time ends{};         ///< when the token or certificate ends; the clock's epoch: never
   bool is_here = false;
 };
 /// `token`, `password`, …: for logs and people.
 [[nodiscard]] std::string_view to_string(identity::kind by);
 
-/// It is this one if the password has that hash.
+/// The login succeeds as `then` if the password matches `hash`.
 struct check_password {
-  identity then;    ///< without a user: there is none of that name
-  std::string hash; ///< empty: none fits, and that must take as long to find out
+  identity then;    ///< has no user if the name is unknown
+  std::string hash; ///< empty: no password matches, but the check must take as long
 };
 struct login_refused {
   failure told;         ///< to the client
@@ -54,17 +55,17 @@ struct login_refused {
 };
 using login_verdict = std::variant<identity, check_password, login_refused>;
 
-/// A name that no user has is passed over where the node has no users, or takes `anonymous`:
-/// programs could give any before there were users.
+/// An unknown user name is ignored if the node has no users or admits `anonymous`. Before there
+/// were users, programs could give any name.
 [[nodiscard]] login_verdict judge_login(const user_table& table, openness how,
                                         const login_claim& claim, wall_time now);
 /// The answer when `check_password` has failed.
 [[nodiscard]] login_refused wrong_password(const check_password& asked);
 
-/// The user whose grants and limits count for it now. Null: the connection has to end.
+/// The user whose grants and limits apply to `who` now. Null: the connection must end.
 [[nodiscard]] const user* standing_of(const user_table& table, openness how, const identity& who,
                                       wall_time now);
-/// As `user_table::find`, with the `anonymous` that an insecure node has without any record.
+/// As `user_table::find`, but an insecure node has the user `anonymous` even without a record.
 [[nodiscard]] const user* find_user(const user_table& table, openness how, std::string_view name);
 
 } // namespace waybill

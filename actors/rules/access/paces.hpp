@@ -1,5 +1,5 @@
-// Who has to wait: whoever guesses secrets, and whoever takes more bytes a second than are his.
-// Pure; times are of a steady clock.
+// Slows down clients that guess secrets or exceed their bytes a second. Pure; times come from a
+// steady clock.
 #pragma once
 
 #include "actors/rules/access/ip_network.hpp"
@@ -14,33 +14,35 @@ namespace waybill {
 using std::chrono::milliseconds;
 
 /// After five wrong logins within a minute an address waits 2 s, 4 s, … 60 s before it may try that
-/// user again. Others are not held up, so nobody can lock a user out.
+/// user again. Other addresses do not wait, so nobody can lock a user out.
 class login_pace {
 public:
-  using guesser = std::pair<ip_network, std::string>; ///< and which user or token it tries
+  /// The client, and the user or token that it tries.
+  using guesser = std::pair<ip_network, std::string>;
   static constexpr std::size_t guessers_max = 100'000;
 
-  /// How long it still has to wait; 0: it may try.
+  /// The guesser's remaining wait; 0: it may try now.
   [[nodiscard]] milliseconds wait_of(const guesser& who, milliseconds now) const {
     const auto found = guessers_.find(who);
     return found == guessers_.end() ? milliseconds{0}
                                     : std::max(found->second.again - now, milliseconds{0});
   }
 
-  /// A password counts as wrong from the moment it comes, or many could be tried at once. The same
-  /// one counts once until it is answered. @param mark stands for the password
+  /// A password counts as wrong from its arrival; otherwise many could be tried at once. The same
+  /// password counts only once until it is answered.
+  /// @param mark stands for the password
   void trying(const guesser& who, const std::string& mark, milliseconds now) {
     auto& known = tries_of(who, now);
     if (known.unanswered.insert(mark).second)
       known.wait_from(now, known.wrong + 1);
   }
-  /// @param mark as for `trying`; empty: it was no password
+  /// @param mark as for `trying`; empty: the login had no password
   void failed(const guesser& who, milliseconds now, const std::string& mark = {}) {
     auto& known = tries_of(who, now);
     known.wait_from(now, known.unanswered.erase(mark) > 0 ? known.wrong : known.wrong + 1);
   }
   void succeeded(const guesser& who) { guessers_.erase(who); }
-  /// Forgets who has been quiet.
+  /// Forgets guessers that have been quiet.
   void tidy(milliseconds now) {
     std::erase_if(guessers_, [now](const auto& each) { return now - each.second.again >= memory; });
   }
@@ -50,7 +52,7 @@ private:
   static constexpr milliseconds memory{60'000};
   struct tries {
     unsigned wrong = 0;
-    milliseconds again{}; ///< not before
+    milliseconds again{}; ///< the earliest time of the next try
     std::set<std::string> unanswered{};
 
     void wait_from(milliseconds now, unsigned count) {
@@ -72,13 +74,13 @@ private:
   std::map<guesser, tries> guessers_;
 };
 
-/// Bytes a second, with a second's worth in hand.
+/// Limits bytes a second, and allows a burst of one second's worth.
 class byte_pace {
 public:
-  /// A producer gives a send 10 s.
+  /// Below the 10 s that a producer allows for a send.
   static constexpr milliseconds wait_max{8'000};
 
-  /// These bytes pass. @returns `wait`. @pre `per_second` is not 0
+  /// Counts bytes that pass. @returns `wait` @pre `per_second` is not 0
   milliseconds charge(std::uint64_t bytes, std::uint64_t per_second, milliseconds now) {
     const std::chrono::duration<double> cost{static_cast<double>(bytes) /
                                              static_cast<double>(per_second)};
@@ -86,7 +88,7 @@ public:
                                now + debt_max);
     return wait(now);
   }
-  /// Until the account is level, `wait_max` at the most.
+  /// The time until the bytes are paid for; at most `wait_max`.
   [[nodiscard]] milliseconds wait(milliseconds now) const {
     return std::clamp(std::chrono::ceil<milliseconds>(level_at_ - now), milliseconds{0}, wait_max);
   }

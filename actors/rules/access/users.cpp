@@ -1,4 +1,4 @@
-// See users.hpp.
+// The table of users, and the checks on each change to a user.
 #include "actors/rules/access/users.hpp"
 
 #include "actors/rules/access/ip_network.hpp"

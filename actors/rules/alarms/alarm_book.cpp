@@ -1,3 +1,4 @@
+// Raises and clears alarms, numbers the changes, and counts restarts.
 #include "actors/rules/alarms/alarm_book.hpp"
 
 #include <algorithm>
@@ -16,7 +17,7 @@ void alarm_book::put(alarm_report report, const moment& now, std::vector<alarm_r
   report.since = was_raised ? found->second.since : now.wall;
   if (report.raised && was_raised && !report.anew) {
     report.number = found->second.number;
-    found->second = std::move(report); // its words may be newer; it is told already
+    found->second = std::move(report); // keeps the newer words; announced already
     return;
   }
   report.number = ++last_;

@@ -1,5 +1,5 @@
-// Which alarms stand, and the news about them: the same one twice is told once, an event that comes
-// again and again becomes an alarm of its own. Pure. Source: docs/design.md, section 3.
+// The alarms that stand, and the news about them. A repeated alarm is announced once; a frequent
+// event becomes an alarm of its own. Pure. Source: docs/alarms.md.
 #pragma once
 
 #include "actors/rules/alarms/alarms.hpp"
@@ -15,31 +15,31 @@
 
 namespace waybill {
 
-inline constexpr std::size_t alarm_news_max = 1'000;    ///< remembered, for who follows
+inline constexpr std::size_t alarm_news_max = 1'000;    ///< remembered for clients that follow
 inline constexpr std::size_t alarms_listed_max = 2'000; ///< in one answer
 
-/// What has come since somebody asked last, and what stands now.
+/// The changes since a caller's last question, and the alarms that stand now.
 struct alarm_news {
-  std::uint64_t last = 0;            ///< number of the last news there is
-  std::vector<alarm_report> raised;  ///< all that stand, the longest first
-  std::uint64_t unlisted = 0;        ///< that stand beyond `alarms_listed_max`
-  std::vector<alarm_report> changes; ///< with higher numbers than was asked for, in order
-  std::uint64_t missed = 0;          ///< such that are not remembered any more
+  std::uint64_t last = 0;            ///< the number of the newest change
+  std::vector<alarm_report> raised;  ///< the standing alarms, the oldest first
+  std::uint64_t unlisted = 0;        ///< standing alarms beyond `alarms_listed_max`
+  std::vector<alarm_report> changes; ///< those after the number asked for, in order
+  std::uint64_t missed = 0;          ///< changes that are no longer remembered
 };
 
 class alarm_book {
 public:
   explicit alarm_book(const supervision_limits& limits) : restarts_{limits} {}
 
-  /// @returns what is to be told; nothing, when it is known
+  /// @returns the reports to announce; none if the alarm is known already
   std::vector<alarm_report> take(alarm_report report, const moment& now);
-  /// Time passed. @returns what is to be told
+  /// Lets time pass. @returns the reports to announce
   std::vector<alarm_report> tick(const moment& now);
   /// When `tick` has something to do; none: not before the next report.
   [[nodiscard]] std::optional<milliseconds> next_tick() const { return restarts_.next(); }
 
   [[nodiscard]] std::uint64_t last() const noexcept { return last_; }
-  /// All that stand, by name and subject.
+  /// All standing alarms, by name and subject.
   [[nodiscard]] std::vector<alarm_report> raised() const;
   [[nodiscard]] alarm_news news_after(std::uint64_t number) const;
 

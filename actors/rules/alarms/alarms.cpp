@@ -1,4 +1,4 @@
-// The table of alarms: whoever raises a new one adds its line here.
+// The table of alarms. Every new alarm needs a line here.
 #include "actors/rules/alarms/alarms.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// What a node tells people about itself: an alarm's stable name, what it is about, and what helps.
-// Plain values. Source: docs/design.md, sections 3 and 5.
+// An alarm as a node reports it to people: a stable name, a subject, and advice. Plain values.
+// Source: docs/alarms.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -15,18 +15,18 @@ enum class alarm_level : std::uint8_t { notice, warning, critical };
 /// `notice`, `warning`, `critical`.
 [[nodiscard]] std::string_view to_string(alarm_level level) noexcept;
 
-/// Whoever sees something fills in the first five; the rest is the desk's.
+/// The reporter fills in the first five fields; the alarm desk fills in the rest.
 struct alarm_report {
   std::string name;    ///< stable: `disk-full`, `limit-near`, …
-  std::string subject; ///< what it is about: a partition (`partition_name`), a group, a limit's key
+  std::string subject; ///< a partition (`partition_name`), a group, or a limit's key
   alarm_level level = alarm_level::warning;
-  std::string detail;       ///< a sentence for people: what is so, or why it is over
+  std::string detail;       ///< a sentence for people: the problem, or why it is over
   bool raised = true;       ///< false: it is over
   std::string advice{};     ///< a sentence for people: what to do
   wall_time since{};        ///< when it was raised
-  wall_time at{};           ///< when this was told
-  std::uint64_t number = 0; ///< of this news; counted from 1 by the node's process
-  bool anew = false;        ///< it stands, and is told all the same: it has come to more
+  wall_time at{};           ///< when this report was announced
+  std::uint64_t number = 0; ///< of this report; each process counts from 1
+  bool anew = false;        ///< announce the alarm although it stands: it has grown worse
 };
 
 /// One line of the table of alarms.
@@ -35,14 +35,14 @@ struct alarm_kind {
   std::string_view means;  ///< when it is raised, and when it is over
   std::string_view advice; ///< a sentence
   enum class lasts : std::uint8_t {
-    while_so, ///< it stands until whoever raised it takes it back
-    event     ///< over as soon as it was told; such ones of one subject are counted together
+    while_so, ///< stands until its reporter clears it
+    event     ///< over once announced; the events of one subject are counted together
   } how = lasts::while_so;
 };
 
 /// Every alarm of a node.
 [[nodiscard]] std::span<const alarm_kind> alarm_kinds();
-/// Null when there is none of that name.
+/// Null if no alarm has that name.
 [[nodiscard]] const alarm_kind* find_alarm_kind(std::string_view name);
 
 } // namespace waybill

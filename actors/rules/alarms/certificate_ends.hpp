@@ -1,4 +1,4 @@
-// How much it matters that a certificate ends. Pure.
+// The alarm level for a certificate that expires. Pure.
 #pragma once
 
 #include "actors/rules/alarms/alarms.hpp"
@@ -7,7 +7,7 @@
 
 namespace waybill {
 
-/// Of the alarm `certificate-expires`: a warning 60 days ahead, critical from 14 on. None: no
+/// The level of `certificate-expires`: warning from 60 days ahead, critical from 14. None: no
 /// alarm.
 [[nodiscard]] constexpr std::optional<alarm_level> level_of_end(wall_time ends, wall_time now) {
   if (ends - now > std::chrono::days{60})

@@ -1,5 +1,5 @@
-// Whether a group in one partition is stuck, and whether its dead letters grow: people are told
-// once, and not again and again while it wavers. Pure. Source: docs/design.md, section 6.
+// Watches a group in one partition: whether it is stuck, and whether its dead letters grow. People
+// are told once, even if the figures waver. Pure. Source: docs/alarms.md.
 #pragma once
 
 #include <algorithm>
@@ -10,23 +10,23 @@
 
 namespace waybill {
 
-/// A group is stuck when it has had messages that are due (ready, or with a consumer) at every look
-/// for `after`, and none was settled in that time: acknowledged, dead, or passed by a seek.
-/// Messages that wait for a time of their own are not due. Over as soon as one is settled, or none
-/// is due.
+/// A group is stuck when every look for `after` found due messages, and none was settled in that
+/// time. Due means ready or with a consumer; a delayed message is not due. Settled means
+/// acknowledged, dead, or passed by a seek. The group is no longer stuck once a message is settled
+/// or none is due.
 class stuck_watch {
 public:
   using milliseconds = std::chrono::milliseconds;
   struct figures {
-    std::uint64_t settled = 0;   ///< ever, by any way; changes with each
+    std::uint64_t settled = 0;   ///< ever, in any way; changes with each settled message
     std::uint64_t unsettled = 0; ///< now
-    std::uint64_t due = 0;       ///< of them
+    std::uint64_t due = 0;       ///< of the unsettled messages
   };
 
   /// `after` 0: never.
   explicit stuck_watch(milliseconds after) : after_{after} {}
 
-  /// @returns whether what `is_stuck` says has changed
+  /// @returns whether `is_stuck` has changed
   bool look(const figures& seen, milliseconds now) {
     if (!since_ || seen.settled != settled_ || seen.due == 0)
       since_ = now;
@@ -34,16 +34,16 @@ public:
       since_.reset();
     settled_ = seen.settled;
     const bool stuck = after_.count() > 0 && since_ && now - *since_ >= after_;
-    // What is only delayed may become due without a word: it is looked at a few times in the span.
+    // A delayed message may become due unannounced, so look several times within `after`.
     next_ = seen.unsettled == 0 || after_.count() == 0 ? std::nullopt
             : since_ && !stuck                         ? std::optional{*since_ + after_}
                                : std::optional{now + std::max(after_ / 4, milliseconds{1})};
     return std::exchange(stuck_, stuck) != stuck;
   }
   [[nodiscard]] bool is_stuck() const noexcept { return stuck_; }
-  /// When to look again, if nothing makes one look before.
+  /// The latest time for the next look.
   [[nodiscard]] std::optional<milliseconds> next() const noexcept { return next_; }
-  /// Since when, as far as was seen. @pre it is stuck
+  /// Since when the group is stuck, as far as the looks show. @pre `is_stuck()`
   [[nodiscard]] milliseconds since() const { return *since_; }
 
 private:
@@ -53,7 +53,7 @@ private:
   bool stuck_ = false;
 };
 
-/// How many messages come and are settled a second, as the last looks tell.
+/// Estimates from the last looks how many messages arrive and are settled a second.
 class pace_watch {
 public:
   using milliseconds = std::chrono::milliseconds;
@@ -68,7 +68,7 @@ public:
     before_ = last_;
     last_ = {now, settled, settled + unsettled};
   }
-  /// None: there was no look of late.
+  /// None: there is no recent look.
   [[nodiscard]] std::optional<pace> at(std::uint64_t settled, std::uint64_t unsettled,
                                        milliseconds now) const {
     const auto& from = last_ && now - last_->at < apart ? before_ : last_;
@@ -90,12 +90,12 @@ private:
   std::optional<sample> last_, before_;
 };
 
-/// What retention has dropped unread, and nobody knows of: people are told when there is some, and
-/// again when there is more than twice as much.
+/// Watches messages that retention dropped unread and that no person has noted yet. People are told
+/// of the first, and again when the number has doubled.
 class dropped_watch {
 public:
   enum class news : std::uint8_t { none, first, more };
-  /// @returns what is to be told
+  /// @returns the news to announce
   news look(std::uint64_t unknown) {
     const auto told = std::exchange(told_, std::min(told_, unknown));
     if (unknown == 0 || unknown / 2 < told)
@@ -108,21 +108,21 @@ private:
   std::uint64_t told_ = 0;
 };
 
-/// Dead letters grow when `most` more are held than when somebody looked last, or than the fewest
-/// since then. Over when somebody looks, or below seven tenths of that.
+/// Dead letters grow when their number is `most` above its lowest point since a person last looked.
+/// The growth ends when a person looks, or below seven tenths of `most`.
 class growth_watch {
 public:
   /// `most` 0: never.
   explicit growth_watch(std::uint64_t most) : most_{most} {}
 
-  /// @returns whether what `is_growing` says has changed
+  /// @returns whether `is_growing` has changed
   bool look(std::uint64_t held) {
     seen_ = std::min(seen_, held);
     more_ = held - seen_;
     const bool growing = most_ > 0 && (growing_ ? more_ * 10 >= most_ * 7 : more_ >= most_);
     return std::exchange(growing_, growing) != growing;
   }
-  /// Somebody looks at them. @returns as `look`
+  /// A person has looked at the dead letters. @returns as `look`
   bool looked(std::uint64_t held) {
     seen_ = held;
     return look(held);
@@ -132,7 +132,7 @@ public:
 
 private:
   std::uint64_t most_;
-  std::uint64_t seen_ = 0; ///< nobody has looked: all are new
+  std::uint64_t seen_ = 0; ///< 0 until a person looks: all dead letters are new
   std::uint64_t more_ = 0;
   bool growing_ = false;
 };

@@ -1,14 +1,13 @@
-// Whether something that fills is near its limit: people are told before it bites, once, and not
-// again and again while it wavers. Pure. Source: docs/design.md, section 5 ("No silent limit").
+// Whether a quantity is near its limit. People are told before the limit is reached, and only once
+// if the quantity wavers. Pure. Source: docs/alarms.md.
 #pragma once
 
 #include <cstdint>
 
 namespace waybill {
 
-/// Near beyond four fifths of the limit, until it is below seven tenths again. For what must not
-/// fall (free space) the same the other way round: near below five quarters of the least, until it
-/// is above ten sevenths of it.
+/// A value is near above four fifths of the limit, until it falls below seven tenths. A lower limit
+/// (free space) is mirrored: near below five quarters, until above ten sevenths.
 class near_limit {
 public:
   enum class bites : std::uint8_t { above, below };
@@ -18,15 +17,15 @@ public:
       : limit_{limit}, tight_{where == bites::above ? limit * 4 / 5 : (limit * 5 + 3) / 4},
         roomy_{where == bites::above ? (limit * 7 + 9) / 10 : limit * 10 / 7}, where_{where} {}
 
-  /// Whether this value is so near that people are to be told. At the limit it always is.
+  /// Whether the value is near enough to raise the alarm. A value at the limit always is.
   [[nodiscard]] constexpr bool is_tight(std::uint64_t value) const noexcept {
     return where_ == bites::above ? value > tight_ : value < tight_;
   }
-  /// Whether this value is so far off that it is over.
+  /// Whether the value is far enough from the limit to clear the alarm.
   [[nodiscard]] constexpr bool is_roomy(std::uint64_t value) const noexcept {
     return where_ == bites::above ? value < roomy_ : value > roomy_;
   }
-  /// @returns whether what `is_near` says has changed
+  /// @returns whether `is_near` has changed
   constexpr bool look(std::uint64_t value) noexcept {
     if (near_ ? !is_roomy(value) : !is_tight(value))
       return false;

@@ -1,4 +1,4 @@
-// Whether one part of a node is started again so often that people are to be told. Pure.
+// Whether a part of a node restarts often enough for an alarm. Pure.
 #pragma once
 
 #include "config/limits.hpp"
@@ -15,8 +15,9 @@ class restart_watch {
 public:
   explicit restart_watch(const supervision_limits& limits) : limits_{limits} {}
 
-  /// `subject` was started again. @returns how often within `restarts_within`, when that has just
-  /// become more than `restarts_alarm`; 0 otherwise
+  /// Counts a restart of `subject`.
+  /// @returns the restarts within `restarts_within` if they have just exceeded `restarts_alarm`;
+  ///   else 0
   [[nodiscard]] std::size_t restarted(const std::string& subject, milliseconds now) {
     auto& each = subjects_[subject];
     forget(each, now);
@@ -27,7 +28,7 @@ public:
     return each.times.size();
   }
 
-  /// Time passed. @returns of which that is over
+  /// Lets time pass. @returns the subjects whose alarm is over
   [[nodiscard]] std::vector<std::string> over(milliseconds now) {
     std::vector<std::string> result;
     for (auto each = subjects_.begin(); each != subjects_.end();) {
@@ -56,7 +57,7 @@ public:
 
 private:
   struct history {
-    std::deque<milliseconds> times; ///< within the span
+    std::deque<milliseconds> times; ///< within `restarts_within`
     bool often = false;
   };
   void forget(history& of, milliseconds now) const {

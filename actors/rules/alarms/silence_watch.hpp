@@ -1,5 +1,5 @@
-// Which silent consumers people are told of: a moment without a word is no news. Pure.
-// Source: docs/design.md, section 6.
+// Decides which silent consumers raise an alarm: a short silence does not. Pure.
+// Source: docs/alarms.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery.hpp"
@@ -15,7 +15,7 @@ namespace waybill {
 
 class silence_watch {
 public:
-  /// Who lives answers much sooner.
+  /// A live consumer answers much sooner.
   static constexpr milliseconds told_after{5'000};
 
   /// @returns whether `told` has changed
@@ -30,9 +30,9 @@ public:
     }
     return std::exchange(told_, long_silent) != long_silent;
   }
-  /// Those who have said nothing for `told_after`.
+  /// The consumers that have been silent for `told_after`.
   [[nodiscard]] const std::vector<silent_consumer>& told() const noexcept { return told_; }
-  /// When to look again; none: when somebody falls silent.
+  /// When to look again; none: not before a consumer falls silent.
   [[nodiscard]] std::optional<milliseconds> next() const noexcept { return next_; }
 
 private:

@@ -1,6 +1,5 @@
-// When the books of which partition are checked without anybody asking: each one now and then, each
-// of its replicas in turn, one at a time, and in all at most a tenth of the time. Pure. Source:
-// docs/design.md, section 7.
+// Schedules the background audits. Each partition is audited now and then, its replicas in turn.
+// Audits run one at a time, and take at most a tenth of the time. Pure. Source: docs/books.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -14,19 +13,19 @@
 
 namespace waybill {
 
-/// Of one node, for the partitions that it leads.
+/// The schedule of one node, for the partitions that it leads.
 class audit_rota {
 public:
   using milliseconds = std::chrono::milliseconds; ///< of a clock that never falls
-  static constexpr int pause_factor = 9; ///< a pause is so many times as long as the audit before
-  static constexpr int failures_max = 3; ///< in a row, of one replica: then people are told
+  static constexpr int pause_factor = 9;          ///< a pause is this many times the last audit
+  static constexpr int failures_max = 3; ///< in a row for one replica; then people are told
   enum class outcome : std::uint8_t {
     audited,
-    absent, ///< the replica does not follow now: others tell that
+    absent, ///< the replica is not following now; other alarms report that
     failed
   };
 
-  /// @param interval from one audit of a partition to the next, at the least; 0: there are none
+  /// @param interval the least time between two audits of a partition; 0: no audits
   explicit audit_rota(milliseconds interval) : interval_{interval} {}
 
   void begin(partition_id led, milliseconds now) {
@@ -38,7 +37,7 @@ public:
       waiting_.erase({found.mapped().since, led});
   }
 
-  /// When `next` may have something; none: never, or not before the audit under way is over.
+  /// When `next` may return a partition; none: never, or not before the current audit is over.
   [[nodiscard]] std::optional<milliseconds> due() const {
     if (interval_ <= milliseconds{0} || places_.empty() || audited_)
       return std::nullopt;
@@ -52,13 +51,13 @@ public:
     begun_ = now;
     return audited_;
   }
-  /// Which of so many replicas of that partition. @pre `next` has answered one, and `replicas` > 0
+  /// The replica whose turn it is. @pre `next` has returned a partition, and `replicas` > 0
   [[nodiscard]] std::size_t turn(std::size_t replicas) const {
     const auto found = places_.find(*audited_);
     return found == places_.end() ? 0 : found->second.turns % replicas;
   }
-  /// The audit is over. One that failed is made again before the next replica has its turn.
-  /// @returns whether that was the last time, and people must know
+  /// Ends the audit. A failed audit is repeated before the next replica has its turn.
+  /// @returns whether the last try has failed, so that people must be told
   bool done(milliseconds now, outcome how = outcome::audited) {
     const auto found = audited_ ? places_.find(*audited_) : places_.end();
     audited_.reset();
@@ -77,13 +76,13 @@ public:
 
 private:
   struct place {
-    milliseconds since; ///< the last audit, or the beginning of the lead
+    milliseconds since; ///< the last audit, or the start of the leadership
     std::size_t turns = 0;
     int failures = 0;
   };
   milliseconds interval_;
   std::map<partition_id, place> places_;
-  std::set<std::pair<milliseconds, partition_id>> waiting_; ///< since when: the longest comes first
+  std::set<std::pair<milliseconds, partition_id>> waiting_; ///< the longest wait comes first
   std::optional<partition_id> audited_;
   milliseconds begun_{}, rest_until_{};
 };

@@ -1,4 +1,4 @@
-// Marks of the books and their comparison: see the header.
+// Makes digests of the books, and compares the marks of two replicas.
 #include "actors/rules/books/books_marks.hpp"
 
 #include "storage/model/entry.hpp"
@@ -31,7 +31,7 @@ recent_marks::verdict recent_marks::compare(const books_mark& theirs,
   if (ours == marks_.end() || ours->at.index != theirs.at.index)
     return verdict::unknown;
   into = {{}, ours->at != theirs.at};
-  std::vector<books_mark::part> either; // what only one of them has, or has otherwise
+  std::vector<books_mark::part> either; // parts that only one mark has, or that differ
   std::ranges::set_symmetric_difference(
       ours->parts, theirs.parts, std::back_inserter(either), [](const auto& a, const auto& b) {
         return std::tie(a.group, a.digest) < std::tie(b.group, b.digest);

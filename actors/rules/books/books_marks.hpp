@@ -1,6 +1,5 @@
-// Whether replicas agree about the books: while they apply the log, all of them mark the same
-// places, and what the books say at such a place must be the same everywhere. Pure. Source:
-// docs/design.md, section 7.
+// Checks that replicas agree about the books. All replicas mark the same places as they apply the
+// log. The books at a mark must be the same on every replica. Pure. Source: docs/books.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -14,11 +13,11 @@
 
 namespace waybill {
 
-/// From the stamp of one mark's entry to the next one's, at the least. Stamps are in the log, so
-/// all replicas make their marks at the same entries.
+/// The least time between the stamps of two marked entries. Stamps are in the log, so all replicas
+/// mark the same entries.
 inline constexpr std::chrono::seconds mark_interval{10};
 
-/// What the books amount to after the entry `at`.
+/// A digest of the books after the entry `at`.
 struct books_mark {
   struct part {
     std::string group;        ///< empty: the partition itself
@@ -29,16 +28,16 @@ struct books_mark {
   std::vector<part> parts; ///< by name
 };
 
-/// Of numbers that replicas must agree about, in their order.
+/// A digest of numbers that replicas must agree about. Their order matters.
 [[nodiscard]] std::uint64_t digest_of(const std::vector<std::uint64_t>& numbers);
 
-/// What a replica says otherwise than its leader.
+/// The differences between a replica and its leader.
 struct books_difference {
   std::vector<std::string> groups; ///< empty name: the partition itself
   bool is_log = false;             ///< another entry lies at that place
 };
 
-/// A leader's own newest marks, for those of its followers to be compared with.
+/// A leader's newest marks, against which its followers' marks are compared.
 class recent_marks {
 public:
   static constexpr std::size_t marks_max = 100; ///< older ones are not compared any more
@@ -47,9 +46,9 @@ public:
   enum class verdict : std::uint8_t {
     same,
     different,
-    unknown ///< there is no mark of ours at that place (any more)
+    unknown ///< the leader has no mark at that place (any more)
   };
-  /// @param into filled if it is different
+  /// @param into filled if the verdict is `different`
   [[nodiscard]] verdict compare(const books_mark& theirs, books_difference& into) const;
 
 private:

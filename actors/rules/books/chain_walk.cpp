@@ -1,4 +1,4 @@
-// See chain_walk.hpp.
+// Checks a log entry by entry: indices, hashes, offsets, and the dropped ranges in between.
 #include "actors/rules/books/chain_walk.hpp"
 
 #include <algorithm>
@@ -23,8 +23,8 @@ std::string to_text(const offset_range& r) {
                           : span_text("message", "messages", r.first.value, r.end.value - 1);
 }
 
-/// Keeps the ranges up to the end; their messages were counted when they were dropped, one by one,
-/// and must be what the ranges span.
+/// Keeps the dropped ranges up to the audit's end. Their messages were counted one by one when
+/// dropped, and that count must equal the ranges' span.
 void chain_walk::check_dropped() {
   tally spanned;
   for (const auto& each : dropped_.ranges)
@@ -36,7 +36,7 @@ void chain_walk::check_dropped() {
   std::erase_if(dropped_.ranges, [&](const dropped_range& each) {
     if (each.entries.first <= end_.index)
       return false;
-    dropped -= tally_of(each.offsets); // after the moment of this audit
+    dropped -= tally_of(each.offsets); // dropped after the audit's position
     return true;
   });
 }
@@ -65,7 +65,7 @@ void chain_walk::entry(const waybill::entry& e) {
   stamped_ = std::max(stamped_, e.stamped);
 }
 
-/// Goes over what is not in the store before `index`.
+/// Steps over the dropped and missing entries before `index`.
 void chain_walk::go_on_to(log_index index, message_offset first_offset) {
   for (;;) {
     const auto* range = next_dropped();
@@ -105,7 +105,7 @@ void chain_walk::over(const dropped_range& range) {
   offset_ = std::max({offset_, range.offsets.first, range.offsets.end});
 }
 
-/// No entry from here to before `next_there`, and nothing says that they were dropped.
+/// The entries from here to before `next_there` are absent, and no dropped range covers them.
 void chain_walk::over_missing(log_index next_there, message_offset first_there) {
   faults_.add(to_text(index_range{index_, log_index{next_there.value - 1}}) + ", with " +
                   to_text(offset_range{offset_, first_there}) +
@@ -151,7 +151,7 @@ void chain_walk::take_messages(const waybill::entry& e) {
     faults_.add(to_text(offset_range{offset_, there.first}) + " should lie before " + name +
                 ", but no entry has them");
   live += tally_of(there);
-  // Behind what is there already; what is there a second time is a fault, and there once.
+  // Adds only new offsets: a repeated message is a fault, and is present once.
   add_behind(present, {std::max(there.first, offset_), there.end});
   offset_ = std::max(offset_, there.end);
 }

@@ -1,5 +1,5 @@
-// An audit's walk along the chain of one partition's log: what is there, what was dropped and what
-// is missing; and the faults that an audit finds. Pure. Source: docs/design.md, section 7.
+// An audit's walk along the chain of one partition's log, and the faults that the audit finds. The
+// walk sorts entries into present, dropped and missing. Pure. Source: docs/books.md.
 #pragma once
 
 #include "actors/rules/books/offset_ranges.hpp"
@@ -20,10 +20,10 @@ namespace waybill {
 /// `message 3`, `messages 3 to 7`, `no messages`.
 [[nodiscard]] std::string to_text(const offset_range& r);
 
-/// Further faults are counted, and told as a number: a broken log has as many as it has entries.
+/// Further faults are only counted: a broken log can have one for each entry.
 inline constexpr std::size_t faults_named_max = 1'000;
 
-/// Which messages a fault concerns, as far as it says so: more is told before less.
+/// How exactly a fault names the messages concerned. The most exact fault is reported.
 enum class fault_names : std::uint8_t { none, messages, group_and_messages };
 
 class fault_list {
@@ -37,7 +37,7 @@ public:
       most_telling_ = what;
     }
   }
-  /// Empty: none names messages.
+  /// Empty: no fault names messages.
   [[nodiscard]] const std::string& most_telling() const { return most_telling_; }
   [[nodiscard]] std::size_t count() const { return count_; }
   [[nodiscard]] std::vector<std::string> take() {
@@ -89,7 +89,7 @@ private:
   dropped_books dropped_;
   fault_list& faults_;
   std::size_t next_range_ = 0;
-  // What the next entry must look like.
+  // The values that the next entry must have.
   log_index index_{1};
   std::optional<hash128> previous_ = hash128{}; ///< none: the entry before is missing
   message_offset offset_{0};

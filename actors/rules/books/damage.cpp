@@ -1,4 +1,4 @@
-// See damage.hpp.
+// Turns the results of audits and of receipt checks into `damaged` failures.
 #include "actors/rules/books/damage.hpp"
 
 #include <algorithm>

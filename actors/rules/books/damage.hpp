@@ -1,5 +1,5 @@
-// What an answer about a copy tells of the copy itself: that something in it cannot be read. Then
-// the copy is damaged, whoever has asked, and for what. Pure.
+// Finds signs of damage in an answer about a copy. A copy with an unreadable part is damaged,
+// whatever question brought that to light. Pure.
 #pragma once
 
 #include "actors/rules/books/ledger.hpp"
@@ -11,12 +11,12 @@
 
 namespace waybill {
 
-/// How a fault of the books begins that is no difference: a place that could not be read.
+/// The prefix of a fault that reports an unreadable place, not a difference in the books.
 inline constexpr std::string_view unread_fault = "the log could not be read on: ";
 
-/// None: all of it could be read, whether or not the books balance.
+/// None: the whole log could be read, whether or not the books balance.
 [[nodiscard]] std::optional<failure> damage_in(const audited_partition& books);
-/// None: the receipt's entry could be read, or is none of this log's.
+/// None: the receipt's entry could be read, or does not belong to this log.
 [[nodiscard]] std::optional<failure> damage_in(const verify_result& found);
 
 } // namespace waybill

@@ -1,3 +1,4 @@
+// Gathers a leader's events into history records of bounded size.
 #include "actors/rules/books/history.hpp"
 
 #include "storage/model/assert.hpp"
@@ -10,8 +11,8 @@ namespace waybill {
 
 namespace {
 
-/// Times in a record are 32 bits of milliseconds. One that waits for so long waits for a cluster
-/// that cannot commit, or its clock was set.
+/// Times in a record are 32 bits of milliseconds. A record waits this long only if the cluster
+/// cannot commit, or the clock was set.
 constexpr std::chrono::hours span_max{24};
 
 } // namespace
@@ -26,7 +27,7 @@ void history::appended(const entry& e) {
     last_messages_ = e.index;
 }
 
-/// One that has to begin anew further back is not told of what it had before.
+/// A node that begins again further back causes no events for entries that it had before.
 void history::begins(const std::string& node, log_index last) {
   auto& place = places_[node];
   place.last = std::max(place.last, last);

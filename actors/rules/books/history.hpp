@@ -1,9 +1,10 @@
-// What a leader sees of its messages' lives and the log does not tell otherwise: when an entry was
-// on whose disk, when it was committed, and which messages went to which consumer, or came back
-// uncounted. Neighbours become one range, so that it stays small; it is written into the log every
-// few seconds, for `waybill trace` (story.hpp). Nothing depends on it: what a leader that dies had
-// not written is gone, and beyond a bound things are counted and not told. Pure. Source:
-// docs/design.md, section 7 ("Trace").
+// The events that only a leader sees, kept for `waybill trace` (story.hpp). They say when an entry
+// reached which disk, and when it was committed. They also say which messages went to which
+// consumer, or came back uncounted. Neighbouring messages merge into ranges, and the leader writes
+// a record into the log every few seconds.
+//
+// Nothing depends on the history. A leader that dies loses its unwritten events, and events beyond
+// a bound are only counted. Pure. Source: docs/books.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery.hpp"
@@ -22,41 +23,42 @@ namespace waybill {
 
 class history {
 public:
-  /// Steps and ranges of one record. At half of it the record is written before its time.
+  /// The most steps and ranges in one record. A record that is half full is written early.
   static constexpr std::size_t most = 8'192;
-  /// From the first thing seen until it is written: so long where little happens, for an entry
-  /// costs the node as much as a batch does, and partitions may be many; and soon, where so much
-  /// does.
+  /// The time from a record's first event until it is written. A quiet partition waits `patience`:
+  /// an entry costs as much as a batch, and partitions may be many. A record with `much` steps and
+  /// ranges waits only `soon`.
   static constexpr milliseconds patience{5'000}, soon{1'000};
   static constexpr std::size_t much = 64;
 
-  /// @param self the leader's node @param last where its log ends when it begins
+  /// @param self the leader's node
+  /// @param last the end of the log when the leader begins
   history(std::string self, log_index last);
 
-  // ---- what happens
-  /// Nothing is told of entries without messages alone: else a history would be about histories.
+  // ---- Events -----------------------------------------------------------------------------------
+  /// Entries without messages cause no events: otherwise each history record would cause the next.
   void appended(const entry& e);
-  /// A node has all up to there, from before: of that nothing is known.
+  /// The node has the log up to `last` already; when it stored those entries is unknown.
   void begins(const std::string& node, log_index last);
   void stored(const std::string& node, log_index last, const moment& now);
   void stored_here(log_index last, const moment& now) { stored(self_, last, now); }
   void committed(log_index last, const moment& now);
   void joined(consumer_id who, const std::string& group, const std::string& name);
   void left(consumer_id who);
-  /// As `delivery::deliver` answers them. @pre their consumers have joined
+  /// @param orders as `delivery::deliver` returns them @pre their consumers have joined
   void delivered(std::span<const delivery_order> orders, const moment& now);
-  /// Uncounted. @pre it has joined
+  /// The messages came back uncounted. @pre the consumer has joined
   void given_back(consumer_id who, std::span<const offset_range> ranges, const moment& now);
 
-  // ---- writing it
-  /// When the record is to be written, on the steady clock; none: there is nothing to tell, or the
-  /// one before is still on its way.
+  // ---- Writing the record -----------------------------------------------------------------------
+  /// When to write the record, on the steady clock. None: there are no events, or the previous
+  /// record is not committed yet.
   [[nodiscard]] std::optional<milliseconds> due() const;
-  /// The record, to be appended; a new one begins. @pre `due()`
+  /// Returns the record to append, and begins a new one. @pre `due()`
   [[nodiscard]] const history_record& take();
-  /// The one taken is committed: the log tells it.
+  /// The record from `take` is committed, so the log has it.
   void written() { taken_.reset(); }
-  /// What the log does not tell yet, the oldest first.
+  /// The records that are not in the log yet, the oldest first.
   [[nodiscard]] std::vector<history_record> unwritten() const;
 
 private:
@@ -71,17 +73,17 @@ private:
   void reach(const std::string& node, log_index last, const moment& now);
   void hand(handed_range::way what, offset_range offsets, consumer_id who, std::uint32_t attempt,
             const moment& now);
-  /// A thing more is seen. @returns whether the record has room for it
+  /// Notes one more event. @returns whether the record has room for it
   [[nodiscard]] bool enter(const moment& now);
 
   std::string self_;
-  log_index last_messages_;             ///< the last entry that has any
-  wall_time at_{};                      ///< never falls, as stamps do
-  std::map<std::string, place> places_; ///< by node; empty: what is committed
+  log_index last_messages_;             ///< the last entry with messages
+  wall_time at_{};                      ///< never falls, like stamps
+  std::map<std::string, place> places_; ///< by node; the empty name: the commit index
   std::map<consumer_id, consumer> consumers_;
   history_record record_;
   std::size_t size_ = 0;
-  std::optional<moment> begun_; ///< when the first thing in the record was seen
+  std::optional<moment> begun_; ///< the time of the record's first event
   std::optional<history_record> taken_;
 };
 

@@ -21,7 +21,7 @@ offset_ranges dead_of(const group_snapshot& group) {
     add_behind(dead, just(each.first));
   return dead;
 }
-/// What the group has not settled of the messages before `end`.
+/// The group's unsettled messages before `end`.
 offset_ranges needed_by(const group_snapshot& group, message_offset end) {
   return without(to_set({{std::max(group.start, group.floor), end}}), to_set(group.settled));
 }
@@ -29,7 +29,7 @@ offset_ranges needed_by(const group_snapshot& group, message_offset end) {
 } // namespace
 
 struct auditor::impl {
-  /// A group when all dead letters had been told.
+  /// A group's state after all dead letters were read.
   struct later_group {
     offset_ranges dead;
     offset_ranges needed;
@@ -45,7 +45,7 @@ struct auditor::impl {
         walk{basis.partition, basis.state.at, basis.state.next_offset, std::move(dropped), faults} {
   }
 
-  /// Without its sum where the partition is older than sums are.
+  /// Leaves out the sum if the partition dates from before sums were kept.
   [[nodiscard]] tally counted(tally what) const {
     return basis.state.has_sums ? what : tally{what.count, 0};
   }
@@ -63,7 +63,7 @@ void auditor::impl::fault(const std::string& group, const offset_ranges& ranges,
                fault_names::group_and_messages);
 }
 
-/// Compares what the store holds for a group with what the state says it holds.
+/// Compares a group's dead letters in the store with those in the state.
 void auditor::impl::check_dead_letters(const group_snapshot& group, const offset_ranges& needed,
                                        audited_group& books) {
   std::vector<offset_range> stored;
@@ -76,7 +76,7 @@ void auditor::impl::check_dead_letters(const group_snapshot& group, const offset
     const auto now = later->find(group.group);
     const auto held = now == later->end() ? offset_ranges{} : now->second.dead;
     const auto still_needed = now == later->end() ? offset_ranges{} : now->second.needed;
-    auto unsettled = needed; // at the basis; what came after it was as well
+    auto unsettled = needed; // at the basis; later messages count as unsettled too
     add_behind(unsettled, {basis.state.next_offset,
                            message_offset{std::numeric_limits<std::uint64_t>::max()}});
     const auto died = without(common(extra, unsettled), still_needed);
@@ -103,7 +103,7 @@ void auditor::impl::check_dead_letters(const group_snapshot& group, const offset
                "not the same ones");
 }
 
-/// Counts what is out and what waits, and what of the needed messages is left: that is ready.
+/// Counts the leased and the delayed messages. The remaining needed messages are ready.
 void auditor::impl::check_held(const std::string& group, const offset_ranges& needed,
                                audited_group& books) {
   offset_ranges out;

@@ -1,5 +1,5 @@
-// The books of one partition: counted when things happen, and counted again from what the store
-// holds; they balance or name what is missing. Pure. Source: docs/design.md, section 7.
+// The books of one partition. Messages are counted as things happen, and again from the store. The
+// two counts balance, or the audit names what is missing. Pure. Source: docs/books.md.
 #pragma once
 
 #include "actors/rules/books/books_marks.hpp"
@@ -15,7 +15,7 @@
 
 namespace waybill {
 
-/// Named unlike the client library's books: a program may link both, and one name means one type.
+/// Named differently from the client library's books, because a program may link both.
 struct audited_group {
   std::string group;
   tally arrived, acked, ready, leased, delayed, dead, redriven, purged, for_others;
@@ -30,20 +30,20 @@ struct audited_partition {
   tally live;                ///< counted by reading the store
   tally dropped;             ///< counted when dropped
   std::uint64_t entries = 0; ///< read and checked
-  std::vector<std::string>
-      faults; ///< missing or damaged entries, each by partition, index, offsets
+  /// Missing or damaged entries, each by partition, index, offsets.
+  std::vector<std::string> faults;
   std::vector<audited_group> groups;
   log_position at;
-  message_offset next_offset;      ///< there
-  std::vector<epoch_begin> epochs; ///< that wrote the log, as far as they are remembered
+  message_offset next_offset;      ///< at the position `at`
+  std::vector<epoch_begin> epochs; ///< the epochs that wrote the log, as far as remembered
   bool balances = false;
-  // Of a follower's.
-  books_mark mark{};          ///< its newest one: compared where its leader has gone on meanwhile
-  std::string not_compared{}; ///< why its groups' books were not held against its leader's
+  // Only in a follower's books.
+  books_mark mark{};          ///< its newest mark; compared if the leader has moved on
+  std::string not_compared{}; ///< why the groups' books were not compared with the leader's
 };
 
-/// What the leader says at the moment of the audit: its replicated state at the commit index, and
-/// what is out.
+/// The leader's view at the moment of the audit: its replicated state at the commit index, and the
+/// leased and delayed messages.
 struct audit_basis {
   std::string topic;
   partition_id partition;
@@ -56,39 +56,41 @@ struct audit_basis {
   std::vector<held> out;
 };
 
-/// Walks a partition's log, entry by entry in index order, and then draws up the books. Checks of
-/// the log: index, chain, bytes' hash, offsets without a gap, epochs and stamps that do not fall,
-/// and that it ends where the state says. Of a group: each message that it has not settled is in
-/// the log, once; is ready, leased or delayed, one of them; and the dead letters in the store are
-/// the state's. A fault begins with `topic#number: `. The first 1,000 are named, further ones
-/// counted. Memory: the basis, and a range for each gap of the log.
-/// @pre the store was pinned before `basis` was taken: what was dropped lies at or below its
-/// position; and the dead letters that are told are those of that position, or `meanwhile` says
-/// what became of them
+/// Walks a partition's log in index order, and then draws up the books.
+/// - The log: checks indices, the chain, each entry's hash, and that offsets have no gap. Epochs
+///   and stamps must not fall, and the log must end where the state says.
+/// - Each group: every unsettled message is in the log once, and is exactly one of ready, leased
+///   and delayed. The store has the same dead letters as the state.
+///
+/// A fault begins with `topic#number: `. The first 1,000 are named, further ones counted. Memory:
+/// the basis, and a range for each gap of the log.
+/// @pre the store was pinned before `basis` was taken, so dropped entries lie at or below its
+///   position. The dead letters passed in are those of that position, or `meanwhile` accounts for
+///   them.
 class auditor {
 public:
-  /// `dropped` as the store tells it while pinned.
+  /// @param dropped as the pinned store reports it
   auditor(audit_basis basis, dropped_books dropped);
   ~auditor();
   auditor(auditor&&) noexcept;
-  /// The next entry in the store; those above the basis' position are passed over. A gap must be a
-  /// dropped range whose edge hashes fit; anything else becomes a fault.
+  /// Takes the next entry of the store, and ignores entries above the basis' position. A gap must
+  /// be a dropped range whose edge hashes fit; any other gap is a fault.
   void entry(const struct entry& e);
-  /// The store could not read on at some place: a fault.
+  /// Records a fault: the store could not read beyond some place.
   void unreadable(const std::string& what);
   /// A dead letter that the store holds for a group.
   void dead_letter(const std::string& group, message_offset offset);
-  /// For a partition at work: its state when all dead letters had been told. Excused are then
-  /// those that came and are in `later`, or whose message was unsettled at the basis and is settled
-  /// in `later`; and those that are gone and no more in `later`, redriven, purged, or with their
-  /// group. Without this call none is.
+  /// For a partition at work: gives its state after the last call of `dead_letter`. An extra dead
+  /// letter is then excused if `later` holds it. It is also excused if its message was unsettled at
+  /// the basis and is settled in `later`. A missing dead letter is excused if `later` lacks it too:
+  /// redriven, purged, or removed with its group. Without this call no difference is excused.
   void meanwhile(const partition_snapshot& later);
-  /// After all, once: the books. They balance when there is no fault, `confirmed` is live +
-  /// dropped, and for each group `arrived` is the sum of the other terms: as many messages, and the
-  /// same ones. Each term is counted by itself.
+  /// Draws up the books; call it once, last. The books balance if there is no fault, `confirmed` is
+  /// live + dropped, and each group's `arrived` is the sum of its other terms. Both sides must have
+  /// as many messages, and the same ones. Each term is counted independently.
   [[nodiscard]] audited_partition close();
-  /// After that: the first fault that names a group and its messages, or else messages; empty: none
-  /// does.
+  /// After `close`: the first fault that names a group and its messages, or else the first that
+  /// names messages. Empty: no fault does.
   [[nodiscard]] const std::string& most_telling_fault() const;
 
 private:
@@ -96,8 +98,8 @@ private:
   std::unique_ptr<impl> impl_;
 };
 
-/// A replica's books against its leader's state, at the same place of the log: a sentence for each
-/// group that differs. At another place there is nothing to compare.
+/// Compares a replica's books with its leader's state, and returns a sentence for each group that
+/// differs. Empty if the two are at different places of the log.
 [[nodiscard]] std::vector<std::string> differences(const partition_snapshot& leader,
                                                    const audited_partition& replica);
 

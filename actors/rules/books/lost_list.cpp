@@ -1,3 +1,4 @@
+// Writes and reads the lines of a list of lost messages, and words its alarm.
 #include "actors/rules/books/lost_list.hpp"
 
 #include <algorithm>
@@ -25,7 +26,7 @@ std::string_view suffix_of(lost_list::kind what) {
   return suffixes.at(static_cast<std::size_t>(what));
 }
 
-/// What `offsets_text` has made, with anything behind it; empty: it has not.
+/// Parses the output of `offsets_text`, and ignores any text after it. Empty: the text is invalid.
 offset_range parse_offsets(std::string_view text) {
   offset_range found;
   const auto* const end = text.data() + text.size();
@@ -49,7 +50,7 @@ std::optional<lost_list> lost_list::of_file(std::string_view name) {
     if (name.ends_with(suffix_of(each)))
       what = each;
   name.remove_suffix(suffix_of(what).size());
-  const auto dash = name.rfind('-'); // a topic's name may have some, too
+  const auto dash = name.rfind('-'); // a topic's name may contain dashes too
   if (dash == std::string_view::npos || !is_valid_name(name.substr(0, dash)))
     return std::nullopt;
   std::uint32_t partition = 0;

@@ -1,7 +1,6 @@
-// A list of lost messages as people read it: a receipt a line, and notes of which offsets there is
-// none. What it amounts to is added up while it is written, and again when it is read: that is what
-// the alarm says. Pure.
-// Source: docs/design.md, section 7; docs/format.md, section 1.
+// A list of lost messages for people: one receipt a line, and notes for offsets without a receipt.
+// The totals for the alarm are added up when the list is written, and again when it is read. Pure.
+// Source: docs/books.md, docs/format.md.
 #pragma once
 
 #include "actors/rules/alarms/alarms.hpp"
@@ -16,17 +15,17 @@
 
 namespace waybill {
 
-/// Of one partition. What is listed twice counts once.
+/// The list of one partition. A message that is listed twice counts once.
 class lost_list {
 public:
   enum class kind : std::uint8_t {
-    given_up, ///< a copy had them, and the partition's log has not
-    missing,  ///< a copy that nobody can replace should have them
-    forced    ///< a leader by force lacks them, and perhaps everybody
+    given_up, ///< a copy had the messages, but the partition's log lacks them
+    missing,  ///< an irreplaceable copy lacks the messages
+    forced    ///< a forced leader lacks the messages, and perhaps every replica does
   };
   lost_list(std::string topic, std::uint32_t partition, kind what)
       : topic_{std::move(topic)}, partition_{partition}, kind_{what} {}
-  /// @param name of a file; nothing: it is no such list's
+  /// The empty list for a file name. None: the name is not that of a list.
   [[nodiscard]] static std::optional<lost_list> of_file(std::string_view name);
   [[nodiscard]] std::string file_name() const;
   [[nodiscard]] kind what() const noexcept { return kind_; }
@@ -35,21 +34,23 @@ public:
   std::string add(const log_position& at, const offset_range& offsets);
   /// Messages of which no receipt is left. @returns the line that says so
   std::string add_unknown(const offset_range& offsets);
-  /// What was confirmed behind a log's end, if the record alone knows of it. Of `forced` only.
-  /// @param has_earlier the log is another one already before that
-  /// @param committed the last entry that is known. @returns the line that says so
+  /// Notes confirmed messages beyond the log's end, known only from the record. Only for `forced`.
+  /// @param has_earlier the log differs before `end` too
+  /// @param committed the last entry known to be committed
+  /// @returns the line that says so
   std::string add_beyond(message_offset end, bool has_earlier, log_index committed);
-  /// One line, as those above made it; any other says nothing.
+  /// Reads one line that an `add` function made. Ignores any other line.
   void read(std::string_view line);
 
   [[nodiscard]] bool empty() const { return known_.empty() && unknown_.empty() && beyond_.empty(); }
-  /// Messages with a receipt or without. Of what lies beyond a log's end nobody knows a number.
+  /// Messages with or without a receipt. Those beyond the log's end are left out: their number is
+  /// unknown.
   [[nodiscard]] std::uint64_t count() const;
-  /// `3 messages, offsets 5 to 7`: all of them, with a receipt or without.
+  /// `3 messages, offsets 5 to 7`: all messages, with or without a receipt.
   [[nodiscard]] std::string in_words() const;
-  /// @param path where the list is; empty: the disk has not taken it
+  /// @param path the list's file; empty: the file could not be written
   [[nodiscard]] std::string whereabouts(const std::string& path) const;
-  /// @param node whose copy it is of
+  /// @param node the node whose copy lost the messages
   [[nodiscard]] alarm_report alarm(const std::string& node, const std::string& path) const;
 
 private:

@@ -1,3 +1,4 @@
+// Chooses the messages of a batch that fit into one look.
 #include "actors/rules/books/message_filter.hpp"
 
 #include <algorithm>
@@ -6,7 +7,7 @@ namespace waybill {
 
 namespace {
 
-/// What a message costs besides its bytes, so that empty ones have an end as well.
+/// A message's cost besides its bytes, so that a look at empty messages ends too.
 constexpr std::uint64_t bytes_of_framing = 32;
 
 std::uint64_t bytes_of(const message_view& m) {

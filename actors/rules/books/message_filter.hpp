@@ -1,5 +1,5 @@
-// Which messages of a partition somebody wants to look at, and how much of its log one look may
-// take. Pure. Source: docs/design.md, section 7 ("Looking").
+// Selects the messages of a partition that a person wants to look at, and bounds how much log one
+// look reads. Pure. Source: docs/looking.md.
 #pragma once
 
 #include "storage/model/records_codec.hpp"
@@ -18,36 +18,36 @@ inline constexpr std::uint64_t browsed_bytes_max = 1u << 20;
 /// Where a look begins, and what it is to show.
 struct browse_wish {
   enum class start : std::uint8_t {
-    offset, ///< this message, and those behind it
-    time,   ///< from the first one that was stamped then or later
-    before  ///< backwards, from the last one before this offset
+    offset, ///< from this message on
+    time,   ///< from the first message stamped at that time or later
+    before  ///< backwards, from the last message before this offset
   };
   start from = start::offset;
   message_offset offset{};          ///< for `offset` and `before`
   wall_time at{};                   ///< for `time`
-  std::optional<std::string> key{}; ///< those with exactly this one; none: all
+  std::optional<std::string> key{}; ///< only messages with exactly this key; none: all
   std::uint32_t messages_max = browsed_messages_max;
-  std::uint64_t bytes_max = browsed_bytes_max; ///< to look at; one message is, whatever its size
-  bool only_places = false; ///< where they lie and when they were published, and no more
+  std::uint64_t bytes_max = browsed_bytes_max; ///< to examine; the first message may exceed it
+  bool only_places = false; ///< only the messages' places and times of publishing
   bool accepts_compressed = false;
-  bool wants_groups = false; ///< how each group stands to the first one that is found
+  bool wants_groups = false; ///< also each group's standing on the first message found
   friend bool operator==(const browse_wish&, const browse_wish&) = default;
 };
 
-/// Fills one look with what an entry after the other has, until it is full.
+/// Fills one look with messages, entry by entry, until the look is full.
 class message_filter {
 public:
   explicit message_filter(const browse_wish& what);
 
   struct choice {
     std::vector<std::uint32_t> positions; ///< in the batch, ascending
-    offset_range seen;                    ///< what was looked at: the rest did not fit
+    offset_range seen;                    ///< the messages examined; the rest did not fit
   };
-  /// @param batch its first message has the offset `first` @param within of its messages, those
-  /// that are still to be looked at: not empty
+  /// @param batch its first message has the offset `first`
+  /// @param within the batch's messages that remain to be examined; not empty
   [[nodiscard]] choice choose(const std::vector<message_view>& batch, message_offset first,
                               offset_range within);
-  /// Takes a batch as it lies there, if nothing has to be looked for and all of it fits.
+  /// Takes a batch as it is stored, if no key is asked for and the whole batch fits.
   [[nodiscard]] bool takes_whole(std::uint32_t messages, std::uint64_t bytes);
   [[nodiscard]] bool is_full() const { return messages_left_ == 0 || bytes_left_ == 0; }
 

@@ -1,4 +1,4 @@
-// See offset_ranges.hpp.
+// Union, intersection and difference of sorted offset ranges.
 #include "actors/rules/books/offset_ranges.hpp"
 
 #include <algorithm>

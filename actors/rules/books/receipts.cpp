@@ -1,4 +1,4 @@
-// Receipts against what is there, and against the history of what was: see the header.
+// Judges receipts by the stored entries, the dropped ranges and the findings of the replicas.
 #include "actors/rules/books/receipts.hpp"
 
 #include <algorithm>
@@ -19,14 +19,14 @@ bool is_in_log(const std::optional<entry>& there, const recovered_partition& log
                const log_position& at) {
   if (there)
     return position_of(*there) == at;
-  // What was dropped lies at or before the checkpoint, which remembers who wrote there.
+  // Dropped entries lie at or before the checkpoint, which remembers the epochs that wrote them.
   return at.index == log_index{} || (log.checkpointed && at.index <= log.checkpointed->at.index &&
                                      is_in_log(log.checkpointed->epochs, at));
 }
 
 namespace {
 
-/// Exactly this message is there, or what else is.
+/// Finds exactly this message at the place, or says what lies there instead.
 verify_result judge_place(const log_position& there, const offset_range& offsets,
                           message_offset offset, const log_position& claimed) {
   if (there == claimed && offset >= offsets.first && offset < offsets.end)
@@ -86,12 +86,12 @@ bool proves(const replica_finding& each) {
   return each.found == verify_finding::in_log || each.found == verify_finding::dropped;
 }
 
-/// Whether it says that the message is not where the receipt has it.
+/// Whether the replica says that the message is not at the receipt's place.
 bool objects(const replica_finding& each) {
   return each.has_answered && !proves(each) && each.found != verify_finding::behind;
 }
 
-/// @param first how the first of them is named
+/// @param first the words that name the first replica
 verify_result judge(std::vector<replica_finding> all, const std::string& first) {
   verify_result result{all.front().found, all.front().detail, {}};
   const auto proof =
@@ -99,7 +99,7 @@ verify_result judge(std::vector<replica_finding> all, const std::string& first) 
   const auto objection = std::ranges::find_if(all, objects);
   const bool counts = proof == all.begin() || result.found == verify_finding::lost;
   if (counts && proof != all.end() && objection != all.end()) {
-    const bool is_lost = objection->found == verify_finding::lost; // not to everybody
+    const bool is_lost = objection->found == verify_finding::lost; // on that replica only
     result.found = is_lost ? verify_finding::unknown : objection->found;
     result.detail = (proof == all.begin() ? first : "node " + proof->node) +
                     " has it, but the replica on node " + objection->node +

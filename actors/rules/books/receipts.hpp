@@ -1,5 +1,5 @@
-// What a node's store says of a receipt: whether exactly that message is in the log, or was. Pure.
-// Source: docs/design.md, section 7.
+// Checks a receipt against a node's store: whether exactly that message is in the log, or was.
+// Pure. Source: docs/books.md.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -17,13 +17,13 @@ namespace waybill {
 
 enum class verify_finding : std::uint8_t {
   in_log,    ///< exactly this message is there
-  dropped,   ///< it was there, and its place was dropped
-  different, ///< another one is, or was, in its place
+  dropped,   ///< the message was there, and its entry was dropped
+  different, ///< another message is, or was, in its place
   unknown,   ///< nobody can tell
-  behind,    ///< the log ends before it
-  lost       ///< it was there, and its entry cannot be read any more
+  behind,    ///< the log ends before the message
+  lost       ///< the message was there, but its entry is unreadable
 };
-/// What one replica says.
+/// One replica's answer.
 struct replica_finding {
   std::string node;
   bool has_answered = false; ///< else `detail` says why not
@@ -32,46 +32,47 @@ struct replica_finding {
 };
 struct verify_result {
   verify_finding found = verify_finding::unknown;
-  std::string detail; ///< one sentence; of those that are proved: empty, or why it was dropped
-  std::vector<replica_finding> replicas{}; ///< the leader's first; empty: one store alone was asked
+  std::string detail; ///< one sentence; for a proved receipt: empty, or why it was dropped
+  std::vector<replica_finding> replicas{}; ///< the leader's first; empty: only one store was asked
 };
 
-/// Which epoch wrote at this index; null: it is older than what is remembered.
+/// The epoch that wrote this index; null: the index is older than the remembered epochs.
 [[nodiscard]] const epoch_begin* writer_of(std::span<const epoch_begin> epochs, log_index index);
 
-/// Whether a log that was `written` so has this entry. What is older than the epochs that are
-/// remembered is in every log of the partition; without any epoch nothing is.
+/// Whether the log that these epochs wrote has this entry. An entry older than the remembered
+/// epochs is in every log of the partition. False if `written` is empty.
 [[nodiscard]] bool is_in_log(std::span<const epoch_begin> written, const log_position& at);
 
 /// Whether a log has this entry, or had it until it was dropped; index 0: the log's beginning.
-/// @param there what lies at its index, if anything can be read there
+/// @param there the entry at that index, if it can be read
 [[nodiscard]] bool is_in_log(const std::optional<entry>& there, const recovered_partition& log,
                              const log_position& at);
 
-/// The entry at the receipt's index is there.
+/// Judges a receipt whose index is in the store.
 [[nodiscard]] verify_result judge_receipt(const entry& there, message_offset offset,
                                           const log_position& claimed);
-/// It is not, and the log goes on behind it. The hashes of what was dropped are gone, but an epoch
-/// and an index name one entry for ever: only one leader wrote in that epoch. So the receipt's
-/// epoch must be the one that wrote the place. @param epochs of a checkpoint that is not older than
-/// `dropped`
+/// Judges a receipt whose entry is not in the store, although the log goes on after it. The hashes
+/// of dropped entries are gone. But only one leader writes in an epoch, so epoch and index name one
+/// entry for ever. The receipt's epoch must therefore be the one that wrote the index.
+/// @param epochs of a checkpoint that is not older than `dropped`
 [[nodiscard]] verify_result judge_receipt(const dropped_books& dropped,
                                           std::span<const epoch_begin> epochs,
                                           message_offset offset, const log_position& claimed);
 
-/// Its entry cannot be read, and was not dropped. @param known the first place from its index on
-/// that the tables of contents have; @param why for people
+/// Judges a receipt whose entry is unreadable, and was not dropped.
+/// @param known the first place in the tables of contents at or after the receipt's index
+/// @param why for people
 [[nodiscard]] verify_result judge_unreadable(const std::optional<log_place>& known,
                                              message_offset offset, const log_position& claimed,
                                              const std::string& why);
 
-/// What all replicas say together. The leader's word counts, but nothing is proved that a replica
-/// contradicts: one that has another message there, or has lost it. One that has not got so far, or
-/// does not answer, contradicts nothing. And nothing is lost that one of them still has. @param all
-/// the leader's first
+/// Combines the findings of all replicas. The leader's finding counts, but a replica that has
+/// another message there, or has lost the message, voids the proof. A replica that lags or does not
+/// answer contradicts nothing. A message is not lost while any replica has it.
+/// @param all the leader's finding first
 [[nodiscard]] verify_result judge_replicas(std::vector<replica_finding> all);
-/// Likewise while nobody leads: nobody's word counts more. @param all one without a node's name has
-/// no copy
+/// As `judge_replicas`, for a partition without a leader: all findings count alike.
+/// @param all a finding without a node's name comes from a node without a copy
 [[nodiscard]] verify_result judge_leaderless(std::vector<replica_finding> all);
 
 } // namespace waybill

@@ -1,3 +1,4 @@
+// Reads the entries of a log, and turns those about one message into the steps of its story.
 #include "actors/rules/books/story.hpp"
 
 #include "actors/rules/delivery/redriven_batch.hpp"
@@ -13,14 +14,15 @@ namespace waybill {
 
 namespace {
 
-/// A leader writes what it sees every few seconds: what is not told so much later is lost.
+/// A leader writes its history every few seconds, so events still unwritten after this time are
+/// lost.
 constexpr std::chrono::seconds written_within{30};
 
 bool contains(const offset_range& range, message_offset offset) {
   return range.first <= offset && offset < range.end;
 }
 
-/// The place of an offset in a list; none: it is not in it.
+/// The place of an offset in a list; none: the list lacks it.
 std::optional<std::uint64_t> place_in(const std::vector<message_offset>& list,
                                       message_offset offset) {
   const auto found = std::ranges::find(list, offset);
@@ -29,13 +31,13 @@ std::optional<std::uint64_t> place_in(const std::vector<message_offset>& list,
   return static_cast<std::uint64_t>(found - list.begin());
 }
 
-/// By time; what has the same one by attempt, and then as `kind` says.
+/// Sorts by time, then by attempt, then by `kind`.
 auto order_of(const story_step& s) {
   using kind = story_step::kind;
   const auto attempt = s.attempt > 0          ? s.attempt
                        : s.what < kind::begun ? 0
                                               : std::numeric_limits<std::uint32_t>::max();
-  const auto what = s.what == kind::given_back ? kind::delivered : s.what; // as they were told
+  const auto what = s.what == kind::given_back ? kind::delivered : s.what; // in recorded order
   return std::tuple{s.at, attempt, what};
 }
 
@@ -105,7 +107,7 @@ result<void> storyteller::entry(const struct entry& e) {
   return {};
 }
 
-// ---- the message itself -------------------------------------------------------------------------
+// ---- The message itself -------------------------------------------------------------------------
 
 result<void> storyteller::read_published(const struct entry& e) {
   const auto body = decode_publish_body(e.body.view());
@@ -141,7 +143,7 @@ result<void> storyteller::read_batch_of(const struct entry& e, const shared_byte
   return {};
 }
 
-// ---- what became of it --------------------------------------------------------------------------
+// ---- The message's fate -------------------------------------------------------------------------
 
 void storyteller::read(const delivery_record& r, const struct entry& e) {
   for (const auto& changes : r.groups)
@@ -149,7 +151,7 @@ void storyteller::read(const delivery_record& r, const struct entry& e) {
       settle(parts_[changes.group], changes, e);
 }
 
-/// What comes for a message that is settled changes nothing, as in the group itself.
+/// A change to a settled message has no effect, as in the group itself.
 void storyteller::settle(part& of, const group_changes& changes, const struct entry& e) {
   const auto is_it = [this](const auto& each) { return each.offset == asked_.offset; };
   const auto acks = [this](const offset_range& each) { return contains(each, asked_.offset); };
@@ -192,7 +194,7 @@ void storyteller::read(const group_record& r, const struct entry& e) {
   const bool has_gone_back = of.is_settled && !of.holds_letter && r.start <= asked_.offset;
   switch (r.action) {
   case group_action::create:
-    // It was not there before, so retention took nothing from it.
+    // The group did not exist before, so retention took nothing from it.
     std::erase_if(story_.steps, [&](const story_step& s) {
       return s.group == r.group && s.what == kind::dropped_unread;
     });
@@ -227,7 +229,7 @@ void storyteller::read(const group_record& r, const struct entry& e) {
   }
 }
 
-/// Both what it came by, and what became of it as a dead letter.
+/// A redrive either brought the message, or decided its fate as a dead letter.
 void storyteller::read(const redrive_record& r, const struct entry& e) {
   const auto id_of = [&](message_offset offset) {
     return message_id(asked_.topic, asked_.partition.number, offset);
@@ -285,9 +287,9 @@ void storyteller::read(const transfer_record& r, const struct entry& e) {
     of.transfers.erase(found);
 }
 
-// ---- what leaders have seen ---------------------------------------------------------------------
+// ---- The leaders' history -----------------------------------------------------------------------
 
-/// Which delivery to the group was the last that is told; 0: none is.
+/// The attempt of the last known delivery to the group; 0: there is none.
 std::uint32_t storyteller::attempt_held(const std::string& group) const {
   const auto last =
       std::find_if(story_.steps.rbegin(), story_.steps.rend(), [&](const story_step& s) {
@@ -325,7 +327,7 @@ void storyteller::read(const history_record& r, const struct entry& e) {
   }
 }
 
-// ---- the end ------------------------------------------------------------------------------------
+// ---- The end ------------------------------------------------------------------------------------
 
 bool storyteller::is_over() const {
   const auto is_done = [this](const auto& each) {
@@ -336,7 +338,7 @@ bool storyteller::is_over() const {
          std::ranges::all_of(parts_, is_done);
 }
 
-/// An ack does not say whose it is: it is of the one who had the message.
+/// An ack does not name its consumer, so it is credited to the consumer that held the message.
 void storyteller::name_takers() {
   std::map<std::string, std::string> holders;
   for (auto& step : story_.steps) {
@@ -351,7 +353,7 @@ void storyteller::name_takers() {
   }
 }
 
-/// What is told better by another step, or happened when the story was over.
+/// Drops steps that another step tells better, or that came after the story was over.
 void storyteller::forget_asides() {
   auto& steps = story_.steps;
   const auto is_aside = [](const story_step& s) {
@@ -374,7 +376,7 @@ void storyteller::forget_asides() {
   if (!goes_on && is_committed)
     while (!steps.empty() && is_aside(steps.back()))
       steps.pop_back();
-  // Of leaders that came one after the other while nothing happened the last one says it all.
+  // Of several leader changes with no step in between, only the last is kept.
   const auto same = [](const story_step& a, const story_step& b) {
     return a.what == kind::leader_changed && b.what == kind::leader_changed;
   };

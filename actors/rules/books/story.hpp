@@ -1,7 +1,7 @@
-// The life of one message, put together from its partition's log: the log is the history. Most of
-// it stands there anyway (who published it, acks, failed attempts, dead letters, seeks); who had it
-// when, and when it was on whose disk, is in entries of its leaders' own (history.hpp). Pure.
-// Source: docs/design.md, section 7 ("Trace").
+// The life of one message, put together from its partition's log. Ordinary entries tell most of it:
+// the producer, acks, failed attempts, dead letters, seeks. The leaders' history entries
+// (history.hpp) add which consumer had the message, and when it reached which disk. Pure.
+// Source: docs/books.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery.hpp"
@@ -16,17 +16,17 @@
 
 namespace waybill {
 
-/// One thing that happened to a message. What of one group and moment stands in this order.
+/// One event in a message's life. Steps of the same group and moment are sorted by `kind`.
 struct story_step {
   enum class kind : std::uint8_t {
-    received = 1,     ///< its entry was appended: `who`: the producer
-    came_back,        ///< instead: a redrive of `group`'s dead letter `id`
-    stored,           ///< it was on the disk of `who`
-    committed,        ///< confirmed, but of a `local` topic
-    leader_changed,   ///< what the leader before had not written is not told: see `entry`
+    received = 1,     ///< the entry was appended; `who`: the producer
+    came_back,        ///< instead of `received`: a redrive of `group`'s dead letter `id`
+    stored,           ///< the entry reached the disk of `who`
+    committed,        ///< also the confirm, except in a `local` topic
+    leader_changed,   ///< the previous leader's unwritten events are lost: see `entry`
     group_created,    ///< after the message
-    left_out,         ///< so much happened at once that not all of it is told
-    begun,            ///< a delivery of which no more is told than that it was about to be made
+    left_out,         ///< too much happened at once, and some events are missing
+    begun,            ///< a delivery was about to be made; no more is known of it
     delivered,        ///< to `who`
     given_back,       ///< by `who`, uncounted
     failed,           ///< `why`, `reason`; not delivered again before `until`
@@ -34,45 +34,45 @@ struct story_step {
     skipped,          ///< by a seek
     dropped_unread,   ///< by the topic's retention
     dead,             ///< a dead letter: `why`, `reason`
-    went_back,        ///< the group, to this message or before it, by a seek
+    went_back,        ///< a seek took the group back to this message or before it
     redriven,         ///< the dead letter went to its group again, as `id`
     purged,           ///< the dead letter was removed for good
     transfer_begun,   ///< the dead letter is on its way to the partition `id`
-    transferred,      ///< it has arrived, as `id`
-    transfer_ended,   ///< it did not go: it is an ordinary dead letter again; `reason`
-    transfer_doubted, ///< nobody knows whether it has arrived; `reason`
+    transferred,      ///< the dead letter has arrived, as `id`
+    transfer_ended,   ///< the dead letter did not go, and is an ordinary one again; `reason`
+    transfer_doubted, ///< nobody knows whether the dead letter has arrived; `reason`
     group_removed
   };
   wall_time at{};
   kind what = kind::received;
-  std::string group{}; ///< empty: it concerns the message as such
-  std::string who{};   ///< producer, node or consumer; empty: not told
+  std::string group{}; ///< empty: the step concerns no single group
+  std::string who{};   ///< producer, node or consumer; empty: unknown
   std::uint32_t attempt = 0;
   failed_because why = failed_because::nack;
   std::string reason{};
   wall_time until{};
   std::string id{};  ///< `topic/partition/offset`
-  log_index entry{}; ///< that tells it; 0: the leader, which has not written it yet
+  log_index entry{}; ///< the entry that records the step; 0: the leader has not written it yet
   epoch written{};   ///< of that entry
 };
 
 struct message_story {
   message_offset offset;
-  bool is_there = false; ///< else its entry was dropped, and what was told before `told_from`
-  log_position entry;    ///< as all that follows: of one that is there
-  std::string producer;  ///< empty: it came by a redrive
-  batch_number number;   ///< the producer's, of the batch that it came in
+  bool is_there = false; ///< false: its entry was dropped, as were the steps before `told_from`
+  log_position entry;    ///< this field and the following: only if `is_there`
+  std::string producer;  ///< empty: the message came by a redrive
+  batch_number number;   ///< the producer's number for the message's batch
   std::uint32_t place = 0, messages = 0; ///< in that batch
   std::uint32_t bytes = 0;               ///< of key, headers and body
   std::string key;
-  std::string came_from;         ///< the dead letter that it was, by its headers
+  std::string came_from;         ///< the dead letter that the message was, according to its headers
   std::vector<story_step> steps; ///< by time
-  std::vector<standing> groups;  ///< now; not those that it was not for
-  wall_time told_from{};         ///< the log tells nothing from before
-  wall_time told_until{};        ///< there was no time to read on; none: all was read
+  std::vector<standing> groups;  ///< now; only groups that the message was meant for
+  wall_time told_from{};         ///< the log has no steps before this time
+  wall_time told_until{};        ///< reading ran out of time here; none: all was read
 };
 
-/// What is asked, with what the leader alone knows.
+/// The question, with the facts that only the leader knows.
 struct story_question {
   partition_id partition;
   std::string topic;
@@ -85,20 +85,20 @@ struct story_question {
 class storyteller {
 public:
   explicit storyteller(story_question asked);
-  /// The next committed entry, from the message's own on; where that was dropped, from the first
-  /// one behind. @errors `damaged`
+  /// Takes the next committed entry. Begin at the message's own entry or, if that was dropped, at
+  /// the first entry after it. @errors `damaged`
   [[nodiscard]] result<void> entry(const struct entry& e);
-  /// Nothing can come any more: every group that exists has settled the message for good, and when
-  /// that was, is told. Groups that were removed by now may have more to tell.
+  /// Whether reading can stop: every existing group has settled the message for good, and the story
+  /// says when. Groups that were removed since may still have further steps.
   [[nodiscard]] bool is_over() const;
-  /// After all, once.
+  /// Call it once, last.
   [[nodiscard]] message_story close();
 
 private:
-  /// What is known of a group while reading.
+  /// A group's state during the reading.
   struct part {
-    bool exists = false;    ///< at the question
-    bool goes_back = false; ///< it has done so at some time
+    bool exists = false;    ///< at the time of the question
+    bool goes_back = false; ///< the group has gone back at some time
     bool is_settled = false;
     bool holds_letter = false;
     std::uint32_t failed = 0; ///< attempts
@@ -129,10 +129,11 @@ private:
   story_question asked_;
   message_story story_;
   std::map<std::string, part> parts_;
-  std::set<std::string> reached_; ///< nodes that are known to have had it; empty: it was committed
-  std::string only_;              ///< the group that a redrive meant it for; empty: all
-  wall_time told_{};              ///< what happened last
-  bool is_written_ = false;       ///< whatever a leader saw until then was read, or is lost
+  /// Nodes known to have had the message; the empty name: it was committed.
+  std::set<std::string> reached_;
+  std::string only_;        ///< the group that a redrive meant the message for; empty: all
+  wall_time told_{};        ///< the time of the last step
+  bool is_written_ = false; ///< the leader's events up to `told_` were read, or are lost
 };
 
 } // namespace waybill

@@ -1,3 +1,4 @@
+// Moves a consumer's credit from idle partitions to busy ones.
 #include "actors/rules/delivery/credit_shares.hpp"
 
 #include "storage/model/assert.hpp"
@@ -16,7 +17,7 @@ credit_shares::credit_shares(std::size_t partitions, std::uint32_t messages, std
   }
 }
 
-/// `by`: 1, or -1 to take it away.
+/// Adds a partition to the sums (`by` = 1), or takes it out (`by` = -1).
 void credit_shares::count(const part& p, int by) {
   sums_.used += std::int64_t{by} * std::max(p.share, p.out);
   sums_.out += std::int64_t{by} * p.out;
@@ -69,14 +70,14 @@ void credit_shares::forgotten(std::size_t partition) {
   });
 }
 
-/// In messages or in bytes: whichever ends first.
+/// Judged by messages or by bytes, whichever runs out first.
 bool credit_shares::busy(const part& p) const {
   const auto told = p.lowered.value_or(p.share);
   return told > 0 && (std::uint64_t{p.out} * 4 >= std::uint64_t{told} * 3 ||
                       p.out_bytes / 3 >= bytes_of(told) / 4 + 1);
 }
 
-/// A share that has room for as much again as is out.
+/// A share with room for twice the amount that is out.
 std::uint32_t credit_shares::twice_out(const part& p) const {
   const auto by_bytes = static_cast<unsigned __int128>(p.out_bytes) * 2 * messages_ / bytes_;
   const auto most = static_cast<std::uint32_t>(std::min<unsigned __int128>(by_bytes, messages_));
@@ -106,11 +107,11 @@ std::vector<credit_shares::change> credit_shares::rebalance() {
     if (sums_.used > messages_ && p.share > 0)
       lower(i, static_cast<std::uint32_t>(std::uint64_t{messages_} / parts_.size()), changes);
     else if (idle && starved > 0)
-      lower(i, 0, changes); // there is less credit than partitions: it goes round
+      lower(i, 0, changes); // partitions outnumber the credit, so it rotates
     else if (idle && working > 0)
       lower(i, 1, changes);
     else if (!busy(p) && working > 0)
-      lower(i, twice_out(p), changes); // what it has takes long, and others have more to do
+      lower(i, twice_out(p), changes); // its messages take long, and other partitions are busy
     else if (busy(p) && working > 1 && p.share > fair + fair / 2)
       lower(i, fair, changes);
   }
@@ -120,12 +121,12 @@ std::vector<credit_shares::change> credit_shares::rebalance() {
   return changes;
 }
 
-/// Those that always have something out would keep all credit from those that have none.
+/// Otherwise partitions that always have messages out would keep all credit from those without any.
 void credit_shares::make_room(std::uint32_t fair, std::vector<change>& changes) {
   if (sums_.used < messages_ || sums_.lowered > 0)
     return;
   for (std::size_t n = 0; n < parts_.size(); ++n) {
-    const auto i = (next_starved_ + n) % parts_.size(); // the first one has had it the longest
+    const auto i = (next_starved_ + n) % parts_.size(); // the first has held its credit longest
     if (const auto share = parts_[i].share; share > 0)
       return lower(i, share > fair ? fair : share - 1, changes);
   }
@@ -164,11 +165,11 @@ void credit_shares::resize(std::uint32_t messages, std::uint64_t bytes) {
   WAYBILL_ASSERT(messages >= 1);
   messages_ = messages;
   bytes_ = bytes;
-  if (parts_.size() == 1) { // it has the whole, and nobody to share it with
+  if (parts_.size() == 1) { // a single partition has the whole credit
     parts_[0].share = messages;
     parts_[0].lowered.reset();
   }
-  sums_ = {}; // who is busy is another question now
+  sums_ = {}; // the new credit changes which partitions are busy
   for (const auto& each : parts_)
     count(each, 1);
 }

@@ -1,4 +1,4 @@
-// Each reason looks for itself whether it fits; the first one counts.
+// One function for each cause of a stuck group; the first that fits gives the finding.
 #include "actors/rules/delivery/diagnosis.hpp"
 
 #include <algorithm>
@@ -13,9 +13,9 @@ namespace {
 using cause = finding::cause;
 using found = std::optional<finding>;
 
-/// A consumer that has settled nothing for so long, or for its group's lease if that is shorter.
+/// A consumer holds on if it settles nothing for this long, or for its group's lease if shorter.
 constexpr milliseconds holds_after{10'000};
-/// What is younger is on its way.
+/// Younger messages count as on their way, not as a backlog.
 constexpr milliseconds fresh{5'000};
 
 std::string counted(std::uint64_t number, const std::string& noun) {
@@ -60,14 +60,14 @@ found no_consumer(const group_facts& f) {
   return finding{cause::no_consumer,
                  waits(messages) + oldest(f) + ", and group " + g.group +
                      " has no consumer: start its consumers.",
-                 command(f, "browse"), // `consume` would take them from whoever is to work on them
+                 command(f, "browse"), // `consume` would take the messages from the real consumers
                  messages,
                  f.first,
                  g.oldest};
 }
 
-/// It has had messages for a while, and has settled none since it got the oldest of them; or it
-/// says nothing at all.
+/// Whether the consumer is silent, or has held messages for a while and settled none since it got
+/// the oldest.
 bool holds_on(const consumer_view& c, const group_facts& f) {
   return c.is_silent || (c.held > 0 && c.settled <= c.since &&
                          f.now - c.since >= std::min(holds_after, f.state.policy.lease));
@@ -130,7 +130,7 @@ std::string reason_of(const repeated_failure& each) {
   return "for an unknown reason";
 }
 
-/// A few among many that flow are not what holds them up.
+/// A few failures among many flowing messages are not what holds the group up.
 found fails(const group_facts& f) {
   if (f.failures.empty())
     return std::nullopt;
@@ -228,7 +228,7 @@ finding nothing(const group_facts& f) {
   return what;
 }
 
-/// Digits do not make another reason: `timeout calling 10.0.0.7`.
+/// Reasons that differ only in digits get the same shape: `timeout calling 10.0.0.7`.
 std::string shape_of(const std::string& reason) {
   std::string shape;
   for (const char c : reason) {

@@ -1,5 +1,5 @@
-// Why a group does not settle the messages of one partition: what is stuck, since when, with whom,
-// and what to do. Pure. Source: docs/design.md, section 6.
+// Explains why a group does not settle the messages of one partition. A finding names the stuck
+// messages, the time, the consumers, and a remedy. Pure. Source: docs/looking.md.
 #pragma once
 
 #include "actors/rules/alarms/group_watch.hpp"
@@ -12,36 +12,36 @@
 
 namespace waybill {
 
-/// Messages that have failed, for the same reason: numbers in it are taken as one.
+/// Messages that failed for the same reason. Reasons that differ only in numbers count as the same.
 struct repeated_failure {
   failed_because why = failed_because::nack;
   std::string reason; ///< of the first message
   std::uint64_t messages = 0;
   message_offset first;
-  std::uint32_t attempts = 0; ///< of that one, so far
-  wall_time next{};           ///< when that one comes again
+  std::uint32_t attempts = 0; ///< of the first message, so far
+  wall_time next{};           ///< when the first message comes again
 };
 
-/// What a leader knows of a group in its partition.
+/// A leader's facts about a group in its partition.
 struct group_facts {
   std::string topic;
   std::uint32_t partition = 0;
   group_view state; ///< with the group's name
   wall_time now{};
-  std::string waits_for{};               ///< the partition confirms nothing: why, as a sentence
-  std::optional<message_offset> first{}; ///< that is not settled, and due
+  std::string waits_for{};               ///< a sentence on why the partition confirms nothing
+  std::optional<message_offset> first{}; ///< the first unsettled message that is due
   std::vector<consumer_view> consumers{};
   std::vector<repeated_failure> failures{}; ///< the most frequent first
   std::optional<message_offset> next_delayed{};
-  wall_time delayed_until{};         ///< that one
-  std::vector<std::string> passed{}; ///< limits that hold it back
+  wall_time delayed_until{};         ///< of `next_delayed`
+  std::vector<std::string> passed{}; ///< exceeded limits that hold the group back
   std::optional<pace_watch::pace> pace{};
 };
 
-/// What was found, in words for people.
+/// The result of a diagnosis, in words for people.
 struct finding {
   enum class cause : std::uint8_t {
-    nothing = 1, ///< all goes its way
+    nothing = 1, ///< nothing is stuck
     no_leader,
     waits_for_replicas,
     no_consumer,
@@ -50,24 +50,24 @@ struct finding {
     behind_key,     ///< behind a message of their key
     waits_for_time,
     held_back, ///< by a limit
-    slow       ///< more comes than is settled, or there was much
+    slow       ///< more messages arrive than are settled, or there is a backlog
   };
   cause why = cause::nothing;
   std::string says;           ///< sentences
-  std::string command{};      ///< what to type; empty: nothing
-  std::uint64_t messages = 0; ///< that it is about
+  std::string command{};      ///< a command to type; empty: none
+  std::uint64_t messages = 0; ///< the messages concerned
   std::optional<message_offset> first{};
   wall_time since{};
-  std::vector<consumer_view> consumers{}; ///< that it is about, `consumers_told` at the most
+  std::vector<consumer_view> consumers{}; ///< those concerned; at most `consumers_told`
 };
 inline constexpr std::size_t consumers_told = 10;
 
 /// The first reason that fits.
 [[nodiscard]] finding diagnose(const group_facts& of);
-/// Of a partition that nobody leads. `why`: a sentence, or nothing.
+/// For a partition without a leader. `why`: a sentence, or empty.
 [[nodiscard]] finding diagnose_leaderless(const std::string& topic, std::uint32_t partition,
                                           const std::string& why);
-/// `attempts`: of messages that are not settled.
+/// @param attempts of the unsettled messages
 [[nodiscard]] std::vector<repeated_failure>
 failures_by_reason(const std::map<message_offset, attempts_state>& attempts);
 /// Stable words: `no-leader`, `fails`, …

@@ -1,11 +1,11 @@
-// Gathering changes into proposals: see the header.
+// Gathers the changes of groups into proposals of bounded size.
 #include "actors/rules/delivery/gathering.hpp"
 
 #include <utility>
 
 namespace waybill {
 namespace {
-// What a change takes in a record, about: storage/format.capnp.
+// The approximate size of each change in a record: storage/format.capnp.
 constexpr std::uint64_t range_bytes = 16;
 constexpr std::uint64_t started_bytes = 16;
 constexpr std::uint64_t failed_bytes = 64;

@@ -1,4 +1,4 @@
-// The replicated state of one group: see the header.
+// Applies committed changes to one group's settled messages, attempts, dead letters and counts.
 #include "actors/rules/delivery/group.hpp"
 
 #include "actors/rules/books/books_marks.hpp"
@@ -69,7 +69,7 @@ void group::arrive(offset_range messages, meant_for whom) {
   counts_.arrived += all;
   if (whom == meant_for::others) {
     const auto added = settle(messages);
-    WAYBILL_ASSERT(added == all); // what has just arrived was in nobody's hands
+    WAYBILL_ASSERT(added == all); // a message that has just arrived cannot be settled yet
     counts_.for_others += added;
   }
 }
@@ -119,8 +119,7 @@ effect group::bury(const dead_letter& what) {
   return effect::changed;
 }
 
-/// What was skipped before, and lies there, comes back as long as it was to; unless it is to be for
-/// good now.
+/// Messages in the range that were skipped earlier keep their time, unless this skip is for good.
 void group::skip(offset_range range, wall_time kept_until) {
   if (kept_until == wall_time{})
     forget_skipped(range);
@@ -283,7 +282,7 @@ offset_set group::purgeable(message_offset end, std::span<const offset_range> in
 }
 
 std::uint64_t group::unsettled(message_offset next) const {
-  // Only a start that lies ahead of the log settles what is not there yet.
+  // Offsets beyond the log are settled only by a start that lies ahead of the log.
   const auto ahead = start_ > next ? start_.value - next.value : 0;
   return next.value - (settled_.count() - ahead);
 }

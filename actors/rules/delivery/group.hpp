@@ -1,6 +1,6 @@
-// The replicated half of one group in one partition: what is settled, what has failed before, what
-// is dead, and the counts. It changes by committed entries alone and is the same on every replica.
-// Pure. Source: docs/design.md, sections 6 and 7.
+// The replicated half of one group in one partition: settled messages, failed attempts, dead
+// letters, and the counts. Only committed entries change it, so it is the same on every replica.
+// Pure. Source: docs/delivery.md, docs/books.md.
 #pragma once
 
 #include "actors/rules/delivery/offset_set.hpp"
@@ -15,20 +15,24 @@
 
 namespace waybill {
 
-/// Whom messages are for, as one group sees them.
+/// Whether messages are meant for this group.
 enum class meant_for : std::uint8_t { this_group, others };
 
-/// Whether a change took effect. One that came too late (its message is settled, or it tells of an
-/// attempt that is recorded already) changes nothing, on every replica alike.
+/// Whether a change took effect. A change comes too late if its message is settled, or its attempt
+/// is recorded already. It then changes nothing, on every replica alike.
 enum class effect : std::uint8_t { none, changed };
 
-/// Invariants: `settled` holds every offset below the start; `attempts` names unsettled messages
-/// only; arrived + reopened = acked + for_others + dead + skipped + dropped_unread + unsettled,
-/// where what was redriven or purged is part of `dead`; what is locked by a transfer is held, and
-/// by one alone; what seeks skipped and may come back is settled.
+/// Invariants:
+/// - `settled` holds every offset below the start.
+/// - `attempts` names only unsettled messages.
+/// - arrived + reopened = acked + for_others + dead + skipped + dropped_unread + unsettled.
+///   Redriven and purged letters are part of `dead`.
+/// - A dead letter that a transfer locks is held, and no other transfer locks it.
+/// - Messages that a seek skipped and that may come back are settled.
 class group {
 public:
-  /// A new group: `settled_by_all` may be dropped, and `addressed` to others is not its own.
+  /// A new group. It does not get `settled_by_all`, which may be dropped, nor messages `addressed`
+  /// to other groups.
   /// @param next the partition's next offset; everything below it is in the log
   group(const group_record& created, const offset_set& settled_by_all,
         std::span<const addressed_range> addressed, message_offset next);
@@ -37,31 +41,32 @@ public:
 
   void set_policy(const group_policy& policy) { policy_ = policy; }
   void arrive(offset_range messages, meant_for whom);
-  /// @returns how many were not settled before
+  /// @returns the number of newly settled messages
   std::uint64_t ack(offset_range range);
   effect start(const attempt_started& what);
   effect fail(const attempt_failed& what);
   effect bury(const dead_letter& what);
-  /// From its start on it reads (again): what lies before is skipped, and may come back or not; and
-  /// what it had settled behind is open again. But for what may be gone, what was for others, and
-  /// dead letters that are held.
-  /// @returns what is open again, ascending
+  /// Makes the group read (again) from `to.start`. Earlier messages are skipped, and may or may not
+  /// come back. Later settled messages are reopened, except `may_be_gone`, messages for other
+  /// groups, and held dead letters.
+  /// @returns the reopened messages, ascending
   std::vector<offset_range> seek(const group_record& to, const offset_set& may_be_gone,
                                  std::span<const addressed_range> addressed, message_offset next);
-  /// Settled, as skipped, and not to come back by a seek of its own.
+  /// Settles the messages as skipped. No seek of this group brings them back.
   void purge(offset_range range);
-  /// What seeks skipped does not come back, if it was to until `due` or earlier.
+  /// Gives up the skipped messages that were kept until `due` or earlier: they no longer come back.
   void let_go(wall_time due);
-  /// Retention takes what lies before `end`, which is not beyond the log.
+  /// Retention drops the messages before `end`, which must not lie beyond the log.
   void drop(message_offset end);
-  /// A person knows of so many messages that were dropped unread.
+  /// A person has noted that this many messages were dropped unread.
   void saw_dropped(std::uint64_t many);
   enum class fate : std::uint8_t { redriven, purged };
-  /// @returns those that were held, and are on their way nowhere
+  /// @returns the dead letters that were held and not locked by a transfer
   std::vector<message_offset> release(std::span<const message_offset> dead_letters, fate what);
-  /// A transfer that begins locks its dead letters; all of them or, where one is not held or is
-  /// locked, none, and there is no such transfer. One that goes on or ends must be there.
-  /// @param at the index of the record's entry @returns the dead letters that leave
+  /// A transfer that begins locks all its dead letters. If one is not held or is locked already,
+  /// none is locked and the transfer does not exist. A transfer that goes on or ends must exist.
+  /// @param at the index of the record's entry
+  /// @returns the dead letters that leave
   std::vector<message_offset> apply(const transfer_record& r, log_index at);
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
@@ -71,15 +76,16 @@ public:
   [[nodiscard]] const offset_set& settled() const noexcept { return settled_; }
   /// Ranges of settled messages above the floor.
   [[nodiscard]] std::uint64_t settled_ranges() const;
-  /// Settled because a seek skipped it, and back when the group seeks back until that time.
+  /// Messages settled by a seek that skipped them, by the time until which a seek back reopens
+  /// them.
   [[nodiscard]] const std::map<wall_time, offset_set>& skipped() const noexcept { return skipped_; }
   [[nodiscard]] std::uint64_t skipped_ranges() const;
-  /// Settled, and not to come back by a seek of its own.
+  /// Whether the message is settled, and no seek of this group brings it back.
   [[nodiscard]] bool is_done_with(message_offset offset) const;
-  /// The lowest offset that it has not done with.
+  /// The lowest offset for which `is_done_with` is false.
   [[nodiscard]] message_offset first_needed() const;
-  /// The same wherever the same records were applied: of the counts, and of how much is settled,
-  /// has failed, is held and is on its way. `has_sums`: as in `partition_snapshot`.
+  /// A digest of the counts, and of how many messages are settled, failed, held and in transfer.
+  /// Equal wherever the same records were applied. `has_sums`: as in `partition_snapshot`.
   [[nodiscard]] std::uint64_t digest(bool has_sums) const;
   [[nodiscard]] const std::map<message_offset, attempts_state>& attempts() const noexcept {
     return attempts_;
@@ -93,16 +99,17 @@ public:
   [[nodiscard]] const std::map<log_index, transfer_state>& transfers() const noexcept {
     return transfers_;
   }
-  /// Of them: those of which nobody knows whether they arrived.
+  /// The number of transfers of which nobody knows whether they arrived.
   [[nodiscard]] std::uint64_t in_doubt() const;
-  /// What it may still get of the messages before `end`, now or after a seek, without `in_hand`.
+  /// The messages before `end` that the group may still get, now or after a seek, without
+  /// `in_hand`.
   [[nodiscard]] offset_set purgeable(message_offset end,
                                      std::span<const offset_range> in_hand) const;
   /// Messages below `next` that are not settled.
   [[nodiscard]] std::uint64_t unsettled(message_offset next) const;
 
 private:
-  /// @returns those that were not settled before
+  /// @returns the newly settled messages
   tally settle(offset_range range);
   void skip(offset_range range, wall_time kept_until);
   void forget_skipped(offset_range range);
@@ -120,15 +127,15 @@ private:
 };
 
 /// How long a message waits after its failed delivery number `attempt`: the policy's delay, grown,
-/// bounded, and then varied both ways by the jitter. `random`: 0 .. 1; 0.5 leaves it as it is.
+/// bounded, and then varied both ways by the jitter. `random`: 0 .. 1; 0.5 means no jitter.
 [[nodiscard]] milliseconds delay_after(const group_policy& policy, std::uint32_t attempt,
                                        double random);
 
-/// Until when what a seek skips now comes back: not before `least` has passed, and rounded up, so
-/// that what many seeks skip is let go together.
+/// Until when messages that a seek skips now can come back: at least `least` from now. Rounded up,
+/// so that the messages of many seeks are let go together.
 [[nodiscard]] wall_time skipped_until(wall_time now, milliseconds least);
 
-/// `text`, cut to `bytes_max` bytes between two characters; what was cut ends in '…'.
+/// `text`, cut to `bytes_max` bytes between two characters; a text that was cut ends in '…'.
 [[nodiscard]] std::string cut_reason(std::string text, std::size_t bytes_max);
 
 } // namespace waybill

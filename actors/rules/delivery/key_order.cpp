@@ -1,4 +1,4 @@
-// The turns of a key's messages: see the header.
+// Keeps the messages of each key in order, and each key with one consumer.
 #include "actors/rules/delivery/key_order.hpp"
 
 #include "storage/model/assert.hpp"
@@ -42,7 +42,8 @@ std::vector<message_offset> key_order::settle(offset_range range) {
       rest(key);
       continue;
     }
-    // Nothing behind lies in the range any more, so what comes into `current_` is not met again.
+    // No waiting message lies in the range any more, so this loop does not meet the new current
+    // one.
     state.current = state.behind.first();
     state.behind.remove(just(*state.current));
     behind_.erase(*state.current);
@@ -60,7 +61,7 @@ std::vector<message_offset> key_order::clear() {
   return behind;
 }
 
-// ---- whose keys they are ------------------------------------------------------------------------
+// ---- The holders of keys ------------------------------------------------------------------------
 
 key_number key_order::key_of(message_offset offset) const {
   const auto found = current_.find(offset);
@@ -117,7 +118,7 @@ std::uint64_t key_order::held_by(consumer_id who) const {
   return found == held_.end() ? 0 : found->second;
 }
 
-// ---- keys without messages ----------------------------------------------------------------------
+// ---- Keys without messages ----------------------------------------------------------------------
 
 void key_order::rest(keys::iterator key) {
   key->second.idle_since = ++rests_;

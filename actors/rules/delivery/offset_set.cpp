@@ -1,4 +1,4 @@
-// Sets of offsets as ranges: see the header.
+// Merges, splits and searches the ranges of an offset set.
 #include "actors/rules/delivery/offset_set.hpp"
 
 #include "storage/model/assert.hpp"
@@ -28,7 +28,7 @@ std::uint64_t offset_set::add(offset_range range) {
     return 0;
   auto at = ranges_.upper_bound(first);
   if (at != ranges_.begin() && std::prev(at)->second >= first) {
-    --at; // it begins at or before `first` and reaches or touches it
+    --at; // this range begins at or before `first`, and reaches or touches it
     if (at->second >= end)
       return 0;
     std::uint64_t added = end - at->second;
@@ -68,7 +68,7 @@ std::uint64_t offset_set::remove(offset_range range) {
     if (low < first)
       at->second = first;
     if (high > end) {
-      // The rest keeps its node, under a new key, when nothing is left before it.
+      // If no part of the range stays in front, the rest reuses the map node under a new key.
       if (low < first) {
         ranges_.emplace_hint(std::next(at), end, high);
       } else {

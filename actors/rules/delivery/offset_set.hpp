@@ -1,5 +1,5 @@
-// A set of message offsets, kept as ranges: what is settled, what is ready again. Costs grow with
-// the number of ranges, not of messages. A plain value.
+// A set of message offsets, kept as ranges: for example the settled messages, or those ready again.
+// Costs grow with the number of ranges, not of messages. A plain value.
 #pragma once
 
 #include "storage/model/tally.hpp"
@@ -12,8 +12,8 @@
 
 namespace waybill {
 
-/// Invariant: the ranges are ascending, disjoint, not adjacent, none empty. Ranges that come in may
-/// be empty or turned round: they stand for nothing.
+/// Invariant: the ranges are ascending, disjoint, not adjacent, none empty. An empty or reversed
+/// range as an argument stands for no offsets.
 class offset_set {
 public:
   offset_set() = default;
@@ -34,18 +34,18 @@ public:
   [[nodiscard]] message_offset first() const;
   /// One beyond the highest offset; 0 when empty.
   [[nodiscard]] message_offset end() const noexcept;
-  /// Everything below is in the set; the offset itself is not.
+  /// The lowest offset that is not in the set.
   [[nodiscard]] message_offset floor() const;
   /// The lowest offset >= `from` that is not in the set.
   [[nodiscard]] message_offset first_outside(message_offset from) const;
   /// The lowest offset >= `from` that is in the set; none: there is none.
   [[nodiscard]] std::optional<message_offset> first_inside(message_offset from) const;
   [[nodiscard]] std::vector<offset_range> ranges() const;
-  /// What of `within` is in the set, ascending.
+  /// The parts of `within` that are in the set, ascending.
   [[nodiscard]] std::vector<offset_range> inside(offset_range within) const;
-  /// What of `within` is not in the set, ascending.
+  /// The parts of `within` that are not in the set, ascending.
   [[nodiscard]] std::vector<offset_range> outside(offset_range within) const;
-  /// How many, and which, of `within` are not in the set.
+  /// The tally of the offsets of `within` that are not in the set.
   [[nodiscard]] tally tally_outside(offset_range within) const;
   [[nodiscard]] static offset_set intersection(const offset_set& a, const offset_set& b);
 

@@ -1,3 +1,4 @@
+// Parses the placements of extensions, and matches names against patterns.
 #include "actors/rules/delivery/placement.hpp"
 
 #include "storage/model/types.hpp"
@@ -82,8 +83,8 @@ result<std::vector<std::string>> parse_names(std::string_view text) {
   return result;
 }
 
-/// Goes back to the last star when what follows it does not fit: no more steps than both lengths
-/// multiplied, and both are short.
+/// Goes back to the last star on a mismatch. That takes at most the product of both lengths in
+/// steps, and both are short.
 bool matches(std::string_view pattern, std::string_view name) noexcept {
   std::size_t p = 0;
   std::size_t n = 0;

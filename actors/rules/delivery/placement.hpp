@@ -1,4 +1,5 @@
-// Where an extension serves, as a configuration says it: `orders=checker, billing.*=auditor`. Pure.
+// Where an extension serves, as the configuration writes it: `orders=checker, billing.*=auditor`.
+// Pure.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -9,7 +10,7 @@
 
 namespace waybill {
 
-/// One extension and what it is for.
+/// One extension and the topics or groups that it serves.
 struct placement {
   std::string pattern; ///< a topic, or `TOPIC/GROUP`; `*` stands for any letters
   std::string extension;
@@ -19,9 +20,9 @@ struct placement {
 /// What a pattern names.
 enum class placed_at : std::uint8_t { topic, group };
 
-/// `PATTERN=NAME` with commas between. Blanks around each are allowed; an empty text is no
-/// placement.
-/// @errors `bad_argument`: which piece is wrong, and how one is written
+/// Parses `PATTERN=NAME` pairs with commas between. Blanks around each part are allowed; an empty
+/// text gives no placements.
+/// @errors `bad_argument`: names the wrong piece, and says how to write one
 [[nodiscard]] result<std::vector<placement>> parse_placements(std::string_view text, placed_at at);
 /// Names with commas between. @errors `bad_argument`
 [[nodiscard]] result<std::vector<std::string>> parse_names(std::string_view text);

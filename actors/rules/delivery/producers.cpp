@@ -1,5 +1,5 @@
-// De-duplication. What is committed lies in one map by producer name; what the leader has appended
-// and not yet seen committed lies beside it, in log order, and is looked at together with it.
+// De-duplication. Committed batches lie in one map by producer name. The leader's uncommitted
+// entries lie beside it in log order, and every verdict considers both.
 #include "actors/rules/delivery/producers.hpp"
 
 #include "storage/model/assert.hpp"
@@ -14,26 +14,26 @@
 namespace waybill {
 namespace {
 
-/// Replicated: what is known of one producer after the committed entries.
+/// Replicated: one producer's state after the committed entries.
 struct committed_producer {
   producer_epoch opened;
-  std::uint64_t instance = 0; ///< 0: not known, nobody is taken for the holder
+  std::uint64_t instance = 0; ///< 0: unknown, so no client counts as the holder
   wall_time last_used{};
   batch_number last;
   std::deque<remembered_batch> batches; ///< by number, ascending; the newest ones
   naming named = naming::untold;
-  std::string user{}; ///< whose the name is; empty: nobody's
+  std::string user{}; ///< the name's owner; empty: none
 };
 
-/// Who is forgotten before whom, however long ago they were used.
+/// The order in which producers are forgotten, regardless of their last use.
 enum class worth : std::uint8_t {
-  nobody_asks, ///< its name was drawn at random, and its client has said so
-  looks_drawn, ///< its name looks like that: nobody has said either
-  may_be_asked ///< somebody may open the name again, and repeat what was sent under it
+  nobody_asks, ///< the client has said that the name was drawn at random
+  looks_drawn, ///< the name looks drawn, and the client has not said
+  may_be_asked ///< a client may open the name again, and repeat its batches
 };
 constexpr std::size_t worths = 3;
-/// Of `producers_max` this part is for each kind of drawn names, however many are chosen: else two
-/// that publish side by side would push each other out.
+/// Each kind of drawn names keeps this fraction of `producers_max`, however many chosen names there
+/// are. Otherwise two producers that publish side by side would push each other out.
 constexpr std::uint64_t places_of_drawn = 16;
 
 /// As the client library draws them: 128 bits in lower-case hex digits.
@@ -54,7 +54,7 @@ struct pending_batch {
   producer_epoch opened;
 };
 
-/// The leader's: what is in its log for one producer and not yet committed, in log order.
+/// Only at the leader: one producer's uncommitted entries, in log order.
 struct pending_producer {
   std::deque<producer_record> openings;
   std::deque<pending_batch> batches;
@@ -66,7 +66,7 @@ const remembered_batch* find_batch(const std::deque<remembered_batch>& batches,
   return found == batches.end() || found->number != number ? nullptr : &*found;
 }
 
-/// From the newest on: a repeat of what is on its way, of which there is little.
+/// Searches from the newest batch on; few batches are uncommitted.
 const pending_batch* find_batch(const std::deque<pending_batch>& batches, batch_number number) {
   const auto found = std::find_if(batches.rbegin(), batches.rend(),
                                   [number](const auto& each) { return each.number == number; });
@@ -86,11 +86,11 @@ failure reused(const batch_claim& claim) {
 struct producers::impl {
   producer_limits limits;
   std::map<std::string, committed_producer, std::less<>> committed;
-  /// Who was unused for longest comes first. The names are the map's keys.
+  /// The longest unused producer comes first. The names point to the keys of `committed`.
   using in_order_of_use = std::set<std::pair<wall_time, std::string_view>>;
   std::array<in_order_of_use, worths> by_use; ///< by `worth`
   std::map<std::string, pending_producer, std::less<>> pending;
-  /// At least every opening's number there was, and at most the index of the log's last entry.
+  /// At least the number of every opening so far, and at most the index of the log's last entry.
   std::uint64_t highest = 0;
 
   const committed_producer* find(std::string_view producer) const {
@@ -118,9 +118,9 @@ struct producers::impl {
   batch_verdict judge_repeat(const batch_claim& claim) const;
 };
 
-// ---- replicated --------------------------------------------------------------------------------
+// ---- Replicated ---------------------------------------------------------------------------------
 
-/// Finds or begins a producer, and marks it used. What was said of its name once stays so.
+/// Finds or creates a producer, and marks it used. `untold` does not overwrite a known naming.
 committed_producer& producers::impl::touch(std::string_view producer, wall_time stamped,
                                            naming named) {
   auto found = committed.find(producer);
@@ -165,7 +165,7 @@ void producers::impl::record(committed_producer& into, const remembered_batch& b
   const auto place =
       std::ranges::lower_bound(into.batches, batch.number, {}, &remembered_batch::number);
   if (place != into.batches.end() && place->number == batch.number)
-    return; // the first one's receipt is out
+    return; // the first batch's receipt was given out
   into.batches.insert(place, batch);
   into.last = std::max(into.last, batch.number);
   while (into.batches.size() > limits.remembered_batches)
@@ -257,16 +257,15 @@ void producers::snapshot(partition_snapshot& into) const {
                               each.user});
 }
 
-// ---- the leader --------------------------------------------------------------------------------
+// ---- The leader ---------------------------------------------------------------------------------
 
-/// Who may publish now, by the newest opening in the log; none: nobody has opened it, or it is
-/// forgotten.
+/// The newest opening in the log, which alone may publish. None: never opened, or forgotten.
 std::optional<producer_epoch> producers::impl::holder(std::string_view producer) const {
   std::optional<producer_epoch> newest;
   if (const auto* known = find(producer))
     newest = known->opened;
   if (const auto* waiting = find_pending(producer)) {
-    // A batch in the log keeps its producer although it may have been forgotten since.
+    // An uncommitted batch keeps its producer open, even if the producer was forgotten since.
     if (!waiting->batches.empty())
       newest = std::max(newest, std::optional{waiting->batches.back().opened});
     if (!waiting->openings.empty())
@@ -284,7 +283,7 @@ batch_number producers::impl::last_number(std::string_view producer) const {
   return highest_taken;
 }
 
-/// A number that is not above the last one: answered as the first time, or not at all.
+/// Judges a number that is not above the last one: it gets the first answer again, or an error.
 batch_verdict producers::impl::judge_repeat(const batch_claim& claim) const {
   if (const auto* known = find(claim.producer)) {
     if (const auto* batch = find_batch(known->batches, claim.number)) {
@@ -361,8 +360,9 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
   if (take_over)
     return opening;
   if (waiting && !waiting->openings.empty()) {
-    // Its number may only be told once it is committed: if this leader fell before, the next one
-    // might give the same number to somebody else. So the holder gets a further one, and waits.
+    // An opening's number may be told only once committed. If this leader fell before that, the
+    // next might give the number to another client. So the holder gets a further opening, and
+    // waits.
     if (waiting->openings.back().instance == instance)
       return opening;
   } else if (known && known->instance == instance) {
@@ -376,7 +376,7 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
 }
 
 void producers::appended(const producer_record& r) {
-  WAYBILL_ASSERT(std::optional{r.opened} > impl_->holder(r.producer)); // it fences what was before
+  WAYBILL_ASSERT(std::optional{r.opened} > impl_->holder(r.producer)); // it fences older ones
   impl_->highest = std::max(impl_->highest, r.opened.value);
   impl_->pending[r.producer].openings.push_back(r);
 }

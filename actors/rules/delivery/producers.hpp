@@ -1,6 +1,6 @@
-// De-duplication: which batch is new, which is a repeat, which producer is fenced; per partition.
-// Pure. The replicated half changes by committed entries alone; the leader adds what is in its log
-// and not yet committed. Source: docs/design.md, section 7.
+// De-duplication in one partition: which batch is new, which is a repeat, and which producer is
+// fenced. Only committed entries change the replicated half; the leader adds its uncommitted
+// entries. Pure. Source: docs/publishing.md.
 #pragma once
 
 #include "config/limits.hpp"
@@ -16,7 +16,7 @@
 
 namespace waybill {
 
-/// One batch as it arrives: who sent it and under which number.
+/// The producer and the number of an arriving batch.
 struct batch_claim {
   std::string_view producer;
   producer_epoch opened;
@@ -37,32 +37,31 @@ using batch_verdict = std::variant<take_it, already_committed, already_appended,
 /// What opening a producer needs.
 struct append_opening {
   producer_record record;
-}; ///< append it, call `appended`, and tell its number only when it is committed
+}; ///< append it and call `appended`; tell its number only once committed
 struct still_holder {
   producer_epoch opened;
 }; ///< nothing to append
 using opening_verdict = std::variant<append_opening, still_holder, failure>;
 
-/// What a producer's name has sent to one partition, across all its openings: whoever opens the
-/// name after a crash and sends again what it does not know about gets the first one's receipt.
+/// The batches that each producer name has sent to one partition, across all its openings. A client
+/// that reopens a name after a crash and repeats a batch gets the first receipt.
 ///
-/// Bounds: `remembered_batches` of each producer, the newest; `producers_max`; `age_max`, by the
-/// entries' stamps alone. All replicas of a partition run with the same limits, or they differ.
-/// Beyond `producers_max` those go first whose name was drawn at random: nobody opens it again, and
-/// whoever still sends under it has no more to lose than what has no answer yet. Of a client that
-/// does not say where its name comes from, the name's form tells, and it goes after them. But a
-/// sixteenth of the places is for each of these two, so that some can send while all others are
-/// taken.
+/// Bounds: the newest `remembered_batches` of each producer; `producers_max`; and `age_max`,
+/// measured only by the entries' stamps. All replicas of a partition must have the same limits, or
+/// their states differ. Beyond `producers_max`, names drawn at random are forgotten first. No
+/// client reopens such a name, and its holder risks only its unanswered batches. Next go names that
+/// look drawn, from clients that do not say where their name comes from. Each of these two kinds
+/// keeps a sixteenth of the places, so that some can send while all other places are taken.
 ///
-/// A producer that was forgotten is `unknown_producer` until it is opened again, and its series
-/// then begins anew, with last number 0. A client in the middle of its old series is stopped by
-/// `previous`
-/// (`out_of_order`). A client that opens it, is told 0, and sends batch 1 after 0 again is taken as
-/// new, by design: nothing is left to compare it with. `age_max` is how long a client may wait.
+/// A forgotten producer is `unknown_producer` until it is opened again. Its series then begins
+/// anew, with last number 0. `previous` stops a client in the middle of its old series
+/// (`out_of_order`). If a client reopens, is told 0, and sends batch 1 after 0 again, the batch is
+/// taken as new. That is by design: nothing is left to compare the batch with. `age_max` is how
+/// long a client may wait.
 ///
-/// The number of an opening (`opened`) never comes a second time in a partition, not even after its
-/// producer was forgotten: it is above every opening's number that this leader has seen and above
-/// the checkpoint's index, and so above all there were, and never above its own entry's index.
+/// An opening's number (`opened`) never repeats in a partition, even after its producer was
+/// forgotten. It is above every opening's number that this leader has seen, and above the
+/// checkpoint's index. So it is above all earlier numbers. It is never above its own entry's index.
 class producers {
 public:
   /// @pre `remembered_batches` and `producers_max` are 1 or more
@@ -71,33 +70,34 @@ public:
   producers(producers&&) noexcept;
   producers& operator=(producers&&) noexcept;
 
-  // ---- replicated ------------------------------------------------------------------------------
+  // ---- Replicated -------------------------------------------------------------------------------
   // Entries in log order, each once.
-  /// A committed batch. One that an older opening sent, was overtaken or fenced in between, is in
-  /// the log all the same: it was appended before the opening that fenced it. One of a producer
-  /// that was forgotten in between begins it anew, without a holder that could reconnect.
+  /// Applies a committed batch. A batch of an opening that was fenced since still counts: it was
+  /// appended before the fencing opening. A batch of a producer that was forgotten since begins
+  /// that producer anew, without a holder that could reconnect.
   void apply(const batch_claim& claim, const log_position& entry, message_offset first,
              std::uint32_t messages, wall_time stamped);
-  /// A committed opening. Beyond `producers_max` the one goes that is worth the least, and of those
-  /// the one unused for longest; and whoever is older than `age_max` by the entries' stamps.
+  /// Applies a committed opening. Beyond `producers_max`, forgets the longest unused producer of
+  /// the least valuable kind. Also forgets every producer older than `age_max` by the entries'
+  /// stamps.
   void apply(const producer_record& r, wall_time stamped);
   void snapshot(partition_snapshot& into) const;
 
-  // ---- the leader ------------------------------------------------------------------------------
-  // A new leader judges nothing before all that its log held when it began is committed and applied
-  // (its epoch's start is); it lets its clients wait, whose answers could not come earlier anyway.
-  /// Looks at committed and appended alike. @errors in the verdict: `unknown_producer` (not open
-  /// here: open it again), `fenced`, `number_reused`, `out_of_order`, `too_old_to_know`,
-  /// `bad_argument` (number 0, or previous >= number); judged in the order `bad_argument`,
-  /// `unknown_producer`, `fenced`, then the number
+  // ---- The leader -------------------------------------------------------------------------------
+  // A new leader judges nothing until its epoch start, and so all of its earlier log, is committed
+  // and applied. Its clients wait meanwhile; their answers could not come earlier anyway.
+  /// Considers both committed and appended batches.
+  /// @errors in the verdict, checked in this order: `bad_argument` (number 0, or previous >=
+  ///   number), `unknown_producer` (not open here: open it again), `fenced`; then, by the number,
+  ///   `number_reused`, `out_of_order`, `too_old_to_know`
   [[nodiscard]] batch_verdict judge(const batch_claim& claim) const;
   /// The batch was put into the leader's log at `entry`, not yet committed.
   void appended(const batch_claim& claim, log_index entry);
-  /// `take_over`: become the holder, a new opening; otherwise only if `instance` holds it.
-  /// An opening in the log and not yet committed counts; the one who holds it gets a further one,
-  /// for its number must not be told before it is committed. @errors in the verdict: `fenced`,
-  /// `unknown_producer` (not `take_over`, and nobody holds it: open it anew), `bad_argument`
-  /// (instance 0), `not_allowed` (the name is another user's)
+  /// With `take_over`, `instance` becomes the holder by a new opening. Without it, `instance` must
+  /// hold the producer already. An uncommitted opening counts, but its number must not be told yet,
+  /// so its holder gets a further opening.
+  /// @errors in the verdict: `fenced`, `unknown_producer` (no `take_over` and no holder: open it
+  ///   anew), `bad_argument` (instance 0), `not_allowed` (the name is another user's)
   /// @param user owns the name from its first opening on; empty: an administrator, who may open any
   [[nodiscard]] opening_verdict judge_opening(const std::string& producer, std::uint64_t instance,
                                               bool take_over, naming named = naming::untold,
@@ -106,10 +106,10 @@ public:
   void appended(const producer_record& r);
   /// The highest number taken, committed or appended; 0: none.
   [[nodiscard]] batch_number last_number(std::string_view producer) const;
-  /// That batch, once it is committed; until then nobody knows how many messages it has.
+  /// The batch with `last_number`. Its message count is known only once it is committed.
   [[nodiscard]] last_batch last(std::string_view producer) const;
-  /// How many are remembered; and of them, those that somebody may open again. Only when these
-  /// are too many is something lost.
+  /// The number of remembered producers, and of those that a client may open again. Something is
+  /// lost only when the latter are too many.
   [[nodiscard]] std::size_t count() const;
   [[nodiscard]] std::size_t count_asked_for() const;
 

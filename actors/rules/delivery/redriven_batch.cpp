@@ -1,4 +1,4 @@
-// See redriven_batch.hpp.
+// Joins dead letters into a batch, and adds the headers that trace them.
 #include "actors/rules/delivery/redriven_batch.hpp"
 
 #include "storage/model/records_codec.hpp"

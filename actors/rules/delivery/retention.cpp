@@ -1,4 +1,5 @@
-// Marks along a log, and how far what lies before them has fallen behind: see the header.
+// Keeps marks along a log, and finds by them the messages that are too old or too many bytes
+// behind.
 #include "actors/rules/delivery/retention.hpp"
 
 #include <algorithm>
@@ -28,10 +29,9 @@ std::optional<std::string> objection_to(const message_times& times,
 retention::retention(const partition_snapshot& from)
     : published_{from.published}, marks_{from.marks} {}
 
-/// Where the log stood before an entry becomes a mark, if without it what lies between two marks
-/// became too much.
+/// Sets a mark before the entry, if the stretch between two marks would otherwise get too long.
 void retention::arrived(const entry& e) {
-  // How old a log is that was begun before marks were made is not known: as young as can be.
+  // The age of a log from before there were marks is unknown, so it counts as young as possible.
   const mark here{e.first_offset, published_.bytes_before,
                   published_.bytes_before == 0 ? e.stamped : published_.stamped_before};
   published_ = {offsets_of(e).end, here.bytes_before + entry_header_bytes + e.body.size(),
@@ -49,7 +49,7 @@ bool retention::is_apart(const mark& from, const mark& to) const {
              spacing_time_min * (std::int64_t{1} << doublings_);
 }
 
-/// Down to half of them, evenly: the distance doubles until so many fall out.
+/// Thins the marks evenly to half of `marks_max`, by doubling their least distance.
 void retention::thin_out() {
   while (marks_.size() > marks_max / 2) {
     ++doublings_;
@@ -63,11 +63,11 @@ void retention::thin_out() {
   }
 }
 
-/// With fewer marks those to come may lie closer together.
+/// Once the marks are few, new marks may lie closer together.
 void retention::trim(message_offset first_needed) {
   const auto last = std::ranges::upper_bound(marks_, first_needed, {}, &mark::offset);
   if (last - marks_.begin() > 1)
-    marks_.erase(marks_.begin(), last - 1); // the one before: it tells how old the first one is
+    marks_.erase(marks_.begin(), last - 1); // one earlier mark stays: it dates the first message
   if (marks_.size() < marks_max / 8)
     doublings_ = 0;
 }
@@ -82,7 +82,8 @@ void retention::snapshot(partition_snapshot& into) const {
   into.marks = marks_;
 }
 
-/// The end of what was stamped so long ago, or has so many bytes behind it; 0: without a limit.
+/// The end of the messages that are `age` old, or are followed by `bytes` bytes. A limit of 0 is
+/// off.
 message_offset retention::beyond(milliseconds age, std::uint64_t bytes, wall_time now) const {
   const auto is_beyond = [&](const mark& m) {
     return (age > milliseconds{0} && m.stamped_before <= now - age) ||

@@ -1,9 +1,9 @@
-// What a topic's retention asks of one partition: what goes although a group has not read it, and
-// what stays although every group has settled it. Pure. Source: docs/design.md, section 6.
+// A topic's retention in one partition. It drops messages that a group has not read, and keeps
+// messages that every group has settled. Pure. Source: docs/delivery.md.
 //
-// Where a message lies is known by marks: at such an offset, so many bytes were published before,
-// the last of them then. They are few however long the log is, and boundaries lie at marks: what
-// goes, goes up to a hundredth or so of what the marks span later than asked, and never earlier.
+// Marks locate the messages. A mark has an offset, the bytes published before it, and the time of
+// the last of those. Marks are few however long the log is, and boundaries lie at marks. So
+// messages go later than asked, by up to about a hundredth of the marks' span, and never earlier.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -15,10 +15,10 @@
 
 namespace waybill {
 
-/// @returns what is wrong with them, as a sentence; none: nothing
+/// @returns a sentence on what is wrong with the settings; none: they are valid
 [[nodiscard]] std::optional<std::string> objection_to(const retention_settings& settings);
-/// Of a message that is published now, to stand behind "the message has": retention would take it
-/// before its time. None: it does not, by its age.
+/// Objects to a message published now if retention by age would drop it before it is due. The words
+/// follow "the message has". None: no objection.
 [[nodiscard]] std::optional<std::string>
 objection_to(const message_times& times, const retention_settings& settings, wall_time now);
 
@@ -30,32 +30,31 @@ public:
 
   explicit retention(const partition_snapshot& from);
 
-  /// An entry with messages was committed. @pre it follows the one before
+  /// An entry with messages was committed. @pre it follows the previous entry
   void arrived(const entry& e);
-  /// Nothing before is needed any more: marks there are of no use.
+  /// Drops the marks that only messages before `first_needed` would use.
   void trim(message_offset first_needed);
-  /// How old at the least a message is that is to be delivered then, when that time comes, as far
-  /// as the marks tell: what retention by age goes by.
+  /// The least age that the message will have at the time `then`, judged by the marks as retention
+  /// by age does.
   [[nodiscard]] milliseconds age_at(wall_time then, message_offset offset) const;
   /// Fills published and marks of a snapshot.
   void snapshot(partition_snapshot& into) const;
 
   struct outlook {
-    /// What lies before goes at one of the next looks, or has gone: whoever has not read it must be
-    /// told now.
+    /// Earlier messages go at one of the next looks, or are gone. Groups that have not read them
+    /// must be warned now.
     message_offset endangered_below;
     /// To be committed; none: nothing changes.
     std::optional<retention_record> change;
   };
-  /// Nothing goes at the first look that finds it endangered: people are told first. `kept_from`:
-  /// as the partition has it now.
+  /// Messages never go at the first look that finds them endangered: people are warned first.
+  /// @param kept_from the partition's current value
   [[nodiscard]] outlook look(const retention_settings& settings,
                              std::optional<message_offset> kept_from, wall_time now);
 
-  /// What the last look found endangered, and may go at the next.
+  /// The end of the messages that the last look found endangered; they may go at the next.
   [[nodiscard]] message_offset warned_below() const noexcept { return warned_below_; }
-  /// The settings are others: what has not gone yet does not go before a further look has found it
-  /// endangered.
+  /// The settings have changed: no more messages go until a further look has found them endangered.
   void forget_warning() noexcept { warned_below_ = dropped_below_; }
 
 private:

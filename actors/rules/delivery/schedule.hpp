@@ -1,4 +1,4 @@
-// Messages that something happens to at a time of their own: what waits, what expires. A plain
+// Messages that each have a time of their own, at which a wait ends or the message expires. A plain
 // value.
 #pragma once
 
@@ -20,7 +20,7 @@ public:
     times_.emplace(offset, when);
     order_.emplace(when, offset);
   }
-  /// @returns whether it was there
+  /// @returns whether the offset had a time
   bool remove(message_offset offset) {
     const auto found = times_.find(offset);
     if (found == times_.end())
@@ -37,11 +37,11 @@ public:
   [[nodiscard]] std::optional<std::chrono::milliseconds> next() const {
     return order_.empty() ? std::nullopt : std::optional{order_.begin()->first};
   }
-  /// The one that is due first, and when; none: there is none.
+  /// The earliest time and its message; none: the schedule is empty.
   [[nodiscard]] std::optional<std::pair<std::chrono::milliseconds, message_offset>> first() const {
     return order_.empty() ? std::nullopt : std::optional{*order_.begin()};
   }
-  /// The one that is due first, taken out; none: none is due.
+  /// Takes out the message that is due first; none: no message is due.
   std::optional<message_offset> take_due(std::chrono::milliseconds now) {
     if (order_.empty() || order_.begin()->first > now)
       return std::nullopt;

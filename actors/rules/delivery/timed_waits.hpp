@@ -1,5 +1,5 @@
-// How long the one waits that waits longest, of messages that came with a time before which nobody
-// gets them: kept as they come and go. Pure.
+// The longest wait among messages that were published with a not-before time. Kept up to date as
+// messages come and go. Pure.
 #pragma once
 
 #include "storage/model/records.hpp"
@@ -18,8 +18,8 @@ public:
     heap_.emplace_back(age, offset);
     std::ranges::push_heap(heap_);
   }
-  /// Zero: none waits.
-  /// @param waiting those that do still; who is missing there never waits again
+  /// Zero: no message waits.
+  /// @param waiting the messages that still wait; a message missing there never waits again
   [[nodiscard]] milliseconds longest(const timed_messages& waiting) {
     tidy(waiting);
     while (!heap_.empty() && !waiting.contains(heap_.front().second)) {
@@ -28,7 +28,7 @@ public:
     }
     return heap_.empty() ? milliseconds{} : std::max(milliseconds{}, heap_.front().first);
   }
-  /// Those that have gone are few against those that wait.
+  /// Drops messages that no longer wait, so that they stay few beside the waiting ones.
   void tidy(const timed_messages& waiting) {
     if (heap_.size() <= 2 * waiting.size() + spare)
       return;

@@ -1,4 +1,4 @@
-// See transfers.hpp.
+// Names the producers of transfers, and sorts the target's errors by what they prove.
 #include "actors/rules/delivery/transfers.hpp"
 
 #include <algorithm>
@@ -38,13 +38,13 @@ transfer_verdict judge_transfer(ec answer, arrival known) {
   switch (answer) {
   case ec::none:
     return {transfer_step::done, known};
-  // Said before anything is appended: this send has changed nothing.
+  // These errors come before anything is appended, so this send has changed nothing.
   case ec::overloaded:
   case ec::disk_full:
   case ec::partition_offline:
-  case ec::damaged: // out of service: a person has to act, and may
+  case ec::damaged: // out of service until a person repairs it
     return {transfer_step::repeat, known};
-  // Said also of what is appended and perhaps on the disk.
+  // These errors may also come for a batch that is appended, and perhaps on disk.
   case ec::not_leader:
   case ec::stopping:
   case ec::storage_failed:

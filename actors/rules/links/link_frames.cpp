@@ -1,3 +1,4 @@
+// Encodes and decodes the heads of frames, and finds the runs of an outgoing message.
 #include "actors/rules/links/link_frames.hpp"
 
 #include <algorithm>

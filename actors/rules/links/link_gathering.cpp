@@ -1,3 +1,4 @@
+// Checks incoming frames against the bounds, and joins their pieces lane by lane.
 #include "actors/rules/links/link_gathering.hpp"
 
 #include <algorithm>
@@ -11,7 +12,7 @@ std::optional<std::string> link_gathering::refuse(const link_frame& head) const 
     return std::nullopt; // a sign of life
   const auto known = parts_.find(head.lane);
   const auto there = known == parts_.end() ? 0 : known->second.bytes.size();
-  // Only the last piece of a message is smaller: so nobody can begin millions of small ones.
+  // Only a message's last piece may be short, so a sender cannot begin millions of small messages.
   if (head.message == 0 || (there > 0 && head.message != known->second.announced) ||
       head.piece != std::min<std::size_t>(piece_bytes_max, head.message - there))
     return "what came is no frame of another node's";
@@ -39,7 +40,7 @@ std::optional<std::string> link_gathering::add(const link_frame& head, std::stri
     all.announced = head.message;
     gathered_ += head.message;
   }
-  // Memory for what is there, and not for what is said to come.
+  // Memory follows the bytes that have arrived, not the size that was announced.
   if (all.bytes.capacity() < head.message && all.bytes.size() >= head.message / 8)
     all.bytes.reserve(head.message);
   all.bytes += piece;

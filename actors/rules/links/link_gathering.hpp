@@ -1,6 +1,5 @@
-// Puts together what comes from another node: frames become messages again, within bounds that are
-// looked at before any memory is taken. Pure. Source: docs/design.md, section 4 ("Links between
-// nodes").
+// Joins the frames from another node into messages. Bounds are checked before any memory is taken.
+// Pure. Source: docs/replication.md.
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"
@@ -16,23 +15,22 @@ class link_gathering {
 public:
   struct bounds {
     std::uint64_t message_bytes_max = 0;
-    std::uint64_t gathered_bytes_max = 0; ///< of messages that are not whole, as they announce
+    std::uint64_t gathered_bytes_max = 0; ///< the announced sizes of unfinished messages
   };
-  /// Takes a whole message, which is there until it returns. @returns why nothing more is to be
-  /// read
+  /// Takes a whole message, which is valid only during the call. @returns a reason to stop reading
   using taker = std::function<std::optional<std::string>(std::string_view)>;
 
   explicit link_gathering(bounds b) : bounds_{b} {}
   void widen(bounds b) { bounds_ = b; }
 
   struct outcome {
-    std::size_t taken = 0;            ///< bytes; the others belong to a frame that is not whole
+    std::size_t taken = 0;            ///< bytes; the rest belong to an incomplete frame
     std::optional<std::string> why{}; ///< the line is to be cut: a sentence for people
   };
-  /// Reads all frames that are whole in `bytes`, and gives on each message that is whole with them.
+  /// Reads all complete frames in `bytes`, and passes each message that they finish to `take`.
   [[nodiscard]] outcome read(std::string_view bytes, const taker& take);
 
-  /// Of messages that are not whole, as they announce.
+  /// The announced bytes of the unfinished messages.
   [[nodiscard]] std::uint64_t gathered() const noexcept { return gathered_; }
 
 private:

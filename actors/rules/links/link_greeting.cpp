@@ -1,3 +1,4 @@
+// Encodes, decodes and compares the greetings of two nodes.
 #include "actors/rules/links/link_greeting.hpp"
 
 #include <utility>
@@ -18,7 +19,7 @@ void put(std::string& to, std::string_view text) {
   to += text;
 }
 
-/// Reads while there is something; afterwards `is_whole` says whether there always was.
+/// Reads as far as the bytes last; afterwards `is_whole` says whether they did.
 struct reader {
   std::string_view rest;
   bool is_whole = true;

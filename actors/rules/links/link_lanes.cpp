@@ -1,3 +1,4 @@
+// Cuts waiting messages into frames, lane by lane, and gathers the frames for one write.
 #include "actors/rules/links/link_lanes.hpp"
 
 #include <algorithm>
@@ -9,10 +10,10 @@ namespace {
 
 constexpr std::size_t batch_bytes = 256 * 1'024;
 constexpr std::size_t copied_bytes_max = 64 * 1'024;
-constexpr std::size_t run_copied_max = 2 * 1'024; ///< what is longer is cheaper to refer to
+constexpr std::size_t run_copied_max = 2 * 1'024; ///< a longer run is cheaper to refer to
 constexpr std::size_t parts_max = 512;            ///< a system call takes 1,024
 
-/// What it takes of this node's memory: many small messages are more than their bytes.
+/// A message's cost in memory: many small messages take more than their bytes.
 std::size_t cost_of(const link_message& what) { return what.size() + 4 * sizeof what; }
 
 } // namespace
@@ -39,7 +40,7 @@ void link_batch::clear() {
   first_ = bytes_ = 0;
 }
 
-/// For one piece more, in whatever runs it lies: each takes two parts at the most.
+/// Whether one more piece fits, in whatever runs it lies: each run takes at most two parts.
 bool link_batch::has_room() const noexcept {
   return bytes_ < batch_bytes && parts_.size() < parts_max &&
          copied_.size() + frame_head_bytes + run_copied_max <= copied_bytes_max;

@@ -1,5 +1,5 @@
-// What waits to be sent to another node, and in which order it goes. Pure. Source: docs/design.md,
-// section 4 ("Links between nodes").
+// The messages that wait to be sent to another node, and their order. Pure.
+// Source: docs/replication.md.
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"
@@ -11,19 +11,19 @@
 
 namespace waybill {
 
-/// Frames that go out together. It holds the messages that they are cut from.
+/// Frames that go out together. The batch holds the messages that they are cut from.
 class link_batch {
 public:
   link_batch();
   link_batch(const link_batch&) = delete;
   link_batch& operator=(const link_batch&) = delete;
 
-  /// What is not written yet, in its order.
+  /// The bytes that are not written yet, in order.
   [[nodiscard]] std::span<const std::string_view> rest() const noexcept {
     return std::span{parts_}.subspan(first_);
   }
   [[nodiscard]] bool is_done() const noexcept { return first_ == parts_.size(); }
-  /// The line has taken so many bytes more. @pre `rest` has them
+  /// The line has taken `count` more bytes. @pre `rest` has that many
   void written(std::size_t count);
 
 private:
@@ -37,15 +37,14 @@ private:
   std::vector<std::string_view> parts_;
   std::size_t first_ = 0;
   std::size_t bytes_ = 0;
-  std::vector<link_message> sent_; ///< whole with this batch
+  std::vector<link_message> sent_; ///< the messages that this batch finishes
 };
 
-/// A lane has a piece of its first message sent, then it is the next one's turn. Invariants: the
-/// messages of a lane arrive in their order; the other node is never sent more unfinished messages
-/// than it gathers.
+/// Lanes take turns, and each sends one piece of its first message. Invariants: the messages of a
+/// lane arrive in order; unfinished messages never exceed the other node's limit for gathering.
 class link_lanes {
 public:
-  /// @param gathered_bytes_max what the other node gathers; a message that is larger goes alone
+  /// @param gathered_bytes_max the other node's limit; a larger message goes alone
   void begin(std::uint64_t gathered_bytes_max) { gathered_bytes_max_ = gathered_bytes_max; }
   /// An empty message is a sign of life. @pre `what` has less than 4 GiB; in the urgent lane it
   /// fits into a frame
@@ -54,7 +53,8 @@ public:
   void take(link_batch& to);
 
   [[nodiscard]] bool is_empty() const noexcept { return urgent_.empty() && turns_.empty(); }
-  /// Of messages that were not cut to their ends, with the memory that each takes beside.
+  /// The bytes of the messages that are not fully cut into frames, plus each one's overhead in
+  /// memory.
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
 
 private:
@@ -62,7 +62,7 @@ private:
     std::deque<link_message> waiting;
     std::size_t sent = 0; ///< bytes of the first
   };
-  /// @returns whether that was all of it
+  /// @returns whether that was the message's last piece
   bool cut(link_lane number, const link_message& from, std::size_t& sent, link_batch& to);
   [[nodiscard]] bool may_begin(const link_message& what) const;
 

@@ -1,5 +1,5 @@
-// When another node counts as silent: by bytes, and not by messages, for a large message may be
-// under way for minutes. Pure. Source: docs/design.md, section 4 ("Links between nodes").
+// Decides when another node counts as silent. It goes by bytes, not messages, because a large
+// message may be under way for minutes. Pure. Source: docs/replication.md.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ public:
   enum class verdict : std::uint8_t {
     fine,
     silent, ///< not a byte has come for `patience`
-    stuck   ///< not a byte has gone for so long, although there was one to send
+    stuck   ///< not a byte has left for `patience`, although bytes were waiting
   };
 
   /// @param patience half of the session's time-out
@@ -24,7 +24,7 @@ public:
 
   void heard(milliseconds now) noexcept { heard_ = now; }
   void sent(milliseconds now) noexcept { sent_ = now; }
-  /// There is nothing to send: so none of it is late.
+  /// Nothing waits to be sent, so nothing is late.
   void idle(milliseconds now) noexcept { idle_ = now; }
 
   [[nodiscard]] verdict judge(milliseconds now) const noexcept {
@@ -32,7 +32,7 @@ public:
       return verdict::silent;
     return now - std::max(sent_, idle_) > patience_ ? verdict::stuck : verdict::fine;
   }
-  /// Whether the other one has to hear something, so that it does not take this one for silent.
+  /// Whether this node must send something, so that the other node does not take it for silent.
   [[nodiscard]] bool owes_sign(milliseconds now) const noexcept { return now >= next_sign(); }
   [[nodiscard]] milliseconds next_sign() const noexcept { return sent_ + patience_ / 4; }
 

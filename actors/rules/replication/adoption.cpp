@@ -1,4 +1,4 @@
-// See adoption.hpp.
+// Chooses a leader and replicas for each partition from the copies that the nodes report.
 #include "actors/rules/replication/adoption.hpp"
 
 #include "storage/model/entry.hpp"
@@ -18,12 +18,12 @@ auto amount_of(const found_copy& each) {
   return std::tuple{each.second->last.written, each.second->last.index};
 }
 
-/// The node's own words for it, and its id: either is how people call it.
+/// People may call a topic by its id, or by the name that the node has kept.
 bool is_called(const std::string& by, topic_id id, const std::string& name) {
   return by == std::to_string(id.value) || (!name.empty() && by == name);
 }
 
-/// In a cluster as many as there were, or as are wished for, as far as nodes live; copies first.
+/// In a cluster: adds live nodes after those with copies, until there are `wanted` replicas.
 void fill_up(std::vector<std::string>& replicas, const std::vector<std::string>& live,
              std::size_t wanted, std::size_t turn) {
   for (std::size_t each = 0; each < live.size() && replicas.size() < wanted; ++each) {
@@ -44,7 +44,7 @@ adopted_partition plan_partition(const adoption_question& q, const stray_topic& 
       sound.push_back(each);
   }
   plan.found = static_cast<std::uint32_t>(sound.size());
-  // Whatever was confirmed is with so many of the replicas at the least.
+  // Every confirmed message lies on at least this many replicas.
   const auto keepers = topic.is_local ? 1 : topic.min_in_sync;
   plan.may_lack = topic.replicas == 0 || sound.size() + keepers <= topic.replicas;
   if (sound.empty())
@@ -93,7 +93,7 @@ std::vector<adopted_topic> plan_adoption(const adoption_question& q, const adopt
   for (const auto& [id, partitions] : by_topic) {
     const auto found = q.topics.find(id);
     auto topic = found == q.topics.end() ? stray_topic{} : found->second;
-    if (found == q.topics.end()) // nobody knows what it promised: two disks, if there were two
+    if (found == q.topics.end()) // its promise is unknown: assume two disks if there are two copies
       for (const auto& [number, copies] : partitions)
         topic.min_in_sync = std::max(topic.min_in_sync, copies.size() > 1 ? 2u : 1u);
     const auto is_meant = [&, id = id](const auto& by) { return is_called(by, id, topic.name); };
@@ -109,8 +109,7 @@ std::vector<adopted_topic> plan_adoption(const adoption_question& q, const adopt
       if (is_meant(by) && !topic.is_known)
         plan.name = name;
     const auto wanted = std::max({topic.replicas, topic.min_in_sync, wish.replicas});
-    const auto count =
-        topic.is_known ? 0 : topic.partitions; // of a known one the others are served
+    const auto count = topic.is_known ? 0 : topic.partitions; // a known one's others are served
     for (std::uint32_t number = 0; number < std::max(count, partitions.rbegin()->first + 1);
          ++number)
       if (const auto copies = partitions.find(number); copies != partitions.end())
@@ -135,7 +134,7 @@ std::uint64_t number_of(const std::vector<adopted_topic>& plan,
       text += std::to_string(what);
     else
       text += what;
-    text += '\n'; // in no name
+    text += '\n'; // occurs in no name
   };
   for (const auto& topic : plan) {
     add(topic.id.value);

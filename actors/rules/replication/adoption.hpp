@@ -1,6 +1,5 @@
-// Copies that no record of the coordinator knows any more, taken in again: which of them leads, who
-// follows it, and what may be missing. Pure. Source: docs/design.md, section 4 ("When the
-// coordinator has lost its records").
+// Plans the adoption of copies that the coordinator no longer knows. The plan says which copy
+// leads, which follow, and what may be missing. Pure. Source: docs/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -14,34 +13,34 @@
 
 namespace waybill {
 
-/// A copy that nobody serves: the coordinator has no record of its topic or its partition, or one
-/// that is older than the copy.
+/// A copy that no node serves. The coordinator lacks the record of its topic or partition, or that
+/// record is older than the copy.
 struct stray_copy {
   partition_id partition;
   copy_id copy;
   log_position last;          ///< where its log ends
   message_offset next_offset; ///< behind its last message
-  epoch promised;             ///< the highest one
+  epoch promised;             ///< the highest epoch that it has promised
   std::string damage;         ///< empty: it is sound
 };
 
-/// What is known of a copy's topic beside the copy.
+/// The facts about a topic that a node keeps beside its copies.
 struct stray_topic {
   std::string name;             ///< empty: nobody knows it
   std::uint32_t partitions = 0; ///< 0: not known
   std::uint32_t replicas = 0;   ///< of a partition; 0: not known
   std::uint32_t min_in_sync = 1;
   bool is_local = false;    ///< confirmed by its leader's disk alone
-  bool is_known = false;    ///< the coordinator has its record: partitions of it lack theirs
-  bool was_deleted = false; ///< as somebody remembers: nothing of it is taken in
+  bool is_known = false;    ///< the coordinator has the topic's record, but lacks some partitions'
+  bool was_deleted = false; ///< a node remembers the deletion: nothing is adopted
 };
 
 struct adopt_wish {
-  bool only_tells = false;                    ///< what would be done
+  bool only_tells = false;                    ///< only show the plan
   std::vector<std::string> topics{};          ///< these alone, by name or id; none: all
-  std::map<std::string, std::string> names{}; ///< other names for them, by name or id
+  std::map<std::string, std::string> names{}; ///< new names for topics, by name or id
   std::uint32_t replicas = 0;                 ///< of each partition; 0: as many as it had
-  std::uint64_t shown = 0; ///< do this plan alone (`number_of`); 0: whatever there is to do
+  std::uint64_t shown = 0; ///< carry out only this plan (`number_of`); 0: any plan
 };
 
 struct adopted_partition {
@@ -52,16 +51,16 @@ struct adopted_partition {
   epoch promised{};                    ///< the highest one of all copies
   message_offset next_offset{};        ///< behind the last message that is there
   std::uint32_t found = 0;             ///< sound copies
-  /// So few are left of those that there were that what was confirmed last may be in none of them.
+  /// So few of the former copies are left that all may lack the last confirmed messages.
   bool may_lack = false;
 };
 struct adopted_topic {
   topic_id id;
   std::string was{};       ///< its name; empty: nobody knows it
   std::string name{};      ///< from now on
-  std::string hindrance{}; ///< why it is not taken in; empty: it is
+  std::string hindrance{}; ///< why the topic is not adopted; empty: it is
   std::uint32_t min_in_sync = 1;
-  bool was_deleted = false; ///< what is left of it ends
+  bool was_deleted = false; ///< its remaining copies are removed
   std::vector<adopted_partition> partitions{};
 };
 
@@ -73,18 +72,18 @@ struct adoption_question {
   bool is_clustered = true;
 };
 
-/// By topic id; a topic that the coordinator does not know with all of its partitions, also those
-/// of which there is no copy. The copy that leads is the one with the most, by its last entry's
-/// epoch, then by index: as long as so many copies are there that one of them was in the last
-/// in-sync set, it has all that was confirmed. Of equal ones the partitions take turns. Damaged
-/// copies do not count; they follow.
-/// @returns what the wish names; all if it names none
+/// The plan, by topic id. A topic that the coordinator does not know gets all its partitions, even
+/// those without a copy. The copy with the longest log leads: by its last entry's epoch, then by
+/// index. That copy has all confirmed messages, if so many copies are left that one was in the last
+/// in-sync set. Among equal copies the partitions take turns. Damaged copies never lead; they
+/// follow.
+/// @returns the topics that the wish names; all if it names none
 [[nodiscard]] std::vector<adopted_topic> plan_adoption(const adoption_question& q,
                                                        const adopt_wish& wish);
 
-/// By this a person's yes is known to be to this plan: two that show something else have two
-/// numbers. Never 0.
-/// @param silent nodes that did not say what they have
+/// Ties a person's yes to this plan: plans that show different things have different numbers. Never
+/// 0.
+/// @param silent nodes that did not report their copies
 [[nodiscard]] std::uint64_t number_of(const std::vector<adopted_topic>& plan,
                                       const std::vector<std::string>& silent);
 

@@ -1,4 +1,4 @@
-// See can_stop.hpp.
+// Checks each in-sync set without the node, and words the answer.
 #include "actors/rules/replication/can_stop.hpp"
 
 #include <algorithm>

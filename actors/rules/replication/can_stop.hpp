@@ -1,5 +1,5 @@
-// Which partitions confirm nothing any more when a node is stopped: what a rolling restart asks
-// before each step. Pure. Source: docs/design.md, section 4 ("A partition that waits").
+// Finds the partitions that stop confirming when a node is stopped. A rolling restart asks this
+// before each step. Pure. Source: docs/replication.md.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@ struct replica_standing {
   bool is_alone = false; ///< it has no other replica
 };
 
-/// One that needs the node: it, and what is left of its set.
+/// A partition that needs the node, and the rest of its in-sync set.
 struct waits_without {
   std::string partition;
   std::vector<std::string> others; ///< nodes in sync that can be reached
@@ -26,9 +26,9 @@ struct waits_without {
   bool is_alone = false; ///< it has no other replica
 };
 
-/// Those of `all` that would wait, in their order. Where the node has no replica in sync, it is not
-/// missed. @param away other nodes that cannot be reached: they count for nothing, also where they
-/// have not left the set yet
+/// The partitions of `all` that would wait, in their order. A partition does not miss a node that
+/// is not in its in-sync set.
+/// @param away other nodes that cannot be reached; they do not count, even while still in the set
 [[nodiscard]] std::vector<waits_without> waiting_without(const std::string& node,
                                                          std::span<const replica_standing> all,
                                                          const std::set<std::string>& away);

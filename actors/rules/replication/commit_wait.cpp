@@ -1,3 +1,4 @@
+// Finds the replicas that hold up commits, and words the wait for people.
 #include "actors/rules/replication/commit_wait.hpp"
 
 #include <algorithm>

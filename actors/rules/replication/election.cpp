@@ -1,4 +1,5 @@
-// Who claims when: the order of the in-sync set, so that members rarely claim against each other.
+// Times the claims in the order of the in-sync set, so that members rarely claim against each
+// other.
 #include "actors/rules/replication/election.hpp"
 
 #include <algorithm>
@@ -10,8 +11,7 @@ namespace {
 
 constexpr milliseconds between_claims{50};
 
-/// How long it lets those before it try. Nobody waits for the leader, nor for a member that is
-/// gone.
+/// The time left to the members ahead of the candidate. The leader and gone members get none.
 milliseconds turn(const candidate& c) {
   const auto self = std::ranges::find(c.in_sync, c.self);
   return between_claims * std::count_if(c.in_sync.begin(), self, [&](const replica_name& each) {
@@ -23,7 +23,7 @@ bool has_more(const log_position& one, const log_position& other) {
   return std::tie(one.written, one.index) > std::tie(other.written, other.index);
 }
 
-/// Of the members that have answered, but for itself, the one with the most.
+/// Among the other members that have answered, the one with the longest log.
 const replica_end* longest(const candidate& c) {
   const replica_end* best = nullptr;
   for (const auto& each : c.ends)
@@ -33,7 +33,7 @@ const replica_end* longest(const candidate& c) {
   return best;
 }
 
-/// Also a node whose copy counts no more has answered.
+/// An answer counts even if the node's copy no longer does.
 bool have_all_answered(const candidate& c) {
   return std::ranges::all_of(c.in_sync, [&](const replica_name& member) {
     return member.node == c.self.node ||
@@ -41,13 +41,14 @@ bool have_all_answered(const candidate& c) {
   });
 }
 
-/// Whoever is a member by now, nothing can have been confirmed that it lacks.
+/// Whether the candidate has every confirmed entry, whichever replicas are members by now.
 bool has_all_confirmed(const candidate& c) {
   return c.is_whole && c.keepers < 1 + c.ends.size() + c.min_in_sync &&
          std::ranges::none_of(c.ends, [&](const auto& e) { return has_more(e.last, c.last); });
 }
 
-/// The others' logs may be longer: how much later it stands for that; none: one is, or might be.
+/// The extra wait because other logs may be longer. None: do not stand, as one is or might be
+/// longer.
 std::optional<milliseconds> wait_for_ends(const candidate& c) {
   const auto* best = longest(c);
   if ((best && has_more(best->last, c.last)) || c.reachable < c.min_in_sync || lacks_a_word(c))
@@ -57,10 +58,10 @@ std::optional<milliseconds> wait_for_ends(const candidate& c) {
              : std::max(milliseconds{}, c.session_timeout - c.asking_for);
 }
 
-/// By what it knows of the leader alone.
+/// Judged only by what the candidate knows of the leader.
 std::optional<milliseconds> turn_to_claim(const candidate& c) {
   if (!contains(c.in_sync, c.self))
-    return std::nullopt; // it may lack what is committed
+    return std::nullopt; // a non-member may lack committed entries
   if (c.was_asked || c.self == c.leader)
     return milliseconds{};
   switch (c.sight) {
@@ -70,7 +71,7 @@ std::optional<milliseconds> turn_to_claim(const candidate& c) {
     return turn(c);
   case leader_sight::silent:
     if (c.reachable < c.min_in_sync)
-      return std::nullopt; // it could not commit anything, and the leader perhaps can
+      return std::nullopt; // the candidate could not commit, and the leader perhaps can
     return std::max(milliseconds{}, c.session_timeout + turn(c) - c.silent_for);
   }
   return std::nullopt;

@@ -1,7 +1,7 @@
-// When a replica claims the leadership of its partition, and which in-sync set its claim names.
-// Pure. The claim itself is a compare-and-set of the coordinator's record: safety rests on that and
-// on epochs alone; a needless claim costs a change of leader, never a message. Source:
-// docs/design.md, section 4 ("Election").
+// When a replica claims the leadership of its partition, and which in-sync set its claim names. The
+// claim itself is a compare-and-set of the coordinator's record. Safety rests only on that and on
+// epochs: a needless claim costs a change of leader, never a message. Pure.
+// Source: docs/replication.md.
 #pragma once
 
 #include "actors/rules/replication/replication.hpp"
@@ -19,19 +19,19 @@ using std::chrono::milliseconds;
 /// The recorded leader, as another replica sees it.
 enum class leader_sight : std::uint8_t {
   heard,  ///< its node answers, and leads
-  silent, ///< nothing is heard of it, but nobody says that its process has ended
-  gone ///< its process has ended, it has let the partition go, or it is this node's own former one
+  silent, ///< nothing is heard of the leader, but its process is not known to have ended
+  gone ///< its process has ended, it has let the partition go, or it was this node's former leader
 };
 
-/// Where a replica's log ends on its disk, as its node tells who asks before a claim.
+/// Where a replica's log ends on disk, as its node tells a candidate before a claim.
 struct replica_end {
-  /// The copy that is there now; without a number: a damaged one, one that is being filled, or none
+  /// The node's current copy. It has no number if it is damaged or being filled, or if no copy
   /// counts.
   replica_name who;
   log_position last;
 };
 
-/// A replica that asks itself whether to claim.
+/// A replica that considers a claim.
 struct candidate {
   replica_name self;
   epoch current;                     ///< recorded; 0: nobody has ever led
@@ -40,66 +40,70 @@ struct candidate {
   leader_sight sight = leader_sight::heard;
   milliseconds silent_for{}; ///< for `silent`
   milliseconds session_timeout{4'000};
-  /// Replicas whose nodes answer, this one included; also those that are no members: they catch up
-  /// and join while the leader stays silent.
+  /// The replicas whose nodes answer, this one included. Non-members count too: they catch up and
+  /// join while the leader stays silent.
   std::size_t reachable = 1;
   std::size_t min_in_sync = 1;
-  std::vector<replica_name>
-      gone{};             ///< members whose processes have ended: nobody waits for their turn
+  /// Members whose processes have ended: nobody waits for their turn.
+  std::vector<replica_name> gone{};
   bool was_asked = false; ///< the leader hands over to this replica
-  std::size_t place_in_replicas =
-      0; ///< before the first epoch: how many wanted nodes that live come before it
-  /// Since its process began, its log has had all that was committed at some moment: it has caught
-  /// up with a leader, or led. Else the disk may have lost the log's end, and nobody has noticed.
+  /// Before the first epoch: the live wanted nodes ahead of this one.
+  std::size_t place_in_replicas = 0;
+  /// At some moment since its process began, the log held all committed entries: the replica caught
+  /// up with a leader, or led. Otherwise the disk may have lost the log's end unnoticed.
   bool is_sure = true;
-  // For who is not sure:
-  log_position last{};             ///< its log's
-  std::vector<replica_end> ends{}; ///< of others that can be reached, as they have answered
-  milliseconds asking_for{};       ///< since the last of those that can be reached was first asked
-  /// It was sure in this process, so its log has lost nothing: but the record may be back from a
-  /// backup, in which who has left the set is a member again.
+  // Only for a candidate that is not sure:
+  log_position last{};             ///< the end of its own log
+  std::vector<replica_end> ends{}; ///< the answers of the other reachable replicas
+  milliseconds asking_for{};       ///< since the last reachable replica was first asked
+  /// The candidate was sure in this process, so its log has lost nothing. But the record may come
+  /// from a backup, in which a replica that left the set is a member again.
   bool is_whole = false;
   std::size_t keepers = 1; ///< nodes that are to have a replica or have a member, this one included
 };
 
-/// Whether it must know where the other members' logs end: it is a member that would claim and is
-/// not sure of its own, or another copy in the place of the recorded leader's.
+/// Whether the candidate must learn where the other members' logs end. That holds for a member that
+/// would claim but is not sure. It also holds for a copy that has replaced the recorded leader's
+/// copy.
 [[nodiscard]] bool must_ask(const candidate& c);
 
-/// Whether it would claim, but for one thing: more than one disk is promised (`min_in_sync` from 2
-/// on), and no member with a sound log has said where that ends, while one of them still might. Its
-/// own word is then that of one disk. Only that member can help, or a person who gives it up. Who
-/// is whole may take the word of replicas that are no members: see `claim_delay`.
+/// Whether the candidate would claim, but lacks another member's word. That is so if `min_in_sync`
+/// is 2 or more, no sound member has told its log's end, and one still might. The candidate's own
+/// word is then that of one disk, where more were promised. Only that member can help, or a person
+/// who gives it up. A whole candidate may take the word of non-members: see `claim_delay`.
 [[nodiscard]] bool lacks_a_word(const candidate& c);
 
-/// Who is to be asked to claim in its place: the member with the most, by its last entry's epoch,
-/// then index. None: nobody has more, as far as they have answered; or they see by themselves that
-/// the leader is gone. Only of a recorded leader's own process the others may think that it leads.
+/// The member to ask to claim instead: the one with the longest log, by last epoch, then index.
+/// None: no answer shows a longer log, or the members see for themselves that the leader is gone.
+/// Members can wrongly think that the leader leads only if it was on the candidate's node.
 [[nodiscard]] std::optional<replica_name> whom_to_ask(const candidate& c);
 
-/// After how long it claims; none: it does not stand.
+/// How long the candidate waits before it claims; none: it does not stand.
+/// - Only a member of the in-sync set stands, by name: another copy on a member's node does not.
+/// - A member that was asked claims at once. So does the recorded leader itself, after its node
+///   restarted or its leader ended.
+/// - A member that still hears the leader does not stand.
+/// - If the leader is gone, a member waits 50 ms x its place among the members that are neither
+///   gone nor the leader.
+/// - If the leader is silent, members stand after the session's time-out, in the same order. They
+///   must reach `min_in_sync` replicas.
+/// - Before the first epoch all copies are equally empty. Each waits one session time-out x its
+///   place among the wanted nodes that live.
 ///
-/// Only a member of the in-sync set stands, by name: another copy on a member's node does not. Who
-/// was asked claims at once, and who is itself the recorded leader (its node was started again, or
-/// its leader ended). Who still hears the leader does not stand. If the leader is gone each waits
-/// 50 ms x its place among the members that are neither gone nor the leader. If the leader is
-/// silent, a member stands after the session's time-out, in the same order, and only if it reaches
-/// `min_in_sync` replicas. Before the first epoch all copies are equally empty: each waits one
-/// session time-out x its place among the wanted nodes that live.
+/// A candidate that must ask does not stand while a member's answer shows a longer log. Nor does it
+/// stand while it could not commit anything: a member with a longer log may be about to start. It
+/// waits at most one session time-out for missing answers, unless it `lacks_a_word`.
 ///
-/// Who must ask does not stand while a member that has answered has more than it, nor while it
-/// could not commit anything: who has more may be about to start. For members that have not
-/// answered it waits one session time-out at the most, but for one if it lacks a word.
-///
-/// Who is whole waits for nobody once fewer than `min_in_sync` replicas have not answered, members
-/// or not, and none that has answered has more: what was confirmed without it would lie on so many
-/// disks. So a leader may be followed whose machine took this node's way to the coordinator along.
+/// A whole candidate stops waiting once fewer than `min_in_sync` replicas, members or not, have yet
+/// to answer, and no answer shows a longer log. Anything confirmed without the candidate would lie
+/// on `min_in_sync` disks. So it can succeed a leader whose machine took this node's way to the
+/// coordinator down with it.
 [[nodiscard]] std::optional<milliseconds> claim_delay(const candidate& c);
 
-/// The set that the claim names: the recorded one, in order, without the old leader where at least
-/// `min_in_sync` members are left; otherwise it stays, and commits wait for it or for another in
-/// its place. Before the first epoch: the claimant alone. A claimant that is its own old leader
-/// changes nothing.
+/// The set that the claim names: the recorded set, in order, without the old leader if at least
+/// `min_in_sync` members are left. Otherwise the old leader stays, and commits wait for it or for a
+/// replacement. Before the first epoch: the claimant alone. A claimant that is the old leader
+/// itself changes nothing.
 [[nodiscard]] std::vector<replica_name> claimed_set(const candidate& c);
 
 } // namespace waybill

@@ -1,4 +1,4 @@
-// How rules look up entries that lie on the disk alone: whoever asks them reads for them.
+// How rules look up entries that lie only on disk: the caller reads for them.
 #pragma once
 
 #include "storage/model/entry.hpp"

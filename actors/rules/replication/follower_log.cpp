@@ -1,4 +1,4 @@
-// What comes is compared with the log, and what is committed leaves it, an entry after the other.
+// Compares a leader's messages with the log, and hands out committed entries one by one.
 #include "actors/rules/replication/follower_log.hpp"
 
 #include <algorithm>
@@ -15,12 +15,12 @@ void follower_log::begin(epoch promised, const log_position& end, const log_posi
   committed_ = std::max(committed_, applied.index);
 }
 
-// ---- A message ---------------------------------------------------------------------------------
+// ---- A message ----------------------------------------------------------------------------------
 
 follower_log::verdict follower_log::judge(const message& what, const entry_reader& read) const {
   const verdict no_match{.answer = replica_answer::kind::earlier, .at = end_};
   if (!what.entries.empty() && what.entries.front().previous != what.previous.hash)
-    return no_match; // it was damaged on its way, and is sent again
+    return no_match; // the message was damaged on its way, and is sent again
   std::vector<log_position> positions;
   positions.reserve(what.entries.size());
   for (const auto& e : what.entries)
@@ -59,7 +59,7 @@ std::vector<entry> follower_log::take(const accept_entries& how, std::vector<ent
   return came;
 }
 
-// ---- What is there -----------------------------------------------------------------------------
+// ---- Looking up entries -------------------------------------------------------------------------
 
 bool follower_log::has(const log_position& what, const entry_reader& read) const {
   return what.index <= applied_.index || position_at(what.index, read) == what;
@@ -76,12 +76,12 @@ std::optional<log_position> follower_log::position_at(log_index index,
   return position_by(read, index);
 }
 
-// ---- What is committed -------------------------------------------------------------------------
+// ---- Committed entries --------------------------------------------------------------------------
 
 std::optional<entry> follower_log::next_to_apply() {
   const log_index next{applied_.index.value + 1};
   while (!recent_.empty() && recent_.front().index < next)
-    recent_.pop_front(); // it was read as well
+    recent_.pop_front(); // it was applied from the disk already
   if (recent_.empty() || recent_.front().index > next)
     return std::nullopt;
   auto first = std::move(recent_.front());

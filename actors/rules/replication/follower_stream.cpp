@@ -1,4 +1,4 @@
-// What is under way to one follower: messages in the order they went out, until they are answered.
+// Tracks the messages to one follower, in the order of sending, until they are answered.
 #include "actors/rules/replication/follower_stream.hpp"
 
 #include "storage/model/assert.hpp"
@@ -40,7 +40,7 @@ void follower_stream::sent(const log_position& last, log_index committed, std::u
 bool follower_stream::answered(const log_position& at, milliseconds now) {
   const auto found = std::ranges::find(under_way_, at, &message::last);
   if (found == under_way_.end())
-    return false; // of an earlier beginning, or answered already
+    return false; // sent before the last `begin`, or answered already
   const auto behind = std::next(found);
   for (auto each = under_way_.begin(); each != behind; ++each)
     bytes_ -= each->bytes;

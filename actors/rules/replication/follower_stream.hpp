@@ -1,5 +1,6 @@
-// What a leader sends to one follower, and when: from where the two logs match on, pipelined, with
-// a bound on what is under way. Pure. Source: docs/design.md, section 4 (rule 3, "Follower").
+// Decides which entries a leader sends to one follower, and when. Sending starts where the two logs
+// match, is pipelined, and bounds the messages under way. Pure. Source: docs/replication.md (rule
+// 3).
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -17,38 +18,39 @@ class follower_stream {
 public:
   struct options {
     std::uint64_t bytes_max = 16u << 20; ///< under way; one message goes whatever its size
-    std::size_t messages_max = 4; ///< likewise; what comes meanwhile gathers for the next one
+    std::size_t messages_max = 4;        ///< under way; further entries gather for the next message
   };
   explicit follower_stream(options o) : options_{o} {}
 
-  /// Both logs have this entry: what follows it is sent next. Forgets what was under way.
+  /// Both logs have this entry, so sending goes on after it. Forgets the messages under way.
   void begin(const log_position& matched, milliseconds now);
-  /// It must be found out anew where the logs match: nothing is sent until `begin`.
+  /// The place where the logs match must be found anew: nothing is sent until `begin`.
   void lose();
   [[nodiscard]] bool is_begun() const noexcept { return next_after_.has_value(); }
 
-  /// Behind which entry the next message begins; none: nothing to send, or no room for more.
+  /// The entry after which the next message begins; none: nothing to send, or no room for more.
   /// @param last the end of the leader's log
   [[nodiscard]] std::optional<log_position> next(const log_position& last) const;
-  /// A message went out: entries behind the one before it up to `last`, of `bytes`; and the commit
-  /// index. `last` as before: an empty message, which tells that alone, and is answered as well.
+  /// A message went out with the commit index and `bytes` of entries, from the previous message up
+  /// to `last`. An unchanged `last` means an empty message, which carries only the commit index and
+  /// is answered too.
   void sent(const log_position& last, log_index committed, std::uint64_t bytes, milliseconds now);
-  /// The follower has stored a message that ends with `at`. @returns whether such a message is
-  /// under way: then `at` is an entry of the leader's log, and all messages before it are answered
-  /// too
+  /// The follower has stored a message that ends with `at`.
+  /// @returns whether such a message is under way. Then `at` is an entry of the leader's log, and
+  ///   all earlier messages are answered too.
   [[nodiscard]] bool answered(const log_position& at, milliseconds now);
 
   /// Everything up to `last` was sent, and answered.
   [[nodiscard]] bool is_even_with(const log_position& last) const {
     return under_way_.empty() && next_after_ == last;
   }
-  /// It has everything up to `last`, and no message has told it that so much is committed: one
-  /// without entries has to.
+  /// The follower has everything up to `last`, but has not been sent this commit index. An empty
+  /// message must carry it.
   [[nodiscard]] bool must_hear(const log_position& last, log_index committed) const {
     return is_even_with(last) && told_ < committed;
   }
-  /// How long the oldest message under way has waited for its answer, or for a sign that the
-  /// follower goes on (an answer to an earlier one); zero: none is.
+  /// How long the oldest message under way has waited, counted from its sending or from the last
+  /// answer to an earlier message. Zero: no message is under way.
   [[nodiscard]] milliseconds waiting(milliseconds now) const;
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
 

@@ -1,4 +1,4 @@
-// Changes of the in-sync set: who joins, who goes, and when a proposal is settled.
+// Changes of the in-sync set: which replicas join or leave, and when a proposal is settled.
 #include "actors/rules/replication/in_sync_set.hpp"
 
 #include "storage/model/assert.hpp"
@@ -15,7 +15,7 @@ bool is_sound(const replica_state& who) {
   return who.is_wanted && !who.is_gone && !who.is_late && !who.is_leaving;
 }
 
-/// Why a member should go; in this order they do.
+/// Why a member should go. Members are removed in this order.
 enum class reason : std::uint8_t {
   replaced, ///< another copy of its node joins
   gone,
@@ -23,8 +23,8 @@ enum class reason : std::uint8_t {
   none
 };
 
-/// A node has one copy of a partition at a time: where another one is known, and of the member
-/// nothing, the member is gone.
+/// A node has one copy of a partition at a time. So an unknown member is gone if another copy on
+/// its node is known.
 reason why_go(const set_question& q, const replica_name& member,
               const std::set<std::uint64_t>& joining) {
   if (member == q.self)
@@ -45,8 +45,8 @@ bool is_slow(const set_question& q, const replica_name& member) {
   return known != q.others.end() && known->is_slow;
 }
 
-/// Whether it may join at all, wherever its log stands. Not beside a sound copy of the same node:
-/// two copies on one disk would count as two.
+/// Whether the replica may join at all, wherever its log stands. It may not join beside a sound
+/// copy on the same node: one disk would count as two.
 bool may_join(const set_question& q, const replica_state& who) {
   if (!is_sound(who) || who.name.node == q.self.node || contains(q.recorded, who.name))
     return false;
@@ -66,7 +66,7 @@ std::optional<std::vector<replica_name>> next_in_sync(const set_question& q) {
     if (has_all && may_join(q, each) && joining.insert(each.name.node).second)
       added.push_back(each.name);
   }
-  // Whoever joins makes room for one that goes, also where the set is too small already.
+  // Each joining replica makes room for one that goes, even if the set is too small already.
   const auto least = std::min(q.min_in_sync, q.recorded.size());
   auto may_go = q.recorded.size() + added.size() - least;
   auto proposed = q.recorded;
@@ -87,9 +87,9 @@ std::optional<std::vector<replica_name>> next_in_sync(const set_question& q) {
   };
   remove(going[reason::replaced]);
   remove(going[reason::gone]);
-  // Of those that live all go or none, and who soon may be late counts as one of them: one that
-  // stays holds up every commit as before, and a leader that is cut off would take from the others
-  // whom they need for a claim.
+  // Live members are removed all together or not at all, and a member that may soon be late counts
+  // too. One that stayed would hold up every commit as before. And a leader that is cut off would
+  // remove members that the rest need for a claim.
   if (going[reason::other].size() + slow <= may_go)
     remove(going[reason::other]);
   proposed.insert(proposed.end(), added.begin(), added.end());
@@ -110,7 +110,7 @@ bool has_heir(const std::vector<replica_name>& recorded, const replica_name& sel
   });
 }
 
-// ---- recorded_set ------------------------------------------------------------------------------
+// ---- recorded_set -------------------------------------------------------------------------------
 
 recorded_set::recorded_set(epoch leading, record known)
     : leading_{leading}, known_{std::move(known)} {

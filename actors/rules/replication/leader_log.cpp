@@ -1,3 +1,4 @@
+// Builds a leader's entries, and looks them up until they are committed.
 #include "actors/rules/replication/leader_log.hpp"
 
 #include <algorithm>

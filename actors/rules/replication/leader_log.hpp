@@ -1,5 +1,5 @@
 // The end of a leader's log: builds entries, chains them, and keeps those that are not committed
-// yet. Pure. Source: docs/design.md, section 4.
+// yet. Pure. Source: docs/replication.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery.hpp"
@@ -14,22 +14,24 @@ namespace waybill {
 
 class leader_log {
 public:
-  /// Where the log on disk ends when the epoch begins.
+  /// @param found where the log on disk ends when the epoch begins
   leader_log(partition_id partition, epoch leading, const recovered_partition& found);
 
-  /// Builds the next entry and keeps it until `take` hands it out. Stamps never fall.
-  /// `messages`: how many the body carries; they get the next offsets.
+  /// Builds the next entry and keeps it until `take` hands it out. Stamps never fall. `messages`:
+  /// how many the body carries; they get the next offsets.
   const entry& append(entry_kind kind, std::uint32_t messages, shared_bytes body, wall_time now);
   /// The oldest entry kept, if it lies at or below `committed`; it is kept no longer.
   [[nodiscard]] std::optional<entry> take(log_index committed);
 
-  /// What is kept of the log from this index on, the oldest first.
+  /// The kept entries from `first` on, the oldest first.
   using part = std::ranges::subrange<std::deque<entry>::const_iterator>;
   [[nodiscard]] part kept_from(log_index first) const;
-  /// Likewise, but about `bytes_max` at the most, at least one; nothing if `first` is not kept.
+  /// As `kept_from`, but at most about `bytes_max`, and at least one entry. Empty if `first` is not
+  /// kept.
   [[nodiscard]] part piece_from(log_index first, std::uint64_t bytes_max) const;
-  /// Index 0: the empty log's. None: the log ends before it, it was dropped, or it cannot be read.
-  /// @param applied the newest entry that is
+  /// Index 0: the empty log's position. None: the log ends before the index, or the entry is
+  /// dropped or unreadable.
+  /// @param applied the newest applied entry
   [[nodiscard]] std::optional<log_position>
   position_at(log_index index, const log_position& applied, const entry_reader& read) const;
 

@@ -1,4 +1,4 @@
-// See log_ends.hpp.
+// Keeps the questions to each reachable node, and the answers about its log's end.
 #include "actors/rules/replication/log_ends.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
-// Where the logs of the other members end: whom a replica asks before it claims, when again, and
-// what it has heard. What follows from the answers is decided by actors/rules/replication/election.
-// Pure. Source: docs/design.md, section 4 ("Who asks before it claims").
+// Asks where the other members' logs end before a replica claims. Tracks which nodes to ask, when
+// to ask again, and their answers. actors/rules/replication/election judges the answers. Pure.
+// Source: docs/replication.md.
 #pragma once
 
 #include "actors/rules/replication/election.hpp"
@@ -20,24 +20,25 @@ public:
 
   struct round {
     std::vector<std::uint64_t> whom{};
-    bool has_first = false; ///< one of them can be asked for the first time: it has its time too
+    /// A node is asked for the first time, and gets its full time to answer.
+    bool has_first = false;
   };
-  /// Whom to ask now.
-  /// @param reachable nodes of the other members, or replicas; what was heard of any other counts
-  /// no more
+  /// The nodes to ask now.
+  /// @param reachable nodes of the other members, or replicas; the answers of any other node are
+  ///   dropped
   [[nodiscard]] round ask(milliseconds now, const std::vector<std::uint64_t>& reachable);
   /// @param asked_in the epoch of the question: an answer to an earlier one may be outdated
   void hear(epoch asked_in, std::uint64_t node, const replica_end& what);
 
-  /// What the candidate knows by it.
+  /// Fills the answers, and the time spent asking, into the candidate.
   void tell(candidate& c, milliseconds now) const;
   [[nodiscard]] epoch current() const { return current_; }
 
 private:
   epoch current_;
-  milliseconds since_; ///< when the last one of them was first asked
+  milliseconds since_; ///< when the latest node was first asked
   milliseconds again_;
-  std::map<std::uint64_t, milliseconds> asked_{}; ///< when last
+  std::map<std::uint64_t, milliseconds> asked_{}; ///< when each node was last asked
   std::map<std::uint64_t, replica_end> heard_{};
 };
 

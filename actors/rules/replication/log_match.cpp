@@ -1,4 +1,4 @@
-// Where two logs match: looked for at two places only, which suffice unless something was lost.
+// Looks for a match of two logs at two places only, which suffice unless something was lost.
 #include "actors/rules/replication/log_match.hpp"
 
 #include <algorithm>
@@ -14,7 +14,7 @@ log_match match_logs(const replica_log& theirs, const leaders_log& ours) {
   const auto is_in_a_range = [&](auto condition) {
     return dropped && std::ranges::any_of(dropped->ranges, condition);
   };
-  // Of what was dropped the last entry is as good as there: the log goes on behind it.
+  // The last entry of a dropped range counts as present: the log goes on after it.
   const auto ends_a_range = [&](const log_position& what) {
     return is_in_a_range([&](const dropped_range& each) {
       return each.entries.last == what.index && each.after == what.hash;

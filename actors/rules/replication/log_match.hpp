@@ -1,6 +1,6 @@
-// What a leader concludes from what a replica says of its log: which entry both have, so that it
-// sends what lies behind; or why there is none, and what follows from that. Pure. Source:
-// docs/design.md, section 4 ("Follower", "A replica too far behind").
+// Finds an entry that a leader's log and a replica's log share, so that the leader can send the
+// later entries. Otherwise says why there is none, and what follows. Pure.
+// Source: docs/replication.md.
 #pragma once
 
 #include "storage/model/entry.hpp"
@@ -15,40 +15,42 @@
 
 namespace waybill {
 
-/// What a replica says of its log, and what it is to its leader.
+/// A replica's report of its log, and whether it is a member.
 struct replica_log {
   log_position last;      ///< where it ends
-  log_position committed; ///< the newest entry that it knows to be committed; it has that as well
+  log_position committed; ///< the newest entry that it has and knows to be committed
   bool is_member = false; ///< of the recorded in-sync set
 };
 
-/// A leader's own log, as far as it must be looked into.
+/// The leader's own log, as far as matching needs it.
 struct leaders_log {
   log_position last;
-  epoch forced; ///< the newest one whose leader a person made: what is older may be given up
-  /// Index 0: the empty log's. None: the log ends before it, it was dropped, or it cannot be read.
+  epoch forced; ///< the newest epoch with a forced leader: older entries may be given up
+  /// Index 0: the empty log's position. None: the log ends before the index, or the entry is
+  /// dropped or unreadable.
   std::function<std::optional<log_position>(log_index)> position_at;
-  /// As `store::dropped`. Called last: so what is dropped meanwhile is not taken for missing.
+  /// As `store::dropped`. Called last, so that entries dropped meanwhile are not taken for missing.
   std::function<result<dropped_books>()> dropped;
 };
 
 /// Why a replica's log cannot go on from an entry that the leader has as well.
 enum class log_mismatch : std::uint8_t {
-  was_dropped,  ///< the leader has dropped what the replica lacks: it gets a checkpoint
-  was_given_up, ///< it holds on to what a leader by force did without: it is to begin anew
-  leader_lacks, ///< the leader has lost what a member knows as committed: it steps down, damaged
-  is_unknown    ///< nobody can tell who is right, or the entry cannot be read: people are told
+  was_dropped,  ///< the leader has dropped entries that the replica lacks: send a checkpoint
+  was_given_up, ///< the replica has entries that a forced leader gave up: it must begin anew
+  leader_lacks, ///< the leader lacks a member's committed entry: it steps down, damaged
+  is_unknown    ///< either log may be right, or the entry is unreadable: people are told
 };
 
 /// The newest entry that both logs are known to have; or why there is none.
 using log_match = std::variant<log_position, log_mismatch>;
 
-/// The end of the replica's log, if the leader has that entry; else the last one that it knows to
-/// be committed, for that is in the log of every leader that has lost nothing.
+/// The end of the replica's log, if the leader has that entry. Otherwise the replica's last known
+/// committed entry, which every leader has unless it has lost something.
 [[nodiscard]] log_match match_logs(const replica_log& theirs, const leaders_log& ours);
 
-/// Of entries that were read from the one behind `after` on, those that go to a replica that has
-/// `after`: up to the first gap. None: what it lacks was dropped, and it gets a checkpoint.
+/// The part of `read` to send to a replica that has `after`: up to the first gap. `read` begins at
+/// the entry following `after`. Empty: the entries that the replica lacks were dropped, so it gets
+/// a checkpoint.
 [[nodiscard]] std::span<const entry> entries_behind(const log_position& after,
                                                     std::span<const entry> read);
 

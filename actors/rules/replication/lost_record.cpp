@@ -1,4 +1,4 @@
-// See lost_record.hpp.
+// Recognises a lost record, and decides whether a rival may have confirmed anything.
 #include "actors/rules/replication/lost_record.hpp"
 
 #include <algorithm>
@@ -15,7 +15,7 @@ record_finding judge_record(const recorded_set::record& known, epoch leading,
   return record_finding::stands;
 }
 
-/// Of a member another copy may follow: what the one before it had promised is not known.
+/// Another copy may follow in a member's place, but the old copy's promises are unknown.
 bool may_write_back(const std::vector<replica_name>& members,
                     const std::vector<std::uint64_t>& replicas,
                     const std::vector<replica_name>& follow, std::size_t min_in_sync) {

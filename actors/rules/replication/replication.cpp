@@ -1,5 +1,5 @@
-// The rules of replication: what all counted members have on disk is committed, and a follower's
-// log becomes the leader's without ever losing what is committed.
+// The rules of replication. An entry is committed once all counted members have it on disk. A
+// follower's log becomes the leader's without ever losing a committed entry.
 #include "actors/rules/replication/replication.hpp"
 
 #include "storage/model/assert.hpp"
@@ -12,7 +12,7 @@ bool contains(std::span<const replica_name> set, const replica_name& who) {
   return std::ranges::find(set, who) != set.end();
 }
 
-// ---- commit_rule -------------------------------------------------------------------------------
+// ---- commit_rule --------------------------------------------------------------------------------
 
 commit_rule::commit_rule(options o)
     : options_{std::move(o)}, counted_{options_.in_sync.begin(), options_.in_sync.end()},
@@ -50,7 +50,7 @@ bool commit_rule::stored(log_index up_to) {
 
 bool commit_rule::stored(const replica_name& who, epoch in, const log_position& at) {
   if (who == options_.self)
-    return false; // the leader's own disk speaks through its syncs alone
+    return false; // only the leader's own syncs count for its disk
   if (in != options_.leading || at.index <= on_disk(who))
     return false;
   if (at.index > committed_) {
@@ -81,8 +81,7 @@ bool commit_rule::settled(std::vector<replica_name> in_sync) {
   std::set<replica_name> counted{in_sync.begin(), in_sync.end()};
   WAYBILL_ASSERT(counted.size() == in_sync.size());
   WAYBILL_ASSERT(counted.contains(options_.self));
-  // Whoever joins has been waited for since before its proposal: else it may lack what was
-  // committed.
+  // A joining replica was counted before its proposal; otherwise it might lack committed entries.
   WAYBILL_ASSERT(std::ranges::includes(counted_, counted));
   counted_ = std::move(counted);
   options_.in_sync = std::move(in_sync);
@@ -95,9 +94,9 @@ bool commit_rule::advance() {
   auto everywhere = last();
   for (const auto& each : counted_)
     everywhere = std::min(everywhere, on_disk(each));
-  // An entry of an earlier epoch may still be replaced although it is everywhere; one of this epoch
-  // may not. So the epoch's first entry takes all before it along. Who counts before it is added
-  // may lack committed entries: then the commit index waits.
+  // An entry of an earlier epoch may still be replaced although every replica has it; an entry of
+  // this epoch may not. So the epoch's first entry commits all earlier ones. A replica that counts
+  // before it is added may lack committed entries: then the commit index waits.
   if (everywhere < options_.start || everywhere <= committed_)
     return false;
   committed_ = everywhere;
@@ -105,11 +104,11 @@ bool commit_rule::advance() {
   return true;
 }
 
-// ---- match_entries -----------------------------------------------------------------------------
+// ---- match_entries ------------------------------------------------------------------------------
 
 namespace {
 
-/// The message is one piece of one log. Its sender has checked it, and so has whoever decoded it.
+/// The message is one piece of one log. Its sender and its decoder have both checked that.
 bool is_one_piece(epoch sender, const log_position& previous,
                   std::span<const log_position> entries) {
   const log_position* before = &previous;
@@ -141,8 +140,7 @@ follower_verdict match_entries(epoch promised, epoch sender, const log_position&
 
   accept_entries accepted{
       .drop_after = std::nullopt, .skip = 0, .last = entries.empty() ? previous : entries.back()};
-  // What is committed is in the log of every leader: where it can no longer be looked up it is the
-  // same.
+  // Every leader's log has the committed entries, so one that cannot be looked up counts as equal.
   const auto is_there = [&](const log_position& each) {
     const auto own = mine(each.index);
     return own ? *own == each : each.index <= own_committed;
@@ -150,7 +148,7 @@ follower_verdict match_entries(epoch promised, epoch sender, const log_position&
   while (accepted.skip < entries.size() && is_there(entries[accepted.skip]))
     ++accepted.skip;
   if (accepted.skip == entries.size())
-    return accepted; // all of it is there; what lies behind it may be right as well
+    return accepted; // the whole message is there; later entries may be right too
   const auto first_new = entries[accepted.skip].index;
   if (first_new <= own_end.index) {
     WAYBILL_ASSERT(first_new > own_committed); // a committed entry is never dropped

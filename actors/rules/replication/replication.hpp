@@ -1,5 +1,5 @@
-// What a leader may commit, and what a follower may append and drop: the rules of replication.
-// Pure. Source: docs/design.md, section 4. A single node is the case of one member.
+// The rules of replication: what a leader may commit, and what a follower may append and drop. A
+// single node is the case of one member. Pure. Source: docs/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -23,11 +23,12 @@ struct replica_name {
 };
 [[nodiscard]] bool contains(std::span<const replica_name> set, const replica_name& who);
 
-/// The leader's commit rule within one epoch (rule 4 of section 4). What counts is the recorded
-/// in-sync set, and whoever is about to be added to it or was proposed to be removed, until that is
-/// settled. Invariants: `committed()` never goes back; it never passes what every counted replica
-/// has on disk; nothing commits while the recorded set is smaller than `min_in_sync`; an entry of
-/// an earlier epoch commits only with one of this epoch behind it.
+/// The leader's commit rule within one epoch (rule 4 of docs/replication.md). The recorded in-sync
+/// set counts. So do replicas about to be added or proposed for removal, until the proposal is
+/// settled. Invariants:
+/// - `committed()` never goes back, and never passes what every counted replica has on disk.
+/// - Nothing commits while the recorded set is smaller than `min_in_sync`.
+/// - An entry of an earlier epoch commits only with a later entry of this epoch.
 class commit_rule {
 public:
   struct options {
@@ -43,28 +44,29 @@ public:
   void appended(const log_position& at);
   /// The leader's own sync covers its log up to here. @returns whether the commit index moved
   [[nodiscard]] bool stored(log_index up_to);
-  /// A replica answered in epoch `in`: up to `at` on its disk. Other epochs, overtaken answers, and
-  /// a hash that the leader does not have at that index change nothing. Also of who does not count
-  /// yet, what it has is remembered. @pre at or below the commit index, where no hashes are kept,
-  /// `at` is the leader's (`follower_stream` knows what it has sent)
+  /// A replica answered in epoch `in` that its disk has the log up to `at`. Other epochs, overtaken
+  /// answers, and a hash that the leader does not have at that index change nothing. The answer of
+  /// a replica that does not count yet is remembered too.
+  /// @pre at or below the commit index, where no hashes are kept, `at` is the leader's entry
+  ///   (`follower_stream` knows what it has sent)
   [[nodiscard]] bool stored(const replica_name& who, epoch in, const log_position& at);
 
-  /// Its process was started again, and its log ends here: what it had answered beyond that is gone
-  /// from its disk, and is to be stored and answered anew. What is committed stays so.
+  /// The replica's process restarted, and its log ends at `behind`. Later entries are gone from its
+  /// disk, and must be stored and answered anew. Committed entries stay committed.
   void lost(const replica_name& who, log_index behind);
 
-  /// Counts from now on, whatever the record says: before its addition is proposed, so that the
-  /// commit index waits for it.
+  /// Counts the replica from now on, whatever the record says. Call it before proposing the
+  /// addition, so that the commit index waits for the replica.
   void count(const replica_name& who);
-  /// It was not proposed after all. A member of the recorded set counts on.
+  /// The replica's addition was not proposed after all. A member of the recorded set still counts.
   /// @returns whether the commit index moved
   [[nodiscard]] bool uncount(const replica_name& who);
-  /// Every proposal is settled, and this is the recorded set: it alone counts. Contains `self`.
+  /// Every proposal is settled, and only this recorded set counts. It contains `self`.
   /// @returns whether the commit index moved
   [[nodiscard]] bool settled(std::vector<replica_name> in_sync);
 
   [[nodiscard]] bool counts(const replica_name& who) const;
-  /// The highest index that it has answered in this epoch; 0: none.
+  /// The highest index that the replica has answered in this epoch; 0: none.
   [[nodiscard]] log_index on_disk(const replica_name& who) const;
   [[nodiscard]] log_index committed() const noexcept { return committed_; }
   [[nodiscard]] log_index start() const noexcept { return options_.start; }
@@ -74,7 +76,7 @@ public:
 
 private:
   [[nodiscard]] bool advance();
-  [[nodiscard]] log_index last() const; ///< of the leader's log, as far as it was told
+  [[nodiscard]] log_index last() const; ///< of the leader's log, as far as `appended` was told
   options options_;
   std::uint64_t appended_ = 0; ///< entries of this epoch
   std::map<replica_name, log_index> on_disk_;
@@ -86,14 +88,14 @@ private:
 /// What a follower says to a `replicate` message.
 struct replica_answer {
   enum class kind : std::uint8_t {
-    stored,  ///< all of the message is on its disk: `at` is the message's last entry
-    earlier, ///< its log does not match `previous`: `at` is its end, `committed` what it knows to
-             ///< be
-    refused  ///< it has promised a higher epoch: `promised`
+    stored, ///< all of the message is on its disk: `at` is the message's last entry
+    /// `previous` does not match: `at` is its log's end, `committed` its last known commit.
+    earlier,
+    refused ///< it has promised a higher epoch: `promised`
   };
   kind what = kind::stored;
   replica_name who;
-  epoch leading; ///< of the message, as the next
+  epoch leading; ///< copied from the message, like `stream`
   std::uint64_t stream = 0;
   log_position at;
   log_position committed;
@@ -106,7 +108,7 @@ struct refuse_epoch {
 }; ///< the sender leads no more
 struct ask_earlier {
   log_position end;
-}; ///< `previous` does not match: this is where my log ends
+}; ///< `previous` does not match: the follower's log ends here
 struct accept_entries {
   std::optional<log_index> drop_after; ///< truncate to here first; never below what is committed
   std::size_t skip = 0;                ///< leading entries that are already there, equal
@@ -114,12 +116,13 @@ struct accept_entries {
 };
 using follower_verdict = std::variant<refuse_epoch, ask_earlier, accept_entries>;
 
-/// Log matching (section 4, "Follower"): compares entry by entry, drops only from the first
-/// difference. `at(index)`: the position of the follower's entry at an index; none beyond its end,
-/// and perhaps of what is committed; index 0 is the empty log's position. @pre the epoch was
-/// promised on disk before entries are appended; `entries` are consecutive from `previous` on, of
-/// epochs that do not fall nor pass `sender`: whoever decodes a message checks that, and the chain,
-/// first
+/// Log matching (docs/replication.md): compares entry by entry, and drops only from the first
+/// difference.
+/// @param at the position of the follower's entry at an index; none beyond the log's end, and
+///   perhaps for committed entries; index 0 is the empty log's position
+/// @pre the epoch was promised on disk before entries are appended. `entries` are consecutive from
+///   `previous` on, and their epochs neither fall nor pass `sender`. The decoder of the message
+///   checks that, and the chain, first.
 [[nodiscard]] follower_verdict
 match_entries(epoch promised, epoch sender, const log_position& previous,
               std::span<const log_position> entries, const log_position& own_end,

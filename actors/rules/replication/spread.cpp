@@ -1,3 +1,4 @@
+// Chooses nodes for replicas by rack and load, and evens them out one move at a time.
 #include "actors/rules/replication/spread.hpp"
 
 #include "storage/model/assert.hpp"
@@ -43,7 +44,7 @@ std::size_t crowd(const node_map& load, const replica_nodes& at, const roomy_nod
   }));
 }
 
-/// Who should get a further replica of this partition; null: all have one.
+/// The node that should get a further replica of this partition; null: every node has one.
 roomy_node* newcomer(node_map& load, const replica_nodes& at) {
   const auto weight = [&](const roomy_node& n) {
     return std::tuple{crowd(load, at, n, {}), n.replicas, n.leaders};
@@ -67,7 +68,7 @@ void replace(node_map& load, replica_nodes& at, const std::string& from, const s
   std::ranges::replace(at, from, to);
 }
 
-/// Which replica of too many goes.
+/// The surplus replica that goes first.
 replica_nodes::iterator leaver(const node_map& load, replica_nodes& at) {
   const auto weight = [&](const std::string& name) {
     const auto node = load.find(name);
@@ -77,12 +78,12 @@ replica_nodes::iterator leaver(const node_map& load, replica_nodes& at) {
   };
   auto other = at.begin() + 1;
   for (auto each = other; each != at.end(); ++each)
-    if (weight(*each) >= weight(*other)) // of equals the last: it may have come last
+    if (weight(*each) >= weight(*other)) // among equals the last: it may be the newest
       other = each;
   return !load.contains(at.front()) && load.contains(*other) ? at.begin() : other;
 }
 
-/// One replica goes from a rack that has another of its partition to one that has none.
+/// Moves one replica out of a rack that has another of its partition, into a rack that has none.
 bool part_racks(node_map& load, replica_nodes& at) {
   for (const auto& from : at) {
     const auto node = load.find(from);
@@ -97,8 +98,8 @@ bool part_racks(node_map& load, replica_nodes& at) {
   return false;
 }
 
-/// One replica goes to a node that has at least two fewer, into no fuller rack; rather one that
-/// does not lead.
+/// Moves one replica to a node that has at least two fewer, never into a fuller rack. Prefers a
+/// replica that does not lead.
 bool even_replicas(node_map& load, std::vector<replica_nodes>& placed) {
   for (const auto& [from, heavy] : load)
     for (const auto& [to, light] : load) {
@@ -119,8 +120,8 @@ bool even_replicas(node_map& load, std::vector<replica_nodes>& placed) {
   return false;
 }
 
-/// One preferred leadership goes from this node to one that has at least two fewer, over others if
-/// need be: each of them gets one and gives one.
+/// Moves one preferred leadership from this node to a node that has at least two fewer. The move
+/// may go through other nodes, each of which gets one and gives one.
 bool even_leaders(node_map& load, std::vector<replica_nodes>& placed, const std::string& from) {
   struct step {
     replica_nodes* partition;
@@ -156,7 +157,7 @@ std::vector<replica_nodes> spread_replicas(std::vector<roomy_node> nodes, std::u
   WAYBILL_ASSERT(replicas >= 1 && replicas <= nodes.size());
   std::vector<replica_nodes> result(partitions);
   for (auto& chosen : result) {
-    std::set<std::string> racks; ///< a node without one shares none
+    std::set<std::string> racks; ///< a node without a rack shares none
     const auto take = [&](auto&& weight) {
       const auto best = std::ranges::min_element(nodes, {}, [&](const roomy_node& each) {
         return std::tuple{contains(chosen, each.name), racks.contains(each.rack), weight(each),
@@ -172,7 +173,7 @@ std::vector<replica_nodes> spread_replicas(std::vector<roomy_node> nodes, std::u
     while (chosen.size() < replicas)
       take([](const roomy_node& n) { return std::pair{n.replicas, n.leaders}; });
   }
-  auto load = loads(std::move(nodes), result); // who leads late had replicas before
+  auto load = loads(std::move(nodes), result); // a node that leads late had replicas before
   while (even_replicas(load, result)) {
   }
   return result;
@@ -195,7 +196,8 @@ std::vector<replica_nodes> spread_without(const std::string& leaving, std::vecto
     }
     if (!led || at.empty())
       continue;
-    // It has the messages; of several, who leads least. Nodes that are not there come last.
+    // Prefers an existing replica, which has the messages, on the node that leads least. Absent
+    // nodes come last.
     const auto leaders = [&](const std::string& name) {
       const auto node = load.find(name);
       return node == load.end() ? UINT64_MAX : node->second.leaders;

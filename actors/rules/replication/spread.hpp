@@ -1,5 +1,5 @@
-// Where replicas lie, and which of them should lead: of a new topic, when a node leaves, when load
-// is to be even again. Pure. Source: docs/design.md, section 4 ("Moving").
+// Places replicas and preferred leaders: for a new topic, when a node leaves, and to even the load.
+// Pure. Source: docs/replication.md.
 #pragma once
 
 #include <cstddef>
@@ -21,42 +21,42 @@ struct roomy_node {
 /// The nodes of a partition's replicas, the preferred leader first.
 using replica_nodes = std::vector<std::string>;
 
-/// For each partition its nodes: leaders go to whoever has the fewest, replicas too, in racks that
-/// differ as long as there are any.
+/// The nodes for each partition. Leaders and replicas go to the nodes that have the fewest, in
+/// different racks while there are any.
 /// @pre `replicas` is 1 to the number of nodes
 [[nodiscard]] std::vector<replica_nodes>
 spread_replicas(std::vector<roomy_node> nodes, std::uint32_t partitions, std::size_t replicas);
 
 /// The same partitions, in their order, without a replica on `leaving`. Another node takes its
-/// place, chosen as for a new topic; where all have one already, the partition has one replica
-/// fewer, or none. What `leaving` led goes to a replica that is there. Counts in `nodes` are not
-/// read: what they have is in `placed`.
+/// place, chosen as for a new topic. If every node has a replica already, the partition gets one
+/// replica fewer, perhaps none. A leadership of `leaving` goes to an existing replica. The counts
+/// in `nodes` are ignored: they are taken from `placed`.
 [[nodiscard]] std::vector<replica_nodes> spread_without(const std::string& leaving,
                                                         std::vector<roomy_node> nodes,
                                                         std::vector<replica_nodes> placed);
 
-/// The same partitions, in their order, each with as many replicas as are `wanted` of it (0: as it
-/// is), or as there are nodes. Who comes is chosen as for a new topic. Of those that are too many
-/// the ones on nodes that are not there go first, then those that share a rack, then where most
-/// are, then the last; a preferred leader that is there stays. Counts in `nodes` are not read.
+/// The same partitions, in their order, each with its `wanted` number of replicas (0: unchanged),
+/// but at most one a node. New replicas are placed as for a new topic. Surplus replicas go in this
+/// order: on absent nodes, sharing a rack, on the fullest nodes, last in the list. A preferred
+/// leader that is present stays. The counts in `nodes` are ignored.
 [[nodiscard]] std::vector<replica_nodes> spread_to(const std::vector<std::size_t>& wanted,
                                                    std::vector<roomy_node> nodes,
                                                    std::vector<replica_nodes> placed);
 
-/// The same partitions, in their order, evenly: in racks that differ as long as there are any, and
-/// no node with two replicas, or two preferred leaderships, more than another that could have one
-/// of them. Moves little. Replicas on nodes that are not among `nodes` stay where they are.
+/// The same partitions, in their order, spread evenly, in different racks while there are any. No
+/// node has two replicas, or two preferred leaderships, more than another node that could take one.
+/// Moves little. Replicas on nodes that are not among `nodes` stay where they are.
 [[nodiscard]] std::vector<replica_nodes> spread_evenly(std::vector<roomy_node> nodes,
                                                        std::vector<replica_nodes> placed);
 
-/// Who should lead instead of `leader`: the preferred one, if it is `able`; for a leader that shall
-/// have no replica any more, the first that is. None: it goes on.
+/// The node that should lead instead of `leader`: the preferred one, if it is `able`. If `leader`
+/// is to lose its replica, the first able node. None: `leader` goes on.
 [[nodiscard]] std::optional<std::string> better_leader(const std::string& leader,
                                                        const replica_nodes& replicas,
                                                        const std::vector<std::string>& able);
 
-/// While a partition moves, whether members of its in-sync set that shall not have a replica any
-/// more may leave: all others are in the set, but for those that cannot join now (`absent`).
+/// Whether members that are to lose their replica may leave the in-sync set of a moving partition.
+/// They may once all wanted replicas are in the set, except those that cannot join now (`absent`).
 [[nodiscard]] bool may_leave(const replica_nodes& replicas, const std::vector<std::string>& in_sync,
                              const std::vector<std::string>& absent);
 

@@ -5,10 +5,10 @@
 
 namespace waybill {
 
-/// What the leader sends may come twice, or be overtaken: an older message takes nothing back.
+/// A leader's messages may come twice, or be overtaken: an older message takes nothing back.
 class stored_log {
 public:
-  /// The disk has the log of who leads in this epoch, up to `at`.
+  /// The disk has the log of this epoch's leader up to `at`.
   void covers(epoch leading, const log_position& at) noexcept {
     if (leading < leading_ || (leading == leading_ && at.index <= at_.index))
       return;

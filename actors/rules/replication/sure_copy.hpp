@@ -1,5 +1,5 @@
 // Whether a copy may claim by the coordinator's record without asking the other members first.
-// Pure. Source: docs/design.md, section 4 ("Who asks before it claims").
+// Pure. Source: docs/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -11,31 +11,33 @@ namespace waybill {
 
 /// Whether a copy has all that its leader has committed.
 /// @param stored up to here its disk has the leader's log
-/// @param committed the leader's commit index, as it was told
+/// @param committed the commit index that the leader told the copy
 [[nodiscard]] constexpr bool has_all(const log_position& stored, epoch leading,
                                      log_index committed) {
   return stored.written == leading && committed <= stored.index;
 }
 
-/// The record alone does not tell that a member has all: its disk may have lost something since,
-/// and the record may be back from a backup, in which who has left the set is a member again. Its
-/// leader knows, and is asked once in each session of this node with the coordinator: a backup is
-/// never read in the session from before it was put back. Sessions are counted from 1.
+/// The record alone does not prove that a member has all committed entries. The member's disk may
+/// have lost some since. Or the record may come from a backup, in which a replica that left the set
+/// is a member again. The leader knows, so the copy asks it once in each of this node's coordinator
+/// sessions. A session from before a restore never reads the backup. Sessions are counted from 1.
 ///
-/// If the leader is gone by then, the record's version does not help: it may be the very one under
-/// which this copy was a member, from a backup of just before it left. But `is_whole` stays, and
-/// with that the other replicas' logs tell (actors/rules/replication/election).
+/// If the leader is gone by then, the record's version does not help. A backup from just before the
+/// copy left has the very version under which it was a member. But `is_whole` stays true, and then
+/// the other replicas' logs decide (actors/rules/replication/election).
 class sure_copy {
 public:
-  /// There is a leader, a new session, or another copy in the place of the one that was sure.
-  /// @returns whether to ask it what is committed; if that is under way, `knows_nothing` says so
+  /// Call it for a leader, a new session, or a copy that has replaced the sure one.
+  /// @returns whether to ask the leader what is committed; if a question is under way,
+  ///   `knows_nothing` says whether to ask again
   [[nodiscard]] bool asks(copy_id copy, std::uint64_t session) noexcept {
     if (is_sure(copy, session))
       return false;
     is_again_ = std::exchange(asked_in_, session) == session;
     return !is_again_;
   }
-  /// The leader has read the record since it was asked, and what it told is on this copy's disk.
+  /// The leader has read the record since it was asked, and the entries that it named are on this
+  /// copy's disk.
   void has_caught_up(copy_id copy, std::uint64_t asked_in) noexcept {
     whole_ = copy;
     if (asked_in_ != asked_in)
@@ -43,19 +45,19 @@ public:
     copy_ = copy;
     sure_in_ = std::exchange(asked_in_, 0);
   }
-  /// It could not say what is committed.
-  /// @returns whether to ask at once whoever leads now
+  /// The leader could not say what is committed.
+  /// @returns whether to ask the current leader at once
   [[nodiscard]] bool knows_nothing(std::uint64_t asked_in) noexcept {
     if (asked_in_ != asked_in)
       return false;
     asked_in_ = 0;
     return is_again_;
   }
-  /// Nobody is left who would tell that the copy has caught up.
+  /// No actor is left to report that the copy has caught up.
   void stops_asking() noexcept { asked_in_ = 0; }
 
-  /// It has caught up since this process began, in whatever session: its disk has lost nothing of
-  /// what it answered for. Only whether it is a member still may be in doubt.
+  /// The copy has caught up since this process began, in any session. So its disk has lost nothing
+  /// that it answered for. Only its membership may be in doubt.
   [[nodiscard]] bool is_whole(copy_id copy) const noexcept {
     return copy != copy_id{} && whole_ == copy;
   }
@@ -66,7 +68,7 @@ public:
 private:
   copy_id copy_, whole_;
   std::uint64_t sure_in_ = 0, asked_in_ = 0;
-  bool is_again_ = false; ///< since it asked there was reason to
+  bool is_again_ = false; ///< a reason to ask again came during the question
 };
 
 } // namespace waybill
