@@ -1,5 +1,5 @@
-// What others were handed, in bytes, counted until nobody holds it any more: a message that was not
-// answered in time stays in its receiver's mailbox, where nobody else can take it out.
+// Counts the bytes handed to other actors until the last holder lets go. A message that is not
+// answered in time stays in its receiver's mailbox, and only the receiver can take it out.
 #pragma once
 
 #include <algorithm>
@@ -10,13 +10,13 @@
 
 namespace waybill {
 
-/// Any thread. What was handed out may outlive this.
+/// Any thread. The pointers handed out may outlive this object.
 class bytes_in_hand {
 public:
   explicit bytes_in_hand(std::uint64_t most) : most_{most} {}
 
-  /// The same, counted as so many bytes until the last copy of what is returned is gone. Null:
-  /// there is no room for it; while nothing is held there is, whatever it weighs.
+  /// Returns `what`, counted as `bytes` until the last copy of the result is gone. Null: there is
+  /// no room. While nothing is held, any size has room.
   template <class What>
   [[nodiscard]] std::shared_ptr<const What> hold(std::shared_ptr<const What> what,
                                                  std::uint64_t bytes) const {

@@ -1,3 +1,4 @@
+// Clocks and alarms for actors, and the conversion between failures and CAF's errors.
 #include "actors/context.hpp"
 
 namespace waybill {
@@ -20,7 +21,7 @@ void tell_event(caf::local_actor& self, alarm_report report) {
 caf::error to_error(const failure& why) { return caf::make_error(why.code, why.detail); }
 
 failure to_failure(const caf::error& why) {
-  if (!why) // an actor that ended well: CAF reads through a null pointer if it is asked more
+  if (!why) // an actor that ended well: asking CAF more would read a null pointer
     return {ec::none, {}};
   if (why.category() == caf::atom("waybill")) {
     failure result{static_cast<ec>(why.code()), {}};
@@ -35,7 +36,7 @@ failure to_failure(const caf::error& why) {
     return {ec::timed_out,
             "a part of the node ended before it answered; the request may have taken "
             "effect: repeat it"};
-  if (why == caf::sec::invalid_argument) // asked was an empty handle: nobody has the role
+  if (why == caf::sec::invalid_argument) // an empty handle was asked: no actor has the role
     return {ec::stopping, "a part of the node is being started again, or the node is stopping; "
                           "nothing was done: repeat it"};
   if (why == caf::sec::unknown_type) // a question that a later version brought

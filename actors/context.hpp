@@ -1,6 +1,5 @@
-// What every actor of a node may know: who the node is, its bounds, its store, and the few numbers
-// that are shared without a message. And how actors find each other: by role, for who is restarted
-// has a new handle.
+// The facts that every actor of a node may know: the node's identity, its bounds, its store, and a
+// few shared numbers. Actors find each other by role, because a restarted actor has a new handle.
 #pragma once
 
 #include "actors/extension_board.hpp"
@@ -21,13 +20,13 @@
 
 namespace waybill {
 
-/// How a node of a cluster judges the others.
+/// How a node of a cluster judges the other nodes.
 struct cluster_terms {
   bool is_clustered = false; ///< there is a coordinator for several nodes
-  milliseconds session_timeout{
-      4'000};                      ///< after so long without a sign of life a node counts as gone
-  milliseconds replica_lag{3'000}; ///< a replica that stores nothing of what it was sent for so
-                                   ///< long leaves the in-sync set
+  /// After so long without a sign of life a node counts as gone.
+  milliseconds session_timeout{4'000};
+  /// A replica that stores nothing that it was sent for so long leaves the in-sync set.
+  milliseconds replica_lag{3'000};
 };
 
 struct node_context {
@@ -41,22 +40,21 @@ struct node_context {
       std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
   bool development = false;             ///< a single node without a coordinator
   cluster_terms cluster;                ///< set before the actors start
-  std::atomic<std::size_t> carriers{0}; ///< that bring replicas a checkpoint
+  std::atomic<std::size_t> carriers{0}; ///< that are bringing a checkpoint to a replica
   /// Leaders that hand their partition over to the node that should have it.
   std::atomic<std::size_t> handing_over{0};
   /// Whether the coordinator has a session for this process; kept by the partition supervisor.
   std::atomic<bool> coordinator_up{true};
   const std::shared_ptr<store> data;
   entry_cache cache;
-  plain_batches plain{8u << 20}; ///< what pumps of all partitions take apart
+  plain_batches plain{8u << 20}; ///< the batches that delivery pumps have taken apart
   extension_board extensions;    ///< filled before the actors start
-  /// What the parts of the node tell whoever looks. Another one is put here before they start, if
-  /// at all.
+  /// The figures that the parts of the node report. May be replaced only before the actors start.
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
   /// Bytes of entries that wait for the disk: counted by the leader that hands them to the storage
   /// writer, taken off by the writer. Leaders refuse beyond `pending_bytes_max`.
   std::atomic<std::uint64_t> pending_bytes{0};
-  /// The alarm for it is raised: by the leader that sees it, and taken back by the writer.
+  /// The alarm for `pending_bytes` stands. A leader raises it, and the storage writer clears it.
   std::atomic<bool> pending_near{false};
   /// Free space is below `storage.disk-free-min`: leaders refuse to take new messages.
   std::atomic<bool> disk_full{false};
@@ -76,18 +74,19 @@ inline constexpr auto extensions = caf::atom("extensions");
 inline constexpr auto links = caf::atom("links"); ///< in a cluster
 } // namespace role
 
-/// The actor that has the role now; an empty handle while nobody has.
+/// The actor that has the role now; an empty handle while no actor has it.
 template <class Handle>
 [[nodiscard]] Handle find_role(caf::actor_system& system, caf::atom_value role) {
   return caf::actor_cast<Handle>(system.registry().get(role));
 }
 
-/// The steady and the wall clock, as rules want them. An actor's clock, so that a test owns it.
+/// The steady and the wall clock, for the rules. The steady time is the actor's, so that a test
+/// controls it.
 [[nodiscard]] moment now_of(caf::local_actor& self);
 
-/// To the alarm desk, if there is one.
+/// Sends the report to the alarm desk, if there is one.
 void raise_alarm(caf::local_actor& self, alarm_report report);
-/// Likewise, of what has happened and is over: no alarm stands after it.
+/// As `raise_alarm`, for an event that is over: no alarm stands afterwards.
 void tell_event(caf::local_actor& self, alarm_report report);
 
 } // namespace waybill

@@ -1,5 +1,5 @@
-// Members one after the other; and words for what CAF 0.17 has none for: values that may be absent,
-// enumerators that are checked, shared values.
+// Writes and reads structs member by member. Adds what CAF 0.17 lacks: optional values, checked
+// enumerators, and shared values.
 #include "actors/messages.hpp"
 #include "actors/tie_members.hpp"
 
@@ -23,8 +23,8 @@ using crossing_ids =
     caf::detail::il_range<caf::id_block::waybill::begin, caf::id_block::waybill::end>::type;
 static_assert(none_is_local(crossing_ids{}), "CAF would send a message without its contents");
 
-/// Which numbers of an enumeration mean something. A code of failure without a name here is a newer
-/// node's: it is handed on.
+/// The valid numbers of each enumeration. An unknown error code comes from a newer node, and is
+/// handed on.
 constexpr bool is_known(ec) { return true; }
 constexpr bool is_known(replica_answer::kind x) { return x <= replica_answer::kind::refused; }
 constexpr bool is_known(install_piece::kind x) { return x <= install_piece::kind::finish; }

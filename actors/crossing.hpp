@@ -1,14 +1,14 @@
-// What of the messages is a struct and crosses to other nodes, and how CAF writes and reads it.
-// Included at the end of actors/messages.hpp, which has the types and says which messages cross.
+// The structs in messages that cross to other nodes, and how CAF writes and reads them. Included by
+// actors/messages.hpp, which has the types and says which messages cross.
 //
-// A struct crosses member by member, in their order, and the list below says only how many it has.
-// A wrong number does not compile: a member that is added cannot be left behind, and whoever adds
-// one is reminded that nodes of the version before do not understand it.
+// A struct crosses member by member, in order; the list below gives only the number of its members.
+// A wrong number does not compile, so a new member cannot be left behind. The error also reminds
+// the member's author that nodes of the previous version do not understand it.
 //
-// What comes in is an error if there are too few bytes, or an enumerator that there is not; memory
-// is taken for what is there, and not for what a length says. CAF 0.17.6 loses that error and hands
-// on an empty message: no actor takes one, and who waits for an answer is told `internal`. So a
-// question to another node is answered by `done` at least, and never by nothing.
+// Too few bytes, or an unknown enumerator, make an incoming message an error. Memory follows the
+// bytes that are there, not a stated length. CAF 0.17.6 loses that error and hands on an empty
+// message. No actor takes one, and an actor that waits for an answer is told `internal`. So a
+// question to another node is answered by at least `done`, never by an empty message.
 #pragma once
 
 #include <caf/all.hpp>
@@ -71,7 +71,7 @@
   X(browse_wish, 9)                                                                                \
   X(browsed_messages, 9)
 
-/// Values that actors of one node share: they cross as copies, an empty pointer as one.
+/// Values that the actors of one node share. They cross as copies; an empty pointer stays empty.
 #define WAYBILL_CROSSING_POINTERS(X)                                                               \
   X(letter_list)                                                                                   \
   X(transfers_ptr)                                                                                 \

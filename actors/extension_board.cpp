@@ -1,3 +1,4 @@
+// Gives each placed extension a slot, and finds the slots for a topic or a group.
 #include "actors/extension_board.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// Which extension serves where, and the one that runs now. Filled before a node's actors start, and
-// then the same for as long as they live, but for the handles of who is started again.
+// Which extension serves where, and its running actor. The board is filled before a node's actors
+// start. Afterwards only the handles of restarted extensions change.
 #pragma once
 
 #include "actors/bytes_in_hand.hpp"
@@ -16,7 +16,7 @@
 
 namespace waybill {
 
-/// What one extension was handed, and it or those who wait for its answer still hold.
+/// The most bytes handed to one extension and still held by it, or by actors that await its answer.
 inline constexpr std::uint64_t extension_bytes_max = 64u << 20;
 
 /// One extension that the configuration places. Any thread.
@@ -32,7 +32,7 @@ public:
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   /// `interceptor checker`.
   [[nodiscard]] std::string title() const;
-  /// The one that runs now; an empty handle while there is none.
+  /// The running actor; an empty handle while there is none.
   template <class Handle>
   [[nodiscard]] Handle find() const {
     return caf::actor_cast<Handle>(current());
@@ -42,8 +42,8 @@ public:
     return now_;
   }
 
-  // ---- For its supervisor
-  /// Whatever the program's function throws comes through.
+  // ---- For its supervisor -----------------------------------------------------------------------
+  /// Exceptions from the program's function pass through.
   [[nodiscard]] caf::strong_actor_ptr start(caf::actor_system& system) const {
     return start_(system);
   }
@@ -52,9 +52,10 @@ public:
     now_ = std::move(now);
   }
 
-  /// The alarm that it does not answer in time is raised: by whoever sees it first.
+  /// The alarm for late answers stands. The first actor that sees a late answer raises it.
   std::atomic<bool> late{false};
-  /// Batches, dead letters, failed messages: also those that lie in the mailbox of one that hangs.
+  /// Batches, dead letters and failed messages, including those in the mailbox of an extension that
+  /// hangs.
   const bytes_in_hand in_hand{extension_bytes_max};
 
 private:
@@ -65,12 +66,12 @@ private:
   caf::strong_actor_ptr now_;
 };
 
-/// What the configuration says, taken apart.
+/// The configuration's placements, parsed.
 struct extension_places {
   std::vector<std::string> alarm_sinks;
   std::vector<placement> interceptors;        ///< by topic
   std::vector<placement> letter_listeners;    ///< by topic and group
-  std::vector<placement> redelivery_policies; ///< likewise
+  std::vector<placement> redelivery_policies; ///< by topic and group
 };
 
 class extension_board {
@@ -80,11 +81,11 @@ public:
   void fill(const extension_set& known, const extension_places& placed);
 
   [[nodiscard]] const std::vector<std::unique_ptr<extension_slot>>& slots() const { return slots_; }
-  /// The first that is placed at this topic; null: none.
+  /// The first interceptor placed at this topic; null: none.
   [[nodiscard]] extension_slot* interceptor_of(std::string_view topic) const;
-  /// The first that is placed at this group; null: none.
+  /// The first redelivery policy placed at this group; null: none.
   [[nodiscard]] extension_slot* redelivery_of(std::string_view topic, std::string_view group) const;
-  /// The places in `slots` of all that are placed at this group.
+  /// The places in `slots` of all listeners placed at this group.
   [[nodiscard]] std::vector<std::size_t> listeners_of(std::string_view topic,
                                                       std::string_view group) const;
 
@@ -94,8 +95,8 @@ private:
                       const Factories& factories);
 
   std::vector<std::unique_ptr<extension_slot>> slots_;
-  std::vector<std::pair<std::string, std::size_t>> interceptors_, listeners_,
-      policies_; ///< pattern, slot
+  /// Each is a pattern and its slot.
+  std::vector<std::pair<std::string, std::size_t>> interceptors_, listeners_, policies_;
 };
 
 } // namespace waybill

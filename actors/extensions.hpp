@@ -1,10 +1,9 @@
-// What a program of one's own may add to a node: behaviours that it registers under a name, and
-// that the configuration places. Each kind has an interface here. Source: docs/design.md, section
-// 3; how to write one: docs/extending.md.
+// The extensions that a program may add to a node. The program registers each under a name, and the
+// configuration places it. Each kind has an interface here. See docs/extending.md.
 //
-// All of them are supervised: one that ends is started again by the function it was registered
-// with. One that does not answer in time is not waited for. A behaviour must not block the thread
-// that it runs on, unless its function spawns it `caf::detached`; a node that stops waits for it.
+// Every extension is supervised: when it ends, its factory starts it again. The node does not wait
+// for a late answer. An extension must not block its thread, unless its factory spawns it
+// `caf::detached`; a stopping node waits for such an extension.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -31,28 +30,30 @@ struct offered_batch {
 };
 using offered_ptr = std::shared_ptr<const offered_batch>;
 
-/// What is to become of it.
+/// An interceptor's verdict on a batch.
 struct interception {
   using headers = std::vector<std::pair<std::string, std::string>>;
   enum class verdict : std::uint8_t { accept, change, reject };
   verdict what = verdict::accept;
-  std::map<std::uint32_t, headers> changed{}; ///< by place in the batch: all headers from now on
-  std::string reason{};                       ///< of a rejection: the producer is told
+  /// By place in the batch: the headers that replace all headers of that message.
+  std::map<std::uint32_t, headers> changed{};
+  std::string reason{}; ///< of a rejection; sent to the producer
 
   [[nodiscard]] static interception accept() { return {}; }
   [[nodiscard]] static interception change(std::map<std::uint32_t, headers> to) {
     return {verdict::change, std::move(to), {}};
   }
-  /// The whole batch. The producer gets the error `rejected`, and repeats nothing.
+  /// Rejects the whole batch. The producer gets the error `rejected`, and does not repeat the
+  /// batch.
   [[nodiscard]] static interception reject(std::string why) {
     return {verdict::reject, {}, std::move(why)};
   }
 };
 
 /// PUBLISH INTERCEPTOR: asked about each batch of the topics where it is placed. Without an answer
-/// within `extensions.interceptor-timeout` the batch is refused with `extension_failed`, and comes
-/// again. A repeat of a batch is asked about again, and gets the receipt of the first time whatever
-/// the answer is.
+/// within `extensions.interceptor-timeout` the batch is refused with `extension_failed`, and the
+/// producer repeats it. The interceptor is asked about a repeated batch too. A batch that is in the
+/// log already gets its first receipt, whatever the answer.
 using interceptor_actor =
     caf::typed_actor<caf::replies_to<atom::intercept, offered_ptr>::with<interception>>;
 
@@ -64,33 +65,33 @@ struct buried_letter {
 };
 using buried_ptr = std::shared_ptr<const buried_letter>;
 
-/// DEAD-LETTER LISTENER: told of each dead letter of the groups where it is placed, one after the
-/// other, after it is committed; the next one comes when it has answered. At most once: what it
-/// does not take in time, what does not fit into its queue, and what was buried just before the
-/// node ended it is not told. The dead letters themselves are there either way (`waybill dlq
-/// list`).
+/// DEAD-LETTER LISTENER: told of each committed dead letter of the groups where it is placed. The
+/// next dead letter comes when the listener has answered. Each is told at most once. The listener
+/// misses dead letters that it does not take in time or that overflow its queue. It also misses
+/// those buried just before the node ended. The dead letters themselves are kept either way
+/// (`waybill dlq list`).
 using letter_listener_actor =
     caf::typed_actor<caf::replies_to<atom::letter, buried_ptr>::with<done>>;
 
-/// A message of which its consumer has said that the work failed.
+/// A message that its consumer has reported as failed.
 struct failed_message {
   std::string topic;
   std::uint32_t partition = 0;
   message_offset offset;
   std::string group;
-  std::string consumer;                ///< its name
-  std::string reason;                  ///< the consumer's
-  std::uint32_t attempt = 1;           ///< that failed; 1: the first
-  std::uint32_t attempts_max = 1;      ///< of the group: after the last it is a dead letter anyhow
-  std::optional<milliseconds> delay{}; ///< what the consumer asks for
+  std::string consumer;           ///< the consumer's name
+  std::string reason;             ///< as the consumer gave it
+  std::uint32_t attempt = 1;      ///< the attempt that failed; 1: the first
+  std::uint32_t attempts_max = 1; ///< the group's limit; then the message is a dead letter anyhow
+  std::optional<milliseconds> delay{}; ///< the delay that the consumer asks for
 };
 using failed_ptr = std::shared_ptr<const failed_message>;
 
-/// What is to become of it.
+/// A redelivery policy's verdict on a failed message.
 struct redelivery {
   after_failure then = after_failure::again;
-  /// Before it is delivered again; `delivery.lease-max` at the most. None: as the consumer asked
-  /// for, else by the group's policy.
+  /// The wait before the next delivery; at most `delivery.lease-max`. None: the delay that the
+  /// consumer asked for, or else that of the group's policy.
   std::optional<milliseconds> delay{};
 
   [[nodiscard]] static redelivery again(std::optional<milliseconds> delay = std::nullopt) {
@@ -99,10 +100,10 @@ struct redelivery {
   [[nodiscard]] static redelivery bury() { return {after_failure::bury, {}}; }
 };
 
-/// REDELIVERY POLICY: asked when a consumer of the groups where it is placed says that its work on
-/// a message failed, and attempts are left. What it answers becomes part of the committed record,
-/// and is not asked again. Without an answer within `extensions.redelivery-timeout`, and for a
-/// lease that ran out or a consumer that vanished, the group's own policy counts.
+/// REDELIVERY POLICY: asked when a consumer reports a message as failed and attempts are left, in
+/// the groups where it is placed. The answer becomes part of the committed record, and is not asked
+/// for again. The group's own policy applies if no answer comes within
+/// `extensions.redelivery-timeout`. It also applies when a lease runs out or a consumer vanishes.
 using redelivery_actor =
     caf::typed_actor<caf::replies_to<atom::failed, failed_ptr>::with<redelivery>>;
 
@@ -110,7 +111,7 @@ using redelivery_actor =
 template <class Handle>
 using extension_factory = std::function<Handle(caf::actor_system&)>;
 
-/// What a program has registered, by name.
+/// The extensions that a program has registered, by name.
 struct extension_set {
   std::map<std::string, extension_factory<alarm_sink_actor>> alarm_sinks{};
   std::map<std::string, extension_factory<interceptor_actor>> interceptors{};

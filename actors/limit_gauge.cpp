@@ -1,3 +1,4 @@
+// Raises and clears standing alarms, and words `limit-near`.
 #include "actors/limit_gauge.hpp"
 
 #include "storage/model/assert.hpp"
@@ -50,8 +51,7 @@ alarm_report near_alarm(std::string_view key, const std::string& whose, std::uin
                         std::uint64_t value) {
   const auto* line = find_limit(key);
   WAYBILL_ASSERT(line && line->at_end.ends_with('.'));
-  const auto end =
-      line->at_end.substr(0, line->at_end.size() - 1); // who shows it ends the sentence
+  const auto end = line->at_end.substr(0, line->at_end.size() - 1); // the viewer adds the full stop
   return {"limit-near", subject_of(key, whose), alarm_level::warning,
           subject_text(subject_of(key, whose)) + " is " + std::to_string(limit) + " " +
               std::string{line->unit} + ", and it stands at " + std::to_string(value) +

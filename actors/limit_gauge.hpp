@@ -1,5 +1,5 @@
-// Alarms that stand while something is so: raised and taken back by whoever sees it, and gone with
-// them. And the gauge that raises `limit-near` while something of the node is near a limit.
+// Alarms that stand while a condition lasts. Their owner raises and clears them, and they end with
+// it. Also the gauge that raises `limit-near` while a quantity is near its limit.
 #pragma once
 
 #include "actors/context.hpp"
@@ -11,11 +11,11 @@
 
 namespace waybill {
 
-/// Where alarms go: the desk, as an actor or a thread of another kind reaches it.
+/// Sends an alarm to the desk, from an actor or from any other thread.
 using alarm_way = std::function<void(alarm_report)>;
-/// @pre what the answer is given to ends before `self`
+/// @pre the holder of the result ends before `self`
 [[nodiscard]] alarm_way alarms_of(caf::local_actor& self);
-/// For who is no actor. @pre likewise before `system`
+/// For callers that are no actors. @pre the holder of the result ends before `system`
 [[nodiscard]] alarm_way alarms_to_desk(caf::actor_system& system);
 
 /// `limit-near` of a limit that stands on the page of limits. `whose`: `orders#3, group billing`;
@@ -23,8 +23,8 @@ using alarm_way = std::function<void(alarm_report)>;
 [[nodiscard]] alarm_report near_alarm(std::string_view key, const std::string& whose,
                                       std::uint64_t limit, std::uint64_t value);
 
-/// One alarm. Whoever ends while it is raised does not see its cause any more: it is over then, and
-/// who follows raises it anew.
+/// One alarm. Its owner's end clears it, because the owner no longer sees the cause. A successor
+/// raises the alarm anew.
 class standing_alarm {
 public:
   standing_alarm(alarm_way to, std::string name, std::string subject, alarm_level level)
@@ -36,9 +36,9 @@ public:
   [[nodiscard]] bool is_raised() const noexcept { return report_.raised; }
   /// For people.
   [[nodiscard]] std::string subject() const { return subject_text(report_.subject); }
-  /// A sentence for people each.
+  /// `why`, here and below, is a sentence for people.
   void raise(std::string why);
-  /// Likewise, and whoever knows of it is told again: it has come to more.
+  /// As `raise`, but announced even if the alarm stands: it has grown worse.
   void raise_anew(std::string why);
   void take_back(std::string why);
 
@@ -52,13 +52,13 @@ class limit_gauge {
 public:
   limit_gauge(alarm_way to, std::string_view key, const std::string& whose, near_limit limit);
 
-  /// As it is now; raises the alarm, or takes it back.
+  /// Takes the current value, and raises or clears the alarm.
   void look(std::uint64_t value) {
     if (limit_.look(value))
       tell(value);
   }
-  /// Where it can only have grown, and often does: takes nothing back, so that the alarm does not
-  /// come and go with every round.
+  /// For frequent places where the value can only have grown. Never clears the alarm, so that it
+  /// does not come and go with every round.
   void rose(std::uint64_t value) {
     if (!limit_.is_near())
       look(value);

@@ -1,4 +1,4 @@
-// Hands on what another actor answers to a question, as one's own answer.
+// Passes another actor's answer on as this actor's own answer.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -10,9 +10,9 @@
 
 namespace waybill {
 
-/// One promise for several handlers. CAF 0.17 answers nothing for an actor that has ended, and who
-/// asked it waits for his whole time-out: so this one answers `not_leader` when its last copy goes,
-/// which those in an actor's handlers do with the actor.
+/// One promise for several handlers. CAF 0.17 sends no answer for an actor that has ended, so the
+/// asker would wait for its whole time-out. This promise answers `not_leader` when its last copy
+/// goes. The copies in an actor's handlers go with the actor.
 template <class Answer>
 class kept_promise {
 public:
@@ -41,7 +41,7 @@ private:
   std::shared_ptr<holder> kept_;
 };
 
-/// @param question what `request` has answered
+/// @param question the result of `request`
 template <class Answer, class Question>
 caf::result<Answer> pass_on(caf::typed_response_promise<Answer> promise, Question question) {
   const kept_promise<Answer> kept{promise};

@@ -1,4 +1,4 @@
-// See process_figures.hpp.
+// Reads the process's figures from /proc, getrusage and getrlimit.
 #include "actors/process_figures.hpp"
 
 #include <filesystem>

@@ -1,4 +1,5 @@
-// What this process has used, as the system counts it. Source: proc(5), getrusage(2).
+// The resources that this process has used, as the system counts them. Source: proc(5),
+// getrusage(2).
 #pragma once
 
 #include <chrono>
@@ -19,7 +20,7 @@ struct process_figures {
 
 /// Any thread; reads a few small files of the system.
 [[nodiscard]] process_figures read_process_figures();
-/// From now on the peak counts anew. Where the system does not allow it, nothing changes.
+/// Restarts the count of the peak. Does nothing if the system does not allow it.
 void reset_memory_peak();
 
 } // namespace waybill

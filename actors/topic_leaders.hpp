@@ -1,5 +1,5 @@
-// What producer and consumer sessions share: a topic's leaders, looked up, watched, and looked up
-// again when one ends. Source: docs/design.md, section 3.
+// Shared by producer and consumer sessions: looks up a topic's leaders, watches them, and looks
+// again when one ends. Source: docs/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -8,7 +8,7 @@
 
 namespace waybill {
 
-/// Asks the partition supervisor for a topic. `then` gets it, or why not.
+/// Asks the partition supervisor for a topic. `then` gets the topic, or the failure.
 template <class Self>
 void look_up_topic(Self self, const context_ptr& node, const std::string& topic,
                    std::function<void(topic_ptr, const failure*)> then) {
@@ -25,13 +25,14 @@ void look_up_topic(Self self, const context_ptr& node, const std::string& topic,
             });
 }
 
-/// Whether another node knows more of this partition: this one is cut off from its cluster.
+/// Whether another node knows more of this partition, because this node is cut off from its
+/// cluster.
 [[nodiscard]] inline bool is_known_elsewhere(const topic_view::place& partition) {
   return !partition.leader && partition.why.code == ec::unreachable;
 }
 
-/// Why a session cannot begin its work on a topic: nobody leads any of its partitions. One without
-/// a leader is nobody's reason to do without the others.
+/// Why a session cannot begin on a topic: none of its partitions has a leader. One partition
+/// without a leader does not keep a session from the rest.
 [[nodiscard]] inline const failure* not_ready(const topic_view& topic) {
   const failure* why = nullptr;
   bool has_leader = false;
@@ -46,8 +47,8 @@ void look_up_topic(Self self, const context_ptr& node, const std::string& topic,
   return has_leader ? nullptr : why;
 }
 
-/// Whether a leader's refusal speaks of its partition alone, at this moment. Else it says something
-/// of the session, or the topic, as a whole.
+/// Whether a leader's refusal concerns only its partition, at this moment. Other refusals concern
+/// the whole session or topic.
 [[nodiscard]] inline bool is_of_one_partition(ec code) {
   return code == ec::not_leader || code == ec::partition_offline || code == ec::stopping ||
          code == ec::timed_out;
