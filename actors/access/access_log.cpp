@@ -1,4 +1,5 @@
-// See access_log.hpp. The node publishes as any client does, through sessions of its own.
+// Writes the access log's lines. The node publishes them like any client, through sessions of its
+// own.
 #include "actors/access/access_log.hpp"
 
 #include "actors/access/job_queue.hpp"
@@ -13,8 +14,8 @@ namespace waybill {
 namespace {
 
 constexpr std::size_t lines_waiting_max = 10'000;
-constexpr std::size_t lines_batch_bytes = 4'096; ///< fits the least that a node can be set to take
-constexpr std::uint64_t topic_bytes_max = 1u << 30; ///< strangers can make lines
+constexpr std::size_t lines_batch_bytes = 4'096;    ///< fits the lowest limit that a node can have
+constexpr std::uint64_t topic_bytes_max = 1u << 30; ///< strangers can cause lines
 constexpr milliseconds session_patience{5'000}, parting_patience{1'000};
 
 /// Stands in for a client's connection: one call at a time, and the caller waits.
@@ -48,7 +49,7 @@ public:
       answer_ = std::move(what);
       return changed_.notify_all();
     }
-    // A session that comes too late would stay for ever.
+    // End a session whose answer comes too late: it would otherwise stay for ever.
     if (const auto* in = std::get_if<logged_in>(&what))
       caf::anon_send(in->session, atom::vanished_v);
     if (const auto* opened = std::get_if<opened_producer>(&what))
@@ -67,13 +68,13 @@ private:
   bool is_ended_ = false;
 };
 
-/// Appends batches to the topic, each once however often it has to be sent. Blocks.
+/// Appends each batch to the topic once, however often it has to be sent. Blocks.
 class topic_writer {
 public:
   topic_writer(caf::actor_system& system, std::shared_ptr<own_port> port)
       : system_{system}, port_{std::move(port)} {}
 
-  /// After a failure the next call has the same batch.
+  /// After a failure the next call must bring the same batch.
   result<void> write(const shared_bytes& batch) {
     auto done = session_ ? result<void>{} : open();
     if (done && !is_taken_)
@@ -155,7 +156,7 @@ private:
   const std::string name_ = "access-log-" + tls::random_text(22);
   producer_session_actor session_;
   batch_number taken_;    ///< the last batch that is known to be in the log
-  bool is_taken_ = false; ///< the next one is, though its answer was lost
+  bool is_taken_ = false; ///< the next batch is in the log, though its answer was lost
 };
 
 } // namespace
@@ -166,14 +167,14 @@ struct access_log::impl {
 
   const access_log_options options;
   const std::shared_ptr<own_port> port = std::make_shared<own_port>();
-  topic_writer writer; ///< the thread's
+  topic_writer writer; ///< used only by `thread`
 
-  std::mutex guard; ///< of the next six
+  std::mutex guard; ///< guards the next six
   std::condition_variable rests;
   std::deque<std::string> waiting;
-  std::size_t under_way = 0; ///< the first so many of them are the batch
+  std::size_t under_way = 0; ///< this many lines at the front form the batch
   std::uint64_t dropped = 0; ///< since the alarm was raised
-  std::uint64_t told = 0;    ///< how many were not written when the alarm said it; 0: none stands
+  std::uint64_t told = 0;    ///< unwritten lines at the last alarm; 0: no alarm stands
   bool is_writing = false;
 
   job_queue thread{1};

@@ -1,6 +1,6 @@
-// Who did what, from where, and how it ended: one line of JSON each, into the node's log and, once
-// there are users, into the topic `waybill.access`. There it is replicated and chained like any
-// message, so `waybill audit` shows that none was changed.
+// The access log: which user did what, from where, and with what result. Each event is a line of
+// JSON in the node's log and, once there are users, in the topic `waybill.access`. There it is
+// replicated and chained like any message, so `waybill audit` shows that no line was changed.
 #pragma once
 
 #include "actors/rules/alarms/alarms.hpp"
@@ -18,12 +18,12 @@ namespace waybill {
 inline constexpr std::string_view access_topic = "waybill.access";
 
 struct access_event {
-  std::string user{};      ///< empty: nobody is known
-  std::string by{};        ///< what it has logged in with
+  std::string user{};      ///< empty: unknown
+  std::string by{};        ///< how the user logged in
   std::string from{};      ///< an address; empty: the Unix socket
   std::string what;        ///< as the command line would say it: `topic delete orders`
   std::string refusal{};   ///< why it was not done; empty: it was
-  bool is_answered = true; ///< else nobody knows whether it was done
+  bool is_answered = true; ///< false: the outcome is unknown
 };
 
 struct access_log_options {
@@ -33,8 +33,8 @@ struct access_log_options {
   std::function<bool()> has_users;
 };
 
-/// Any thread, as are its options' functions. Nobody waits for it: what the topic does not take is
-/// counted, with the alarm `access-log-behind`.
+/// Any thread; so are the functions in its options. Callers never wait. Lines that the topic does
+/// not take are counted, with the alarm `access-log-behind`.
 class access_log {
 public:
   /// `system` outlives `stop`.
@@ -42,9 +42,9 @@ public:
   ~access_log();
 
   void note(const access_event& what);
-  /// Now and then: what the topic has refused is tried again.
+  /// Call now and then: retries the lines that the topic has refused.
   void look();
-  /// Blocks for a moment, while what waits is written.
+  /// Blocks for a moment, while the waiting lines are written.
   void stop();
 
 private:

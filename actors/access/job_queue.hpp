@@ -1,4 +1,4 @@
-// A thread for what takes long or blocks, with a bound on what waits for it.
+// A thread for slow or blocking jobs, with a bounded queue.
 #pragma once
 
 #include <condition_variable>
@@ -9,7 +9,7 @@
 
 namespace waybill {
 
-/// Any thread. Its own begins with the first job.
+/// Any thread. The queue's own thread starts with the first job.
 class job_queue {
 public:
   explicit job_queue(std::size_t waiting_max) : waiting_max_{waiting_max} {}
@@ -17,7 +17,7 @@ public:
   job_queue(const job_queue&) = delete;
   job_queue& operator=(const job_queue&) = delete;
 
-  /// @returns false: too many wait, or it has stopped; the job is not done
+  /// @returns false: too many jobs wait, or the queue has stopped; the job does not run
   [[nodiscard]] bool add(std::function<void()> job) {
     const std::lock_guard lock{guard_};
     if (is_stopped_ || waiting_.size() >= waiting_max_)
@@ -29,7 +29,7 @@ public:
     return true;
   }
 
-  /// Waits for the job that is under way; those behind it are not done.
+  /// Waits for the running job, and drops the waiting ones.
   void stop() {
     {
       const std::lock_guard lock{guard_};

@@ -1,4 +1,5 @@
-// See login_desk.hpp.
+// Takes a login through the pace, the rules and the password check, and raises the alarms of
+// logins.
 #include "actors/access/login_desk.hpp"
 
 #include "actors/rules/alarms/certificate_ends.hpp"
@@ -8,9 +9,10 @@ namespace waybill {
 
 namespace {
 
-constexpr std::size_t refusals_alarming = 100; ///< within the next span
+constexpr std::size_t refusals_alarming = 100; ///< within `refusals_within`
 constexpr milliseconds refusals_within{60'000};
-/// Each use of a token that is written is a change of its user in the whole cluster.
+/// A token's use is recorded this rarely, because each record changes its user in the whole
+/// cluster.
 constexpr std::chrono::hours seen_again{1};
 
 milliseconds steady_time() {
@@ -91,7 +93,7 @@ void login_desk::judge_again(const attempt& what) {
 }
 
 void login_desk::check(const attempt& what, const check_password& asked) {
-  if (admit_at_once(what, asked)) // another login has brought the same while this one waited
+  if (admit_at_once(what, asked)) // another login had the same password checked meanwhile
     return;
   if (!fits_password(what.given, asked.hash))
     return refuse(what, wrong_password(asked));
@@ -123,7 +125,7 @@ void login_desk::refuse(const attempt& what, const login_refused& why) {
     if (refusals_.size() > refusals_alarming)
       refusals_.pop_front();
   }
-  if (why.is_guess) // the others cost a client nothing, and are told once a minute
+  if (why.is_guess) // other refusals are free for a client, and told once a minute
     log_.note({.from = what.claim.from.address, .what = "log in", .refusal = why.reason});
   what.then(why);
 }

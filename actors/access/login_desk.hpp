@@ -1,5 +1,5 @@
-// Where logins are decided, for every protocol: the rules judge, and this hashes what they ask for,
-// holds up whoever guesses, and tells the access log.
+// Decides logins for every protocol. The rules judge; the desk hashes secrets for them, slows down
+// guessers, and writes to the access log.
 #pragma once
 
 #include "actors/access/access_log.hpp"
@@ -19,10 +19,10 @@ struct login_request {
 };
 using login_outcome = std::variant<identity, login_refused>;
 
-/// Any thread. Answers come at once or on another thread; after `stop` none does.
+/// Any thread. Answers come at once or on another thread; none comes after `stop`.
 class login_desk {
 public:
-  /// A guess is answered so long after it came; whoever serves the connection waits.
+  /// A guess is answered this long after it came. The connection's server does the waiting.
   static constexpr milliseconds guess_takes{1'000};
 
   /// All three outlive `stop`.
@@ -33,7 +33,7 @@ public:
   void log_in(login_request what, std::function<void(login_outcome)> then);
   /// On the thread that checks passwords. @errors as `hash_password`
   void hash(secret password, std::function<void(result<std::string>)> then);
-  /// Now and then: the alarm `logins-refused`.
+  /// Call now and then: raises or clears the alarm `logins-refused`.
   void look();
   void stop() { passwords_.stop(); }
 
@@ -45,7 +45,7 @@ private:
     std::string mark; ///< of its password; empty: it has none
     std::function<void(login_outcome)> then;
   };
-  /// @returns whether it is let in without any wait; then it has been answered
+  /// @returns whether the login was admitted without a wait; it has been answered then
   bool admit_at_once(const attempt& what, const login_verdict& verdict);
   void judge_again(const attempt& what);
   void check(const attempt& what, const check_password& asked);
@@ -60,7 +60,7 @@ private:
   access_log& log_;
   const std::function<void(alarm_report)> alarms_;
 
-  std::mutex guard_; ///< of the next six
+  std::mutex guard_; ///< guards the next six
   login_pace pace_;
   std::map<std::string, std::string> checked_; ///< by user: the mark of the password that fitted
   std::deque<milliseconds> refusals_;          ///< the latest ones

@@ -1,4 +1,4 @@
-// See secrets.hpp.
+// Makes tokens, and hashes tokens and passwords with OpenSSL.
 #include "actors/access/secrets.hpp"
 
 #include "net/tls/authority.hpp"
@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view token_mark = "wb_";
 constexpr std::size_t id_letters = 8, random_letters = 43, checksum_letters = 6;
 constexpr std::size_t password_characters_min = 15, salt_letters = 22;
-/// How a hash begins that was made with the costs below.
+/// The prefix of a hash made with the costs below.
 constexpr std::string_view scrypt_mark = "$scrypt$ln=17,r=8,p=1$";
 constexpr std::uint64_t scrypt_n = 1u << 17, scrypt_r = 8, scrypt_p = 1, scrypt_bytes = 192u << 20;
 

@@ -9,7 +9,7 @@
 
 namespace waybill {
 
-/// A text that cannot be printed by a slip, and is wiped when it ends.
+/// A text that cannot be printed by mistake, and is wiped when it ends.
 class secret {
 public:
   secret() = default;
@@ -24,23 +24,23 @@ private:
   std::string text_;
 };
 
-/// `wb_`, 8 letters that find its record, 43 random ones (256 bits), and 6 of a checksum by which
-/// scanners of repositories know it.
+/// `wb_`, 8 letters that find the token's record, 43 random ones (256 bits), and a checksum of 6.
+/// Scanners of repositories recognise a token by the checksum.
 [[nodiscard]] secret make_token();
-/// Whether it begins as a token does: then it is never taken for a password.
+/// Whether the secret begins as a token does. Such a secret is never taken for a password.
 [[nodiscard]] bool is_token(const secret& given);
 /// @pre `is_token`
 [[nodiscard]] std::string token_id(const secret& token);
-/// SHA-256 in hex: what is random needs no slow hash.
+/// SHA-256 in hex: a random token needs no slow hash.
 [[nodiscard]] std::string token_hash(const secret& token);
 
 /// By scrypt, with a new salt: 128 MiB and some 0.4 s.
-/// @errors `bad_argument`: it has fewer than 15 characters, or begins as a token does;
+/// @errors `bad_argument`: the password has fewer than 15 characters, or begins as a token does;
 ///   `overloaded`: there is not enough memory
 [[nodiscard]] result<std::string> hash_password(const secret& password);
-/// Takes as long where `hash` is empty, or none that is known here.
+/// Takes just as long if `hash` is empty or of an unknown form.
 [[nodiscard]] bool fits_password(const secret& password, const std::string& hash);
-/// Stands for this pair in this process alone, and is quick: by it a check is remembered.
+/// A quick mark of this pair, valid only in this process. A successful check is remembered by it.
 [[nodiscard]] std::string mark_of(const secret& password, const std::string& hash);
 
 } // namespace waybill

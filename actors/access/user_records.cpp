@@ -1,4 +1,4 @@
-// See user_records.hpp.
+// Writes and reads the JSON of users and bans.
 #include "actors/access/user_records.hpp"
 
 #include <nlohmann/json.hpp>

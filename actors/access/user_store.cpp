@@ -1,6 +1,6 @@
-// See user_store.hpp. A record is never deleted, and each change raises its serial. So whatever is
-// read, from the coordinator or the disk and however late, is taken if its serial is higher; and a
-// record that the coordinator lacks, or has with a lower one, was lost there.
+// Merges the users' records from the coordinator and the disk. A record is never deleted, and each
+// change raises its serial. So a record is taken if its serial is higher, wherever and however late
+// it is read. If the coordinator lacks a record, or has a lower serial, it has lost the record.
 #include "actors/access/user_store.hpp"
 
 #include "actors/access/job_queue.hpp"
@@ -12,15 +12,15 @@ namespace waybill {
 
 namespace {
 
-/// In the node's store: its directory has been served by a node that knows users.
+/// A key in the node's store: a node that knows users has served this directory.
 constexpr std::string_view begun_key = "security/begun";
-/// Of each record in the node's store: a version, as the coordinator's records have one.
+/// Each record in the node's store begins with a version, as the coordinator's records do.
 constexpr std::string_view first_line = "1\n";
 constexpr std::uint64_t room_bytes = 32u << 20; ///< beside the store's buffers
 constexpr std::size_t changes_waiting_max = 1'000;
-constexpr int write_tries_max = 5; ///< while others change the same record
+constexpr int write_tries_max = 5; ///< while other nodes change the same record
 constexpr milliseconds listing_patience{1'000}, writing_patience{10'000};
-/// Refusals that come meanwhile share the next listing.
+/// The pause after a listing. Refusals that come meanwhile share the next one.
 constexpr milliseconds listing_rest{100};
 
 std::string as_stored(std::string_view json) { return std::string{first_line}.append(json); }
@@ -39,13 +39,13 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
   const openness how;
   caf::actor_system* system = nullptr; ///< set before anything else happens
   record_follower_actor follower;
-  caf::actor_addr followed; ///< `look`'s
+  caf::actor_addr followed; ///< used only by `look`
 
-  mutable std::mutex guard; ///< of the next seven
+  mutable std::mutex guard; ///< guards the next seven
   table_ptr table = std::make_shared<const user_table>();
   std::map<std::string, known_record> known;  ///< by key
   std::set<std::string> doubted;              ///< keys that the coordinator may have lost
-  std::map<std::string, std::string> unsaved; ///< by key: what the node's store is still to get
+  std::map<std::string, std::string> unsaved; ///< by key: records not yet in the node's store
   std::vector<std::function<void()>> catching_up;
   bool is_listed = false, is_writing_back = false;
   std::atomic<bool> is_up{false}; ///< the coordinator
@@ -57,7 +57,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     return table;
   }
 
-  /// Takes what is newer, and keeps it on the disk.
+  /// Takes the newer records, and keeps them on the disk.
   void merge(const versioned_list& records) {
     const std::lock_guard lock{guard};
     std::shared_ptr<user_table> next;
@@ -81,7 +81,8 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     save();
   }
 
-  /// A record that finds no room stops the node, so these wait for it. @pre `guard` is held
+  /// Waits for room on the disk, because a record that finds none stops the node. @pre `guard` is
+  /// held
   void save() {
     if (unsaved.empty() || !system)
       return;
@@ -118,7 +119,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
             }};
   }
 
-  // ---- What follows blocks, on a thread of the store's.
+  // ---- Blocking calls, on a thread of the store -------------------------------------------------
 
   template <class Answer, class... Words>
   result<Answer> ask(milliseconds patience, Words&&... words) {
@@ -151,7 +152,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     std::this_thread::sleep_for(listing_rest);
   }
 
-  /// @param next the record's text, by what is known once it was read; empty: nothing is written
+  /// @param next makes the record's text once the stored record was read; empty: nothing is written
   result<void> write(const std::string& key,
                      const std::function<result<std::string>(std::uint64_t stored)>& next) {
     for (int i = 0; i < write_tries_max; ++i) {
@@ -202,10 +203,10 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
   }
 
   result<user> change(const user_change& what) {
-    if (!is_valid_name(what.name)) // it is to be part of a key
+    if (!is_valid_name(what.name)) // the name becomes part of a key
       return changed({}, nullptr, what, {});
     if (!what.certified.empty() || !what.withdrawn.empty() || what.what != user_change::kind::set)
-      list(); // other users have a say in these
+      list(); // these changes depend on other users
     user made;
     const auto done =
         write(std::string{user_prefix} + what.name, [&](std::uint64_t) -> result<std::string> {

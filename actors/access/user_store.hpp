@@ -1,6 +1,6 @@
-// The users that a node knows: it follows the coordinator's records, keeps a copy of them in its
-// own store, and writes back what the coordinator has lost. Without the coordinator the last table
-// counts.
+// The users that a node knows. The store follows the coordinator's records, and keeps a copy in the
+// node's own store. It writes back records that the coordinator has lost. Without the coordinator
+// the last table counts.
 #pragma once
 
 #include "actors/rules/access/logins.hpp"
@@ -17,34 +17,36 @@ namespace waybill {
 struct node_context;
 using table_ptr = std::shared_ptr<const user_table>;
 
-/// Any thread; nothing blocks unless it says so. Answers come on a thread of the store's, or at
-/// once; after `stop` none does.
+/// Any thread; no call blocks unless it says so. Answers come at once or on a thread of the store;
+/// none comes after `stop`.
 class user_store {
 public:
-  /// Reads the node's own copy. Where messages lie from before there were users, `anonymous` is put
-  /// into it. Before the node's actors begin. @errors `storage_failed`, `damaged`
+  /// Reads the node's own copy. Adds `anonymous` if the node has messages from before there were
+  /// users. Call it before the node's actors begin. @errors `storage_failed`, `damaged`
   [[nodiscard]] static result<std::unique_ptr<user_store>> open(std::shared_ptr<node_context> node,
                                                                 openness how);
   ~user_store();
 
   /// Begins to follow the coordinator; blocks for a moment. `system` outlives `stop`.
   void follow(caf::actor_system& system);
-  /// Now and then: finds a coordinator that was started again, and writes back.
+  /// Call now and then: finds a restarted coordinator, and writes lost records back.
   void look();
   /// Blocks until its threads have ended.
   void stop();
 
-  /// Never null; another one after each change.
+  /// Never null; each change makes a new table.
   [[nodiscard]] table_ptr table() const;
   [[nodiscard]] openness how() const noexcept;
-  /// Whether the table has ever been the coordinator's. A node that is new to a cluster has none.
+  /// Whether the table has ever come from the coordinator. A node that is new to a cluster has no
+  /// table.
   [[nodiscard]] bool knows_users() const;
-  /// Calls back when the table has what the coordinator had at this moment, within a second
-  /// or so in any case: a refusal is final, and a record may be younger than the table.
+  /// Calls back when the table has the coordinator's records of this moment, or after about a
+  /// second in any case. Needed because a refusal is final, and a record may be newer than the
+  /// table.
   void catch_up(std::function<void()> then);
 
-  /// Answers once the coordinator and this node's table have it.
-  /// @errors as `changed`; `overloaded`, `timed_out`: the coordinator has not said whether it has
+  /// Answers once the coordinator and this node's table have the change.
+  /// @errors as `changed`; `overloaded`, `timed_out`: the coordinator has not confirmed the change
   void change(user_change what, std::function<void(result<user>)> then);
   void ban(std::string node, bool is_banned, std::function<void(result<void>)> then);
 
