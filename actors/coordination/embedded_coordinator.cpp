@@ -1,3 +1,4 @@
+// Serves the coordinator's records from memory, and has the storage writer keep them.
 #include "actors/coordination/embedded_coordinator.hpp"
 
 #include <charconv>
@@ -8,7 +9,7 @@ namespace waybill {
 
 namespace {
 
-/// Before the keys of this actor's records in the store.
+/// The prefix of this actor's keys in the store.
 constexpr std::string_view store_prefix = "coordinator/";
 
 /// On disk: the version in decimal, a new line, the value.
@@ -33,10 +34,9 @@ struct embedded_coordinator_state {
 
   coordinator_actor::stateful_pointer<embedded_coordinator_state> self;
   context_ptr node;
-  /// As they will be once the writer has written what was handed to it: a write that fails ends the
-  /// node.
+  /// The records, including writes that the writer has yet to finish: a failed write ends the node.
   std::map<std::string, versioned_record> known;
-  std::set<std::string> announced; ///< of these, those that end with this process: not in the store
+  std::set<std::string> announced; ///< keys that end with this process, and are not stored
   struct follower {
     record_follower_actor who;
     std::string prefix;

@@ -1,4 +1,4 @@
-// See known_topics.hpp.
+// Writes and reads the records of known topics in a node's store.
 #include "actors/coordination/known_topics.hpp"
 
 #include <nlohmann/json.hpp>

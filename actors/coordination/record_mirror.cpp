@@ -1,3 +1,4 @@
+// Turns ZooKeeper's answers and fired watches into further reads and changed keys.
 #include "actors/coordination/record_mirror.hpp"
 
 #include "storage/model/assert.hpp"
@@ -47,7 +48,7 @@ void record_mirror::on_value(const std::string& key, const zookeeper_answer& tol
   end(values_, key);
   if (told.code != zookeeper_code::done) {
     forget(key);
-    values_.erase(key); // the names above it tell when it comes again
+    values_.erase(key); // the parent's watch reports when it comes again
     return;
   }
   if (told.node.value.empty()) {
@@ -55,7 +56,7 @@ void record_mirror::on_value(const std::string& key, const zookeeper_answer& tol
     return want(names_, key, read::of::names);
   }
   auto& known = records_[key];
-  // Servers that begin anew begin to count anew as well.
+  // Servers that begin anew also count anew, so the numbers alone prove nothing.
   if (known.changed == told.node.changed && known.created == told.node.created &&
       known.version == told.node.version && known.value == told.node.value)
     return;
@@ -65,7 +66,7 @@ void record_mirror::on_value(const std::string& key, const zookeeper_answer& tol
 
 void record_mirror::on_names(const std::string& key, const zookeeper_answer& told) {
   if (told.code != zookeeper_code::done && key == top_) {
-    // Nobody else would tell when it comes. The same read goes on.
+    // No other watch would report the top node's coming. The same read goes on.
     names_.at(key) = state::wanted;
     wanted_.push_back({read::of::presence, key});
     return;
@@ -77,7 +78,7 @@ void record_mirror::on_names(const std::string& key, const zookeeper_answer& tol
   }
   for (const auto& each : told.names) {
     const auto below = key.empty() ? each : key + "/" + each;
-    if (!values_.contains(below)) // what is known has a watch of its own
+    if (!values_.contains(below)) // a known node has a watch of its own
       want(values_, below, read::of::value);
   }
 }

@@ -1,5 +1,5 @@
-// What is known of the records below a prefix, what of it must be read, and what has changed: the
-// bookkeeping for ZooKeeper's watches, each of which tells of one change and then no more.
+// Mirrors the records below a prefix: which are known, which must be read, and which have changed.
+// This is the bookkeeping for ZooKeeper's watches, each of which fires only once.
 #pragma once
 
 #include "actors/coordination/zookeeper_session.hpp"
@@ -18,15 +18,15 @@ namespace waybill {
 /// Keys are as in `coordinator_actor`. A node without a value is no record, but has records below
 /// it; a record has none below it.
 ///
-/// Invariant: of every node that is known, a read is wanted or under way, or a watch stands that
-/// was set with the last read. So nothing that changes is missed.
+/// Invariant: every known node has a read wanted or under way, or a watch that its last read set.
+/// So no change is missed.
 class record_mirror {
 public:
   struct read {
     enum class of : std::uint8_t {
       value,
       names,   ///< of the nodes right below
-      presence ///< whether it is there; with a watch that tells when it comes
+      presence ///< whether the node exists; a watch reports its coming
     };
     of what = of::value;
     std::string key;
@@ -35,14 +35,14 @@ public:
   /// @pre `prefix` ends with a slash, or is empty
   explicit record_mirror(std::string prefix);
 
-  /// What is to be read now, with watches. Each is answered by one of the next four.
+  /// The reads to make now, with watches. One of the next four functions answers each.
   [[nodiscard]] std::vector<read> take_reads(std::size_t most);
   void on_value(const std::string& key, const zookeeper_answer& told);
   void on_names(const std::string& key, const zookeeper_answer& told);
   void on_presence(const std::string& key, const zookeeper_answer& told);
   void on_lost(const read& which);
 
-  /// A watch has told of something there.
+  /// A watch on this key has fired.
   void on_fired(const std::string& key);
   /// Watches and reads under way have ended with the session.
   void on_new_session();
@@ -55,7 +55,7 @@ public:
   }
   /// Keys of records that came, changed or went since the last call.
   [[nodiscard]] std::set<std::string> take_changes() { return std::exchange(changes_, {}); }
-  /// How much it takes to name all that is watched.
+  /// The bytes needed to name all watched nodes.
   /// @param around bytes that come with a key
   [[nodiscard]] std::size_t watched_bytes(std::size_t around) const;
 

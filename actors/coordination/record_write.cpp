@@ -1,10 +1,11 @@
+// Chooses the next step of a compare-and-set from ZooKeeper's answers.
 #include "actors/coordination/record_write.hpp"
 
 namespace waybill {
 
 record_write::step record_write::on_written(const zookeeper_answer& told) {
   if (told.code != zookeeper_code::done)
-    return step::read; // somebody else was first, or this write itself, whose answer was lost
+    return step::read; // another write was first, or this one, whose answer was lost
   if (!removes()) {
     record_ = told.node;
     record_->value = value_;

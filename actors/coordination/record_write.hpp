@@ -1,5 +1,5 @@
-// One compare-and-set of a record in ZooKeeper when answers get lost: what comes next, without
-// doing it.
+// The steps of one compare-and-set of a record in ZooKeeper, when answers can get lost. The caller
+// carries them out.
 #pragma once
 
 #include "actors/coordination/zookeeper_session.hpp"
@@ -11,8 +11,9 @@
 namespace waybill {
 
 /// A write whose answer was lost may have happened, may still arrive, or may never. So the record
-/// is read: at another version the matter is settled, and the record is the answer; at the same one
-/// the write is repeated, which does no harm, since only one of two writes over a version succeeds.
+/// is read. At another version the write is settled, and the record is the answer. At the same
+/// version the write is repeated. That does no harm: only one of two writes over a version
+/// succeeds.
 class record_write {
 public:
   enum class step : std::uint8_t { read, write, answer };
@@ -24,20 +25,20 @@ public:
 
   /// The first step, and the first one after an answer was lost.
   [[nodiscard]] step begin() const noexcept {
-    // Versions begin anew with a record that was removed and made again. So that a repeated removal
-    // never takes the next one, whose removal it is must be known before.
+    // Versions begin anew when a record is removed and made again. So a removal first reads which
+    // record it means, and its repeat never removes the next one.
     return written_ || removes() ? step::read : step::write;
   }
-  /// It is about to be written.
+  /// The record is about to be written.
   void writing() noexcept { written_ = true; }
   [[nodiscard]] step on_written(const zookeeper_answer& told);
-  /// @param found nothing: there is none
+  /// @param found none: there is no record
   [[nodiscard]] step on_read(const std::optional<zookeeper_node>& found);
 
   [[nodiscard]] bool removes() const noexcept { return value_.empty(); }
   [[nodiscard]] std::uint64_t expected() const noexcept { return expected_; }
   [[nodiscard]] const std::string& value() const noexcept { return value_; }
-  /// The record as it is afterwards; nothing: there is none. @pre the last step was `answer`
+  /// The record after the write; none: there is no record. @pre the last step was `answer`
   [[nodiscard]] const std::optional<zookeeper_node>& record() const noexcept { return record_; }
 
 private:

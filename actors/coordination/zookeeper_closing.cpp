@@ -1,5 +1,5 @@
-// A cluster that gets its login for ZooKeeper while it runs: the session shows it at once, and a
-// node that may close the records walks through all of them once, and closes those that are open.
+// Handles a ZooKeeper login that a cluster gets while it runs. The session logs in at once. A node
+// that may close records then walks through all of them once, and closes the open ones.
 #include "actors/coordination/zookeeper_coordinator_state.hpp"
 
 namespace waybill {
@@ -25,7 +25,7 @@ void zookeeper_coordinator_state::begin_closing() {
     return;
   has_begun_closing = true;
   unclosed = {options.root};
-  closing = 0; // what an earlier session has asked is never answered
+  closing = 0; // an earlier session's calls are never answered
 }
 
 bool zookeeper_coordinator_state::closing_goes_on(const std::string& at,
@@ -49,7 +49,7 @@ void zookeeper_coordinator_state::close_next() {
     }
     if (!found.has_children)
       return;
-    ++closing; // behind the closing: nobody else adds one that is not listed
+    ++closing; // listed after the closing, so no stranger adds an unlisted child
     session->names(at, zookeeper_session::watch::no, [this, at](const zookeeper_answer& told) {
       if (closing_goes_on(at, told))
         for (const auto& each : told.names)

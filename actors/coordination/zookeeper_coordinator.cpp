@@ -1,4 +1,4 @@
-// The session: it is made anew when it has expired, and everything that hung on it with it.
+// The coordinator's session. An expired session is made anew, with everything that depended on it.
 #include "actors/coordination/zookeeper_coordinator.hpp"
 
 #include "actors/coordination/zookeeper_coordinator_state.hpp"
@@ -8,18 +8,19 @@ namespace waybill {
 namespace {
 
 constexpr milliseconds tick_interval{200};
-/// A session that was connected, and then not for so many of its time-outs, is given up. The
-/// servers have ended it by then; or they have begun anew, or are back from a backup, and refuse
-/// for good whoever has seen newer writes than they have.
+/// A session is given up when it has been disconnected for this many of its time-outs. The servers
+/// have ended it by then. Or they have begun anew or from a backup, and refuse for good a client
+/// that has seen newer writes.
 constexpr int timeouts_max = 2;
-/// From one try to the next of what ZooKeeper refused, and to find servers without an address.
+/// The pause before repeating a call that ZooKeeper refused, or looking again for servers without
+/// an address.
 constexpr milliseconds again_after{2'000};
-/// Calls under way. The C client wakes its thread with a byte in a pipe for each, and a pipe that
-/// is full costs the connection; and a server takes no more than a thousand at a time.
+/// The most calls under way. For each call the C client wakes its thread with a byte in a pipe, and
+/// a full pipe costs the connection. Also, a server takes at most a thousand calls at a time.
 constexpr std::size_t unanswered_max = 4'096;
-constexpr std::size_t closing_max = 16; ///< of these: nothing waits for that
-/// After a cut the C client sets all of its watches again in one request, and a server cuts off who
-/// sends more than 1 MiB (jute.maxbuffer): again and again.
+constexpr std::size_t closing_max = 16; ///< of those calls; nothing waits for the closing
+/// After a cut the C client sets all its watches again in one request. A server cuts off a client
+/// that sends more than 1 MiB (jute.maxbuffer), at every try.
 constexpr std::size_t watched_bytes_max = 900'000;
 
 } // namespace
@@ -35,7 +36,7 @@ void zookeeper_coordinator_state::start(context_ptr n, zookeeper_options o) {
 }
 
 void zookeeper_coordinator_state::open_session() {
-  session.reset(); // first: what is bound to the old one goes before it is written anew
+  session.reset(); // first: the old session's nodes must go before they are written anew
   const auto number = ++session_count;
   auto opened =
       zookeeper_session::open(options, [to = self->address(), number](zookeeper_news_ptr news) {
@@ -208,7 +209,7 @@ static zookeeper_coordinator_actor::behavior_type zookeeper_coordinator(
 
 coordinator_actor spawn_zookeeper_coordinator(caf::actor_system& system, context_ptr node,
                                               zookeeper_options options) {
-  // On a thread of its own: to make and to end a session takes as long as names are looked up.
+  // On its own thread: making or ending a session blocks while names are looked up.
   return system.spawn<caf::detached>(zookeeper_coordinator, std::move(node), std::move(options));
 }
 

@@ -1,4 +1,5 @@
-// The coordinator of a cluster: its facts in ZooKeeper. Source: docs/design.md, section 4.
+// The coordinator of a cluster: it keeps the cluster's facts in ZooKeeper.
+// Source: docs/replication.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -6,14 +7,14 @@
 
 namespace waybill {
 
-/// Keys lie below `root` as nodes with the same names; those above a record are made with it, and
-/// go with the last one below them, but for the uppermost. A key with others below it is no record.
+/// Keys are nodes of the same names below `root`. A record's parent nodes are made with it. They go
+/// with their last child, except the uppermost. A key with other keys below it is no record.
 ///
-/// While no server answers, what is asked waits, for two thirds of `storage.request-timeout` at the
-/// most: then `timed_out`. `not_allowed`: the nodes belong to another user or secret. The alarm
+/// While no server answers, a request waits for at most two thirds of `storage.request-timeout`,
+/// and then gets `timed_out`. `not_allowed`: the nodes belong to another user or secret. The alarm
 /// `coordinator-lost` stands while no server answers or one refuses.
 ///
-/// `get` and `list` may lack the last moments; what `put` answers never lacks the write.
+/// `get` and `list` may lack the last moments; the answer of `put` never lacks the write.
 [[nodiscard]] coordinator_actor
 spawn_zookeeper_coordinator(caf::actor_system& system, context_ptr node, zookeeper_options options);
 

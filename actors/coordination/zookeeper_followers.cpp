@@ -1,4 +1,4 @@
-// Records below a prefix: read once for who asks, and with watches for who follows.
+// Reads the records below a prefix: once for a `list`, and with watches for followers.
 #include "actors/coordination/zookeeper_coordinator_state.hpp"
 
 namespace waybill {
@@ -40,7 +40,7 @@ void zookeeper_coordinator_state::follow(record_follower_actor who, const std::s
     self->monitor(who);
     self->send(who, atom::session_v, now_is);
   }
-  tell(); // what has gathered is not for who comes now
+  tell(); // the gathered changes are not for the new follower
   auto found = std::ranges::find_if(
       readings, [&](const auto& each) { return !each->once && each->mirror.prefix() == prefix; });
   if (found == readings.end())
@@ -68,7 +68,7 @@ void zookeeper_coordinator_state::read(const reading_ptr& from, const record_mir
   else if (what.what == of::names)
     session->names(path(what.key), how, std::move(then));
   else if (from->once)
-    then({zookeeper_code::absent}); // nobody waits until it comes
+    then({zookeeper_code::absent}); // a `list` does not wait for the node to come
   else
     session->exists(path(what.key), std::move(then));
 }

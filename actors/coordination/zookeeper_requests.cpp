@@ -1,5 +1,5 @@
-// What the coordinator is asked: each request is tried until ZooKeeper has said something about the
-// record, or its time is over.
+// The coordinator's requests. Each is tried until ZooKeeper has said something about the record, or
+// its time is over.
 #include "actors/coordination/zookeeper_coordinator_state.hpp"
 
 namespace waybill {
@@ -8,10 +8,10 @@ namespace {
 
 /// Requests that wait for ZooKeeper; further ones are refused.
 constexpr std::size_t requests_max = 200'000;
-/// ZooKeeper cuts off who sends more than 1 MiB; records are a few hundred bytes.
+/// ZooKeeper cuts off a client that sends more than 1 MiB; records are a few hundred bytes.
 constexpr std::size_t value_bytes_max = 512u << 10;
 
-/// A node without a value is there for those below it alone.
+/// A node without a value exists only for its children.
 versioned_record to_record(const zookeeper_node& found) {
   return found.value.empty() ? versioned_record{} : versioned_record{found.version, found.value};
 }
@@ -21,7 +21,7 @@ versioned_record to_record(const zookeeper_node& found) {
 auto zookeeper_coordinator_state::ask(caf::response_promise answer_to,
                                       std::function<void(const request_ptr&)> attempt)
     -> request_ptr {
-  const auto patience = node->bounds.storage.request_timeout * 2 / 3; // before who asked gives up
+  const auto patience = node->bounds.storage.request_timeout * 2 / 3; // before the asker gives up
   auto made = std::make_shared<request>(
       request{now() + patience, std::move(answer_to), std::move(attempt)});
   if (++open_requests > requests_max) {
@@ -82,8 +82,7 @@ void zookeeper_coordinator_state::end() {
                                          "request may have taken effect: repeat it"}));
 }
 
-// ---- Compare-and-set
-// -------------------------------------------------------------------------------
+// ---- Compare-and-set ----------------------------------------------------------------------------
 
 caf::result<versioned_record> zookeeper_coordinator_state::put(const std::string& key,
                                                                std::uint64_t expected,
@@ -147,19 +146,18 @@ void zookeeper_coordinator_state::create(const std::string& key, const std::stri
         for (auto end = whole.find('/', 1); end != std::string::npos;
              end = whole.find('/', end + 1))
           session->create(whole.substr(0, end), {}, zookeeper_session::lifetime::lasting,
-                          [](const zookeeper_answer&) {}); // it may be there: the last one tells
+                          [](const zookeeper_answer&) {}); // it may exist: the last call tells
         session->create(whole, value, how, std::move(what));
       });
 }
 
-// ---- Announcements
-// ---------------------------------------------------------------------------------
+// ---- Announcements ------------------------------------------------------------------------------
 
 caf::result<done> zookeeper_coordinator_state::announce(const std::string& key, std::string value) {
   auto promise = self->make_response_promise<done>();
   auto& what = announced[key];
   what.value = std::move(value);
-  what.askers.push_back(ask(promise, {})); // it is written whether or not somebody still waits
+  what.askers.push_back(ask(promise, {})); // written even if no asker waits any more
   unwritten.insert(key);
   pump();
   return promise;
@@ -176,8 +174,8 @@ void zookeeper_coordinator_state::write_announced(const std::string& key) {
          });
 }
 
-/// There is one: ours, if an answer was lost; or that of an earlier process of this node, whose
-/// session has not expired yet and would take the record along.
+/// The node exists. It is this session's, if an answer was lost. Or it belongs to an earlier
+/// process of this node, whose session would take the record along when it expires.
 void zookeeper_coordinator_state::replace_announced(const std::string& key,
                                                     const std::string& value) {
   session->get(
@@ -204,7 +202,7 @@ void zookeeper_coordinator_state::on_announced(const std::string& key, const std
     for (const auto& each : std::exchange(what.askers, {}))
       answer(each, to_error(why));
   } else if (told.code != zookeeper_code::done || what.value != value) {
-    unwritten.insert(key); // the answer was lost, or there is something newer to say
+    unwritten.insert(key); // the answer was lost, or there is a newer value
   } else {
     for (const auto& each : std::exchange(what.askers, {}))
       answer(each, done{});

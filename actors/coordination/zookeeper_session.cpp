@@ -1,3 +1,4 @@
+// Calls ZooKeeper's C client, and turns its callbacks into news for the session's owner.
 #include "actors/coordination/zookeeper_session.hpp"
 
 #define THREADED // how Debian's libzookeeper_mt was built: the header differs
@@ -10,7 +11,7 @@
 namespace waybill {
 
 struct zookeeper_session::impl {
-  /// What ZooKeeper hands back with an answer. It reads `home` and `number` alone.
+  /// The data that ZooKeeper hands back with an answer. Its thread reads only `home` and `number`.
   struct call {
     impl* home;
     std::uint64_t number;
@@ -32,7 +33,7 @@ struct zookeeper_session::impl {
     tell(std::make_shared<const zookeeper_news>(std::move(news)));
   }
 
-  /// @param ask calls the C client with what is to come back
+  /// @param ask calls the C client with the data that is to come back
   template <class Ask>
   void begin(then what, Ask ask);
 };
@@ -97,7 +98,7 @@ void watched(zhandle_t* handle, int type, int state, const char* path, void* con
       std::make_shared<const zookeeper_news>(std::move(news)));
 }
 
-/// The C client cuts at the last colon, and has an IPv6 address looked up as it then stands.
+/// The C client splits at the last colon, and looks an IPv6 address up exactly as written.
 std::string without_brackets(std::string servers) {
   std::erase_if(servers, [](char each) { return each == '[' || each == ']'; });
   return servers;
@@ -113,7 +114,7 @@ void zookeeper_session::impl::begin(then what, Ask ask) {
   const auto number = ++last_call;
   const call& mine = calls.emplace(number, call{this, number, std::move(what)}).first->second;
   if (const int code = ask(static_cast<impl_call>(&mine)); code != ZOK)
-    answer(number, to_answer(code)); // nobody else will
+    answer(number, to_answer(code)); // the C client will not answer
 }
 
 template <class Call>
@@ -134,8 +135,8 @@ result<std::unique_ptr<zookeeper_session>> zookeeper_session::open(const zookeep
   if (!made->handle)
     return failure{ec::unreachable, "the ZooKeeper servers " + options.servers +
                                         " cannot be found: " + std::strerror(errno)};
-  // Names are looked up when a connection is made. By default that happens before each answer is
-  // read, and a connection that stands is given up when a name is missing for a moment.
+  // Look names up only when a connection is made. By default the client does so before each answer
+  // is read, and drops a working connection when a name is briefly missing.
   zoo_set_servers_resolution_delay(made->handle, -1);
   std::unique_ptr<zookeeper_session> opened{new zookeeper_session{std::move(made)}};
   if (!options.user.empty() && !opened->log_in(options))
@@ -146,8 +147,8 @@ result<std::unique_ptr<zookeeper_session>> zookeeper_session::open(const zookeep
 
 bool zookeeper_session::log_in(const zookeeper_options& options) {
   const auto who = options.user + ":" + options.secret;
-  // Sent ahead of everything else, with every connection anew. Any secret is taken: a wrong one
-  // shows at the first node of somebody else's. Between two connections it is not remembered.
+  // The login is sent first on every new connection. Any secret is accepted: a wrong one shows only
+  // at the first node of another user. A login given between two connections is not remembered.
   if (zoo_add_auth(impl_->handle, "digest", who.data(), static_cast<int>(who.size()), nullptr,
                    nullptr) != ZOK)
     return false;
