@@ -1,4 +1,4 @@
-// See figures_board.hpp.
+// Keeps the figures of leaders, alarms, peers and the disk, and copies them out for readers.
 #include "actors/figures/figures_board.hpp"
 
 namespace waybill {
@@ -37,7 +37,7 @@ void figures_board::example(stage until, std::string_view topic, std::uint32_t p
   others_.examples[kind][bucket] = slow_example{std::move(id), took, at};
 }
 
-/// Whoever raises one again tells more of the same.
+/// An alarm that is raised again still counts once.
 void figures_board::tell(const alarm_report& what) {
   const std::lock_guard lock{guard_};
   const auto standing = std::pair{what.name, what.subject};
@@ -117,10 +117,10 @@ figures_board::place_key figures_board::begin(partition_id partition, std::strin
 void figures_board::put(const place_key& where, partition_figures now) {
   auto next = std::make_shared<const partition_figures>(std::move(now));
   const std::lock_guard lock{guard_};
-  led_.at(where).figures.swap(next); // the old ones end behind the lock
+  led_.at(where).figures.swap(next); // the old figures are freed after the lock
 }
 
-/// What it counted after it had last told is lost: a second's worth at the most.
+/// Counts since the leader's last report are lost: at most a second's worth.
 void figures_board::end(const place_key& where) {
   const std::lock_guard lock{guard_};
   const auto last = led_.extract(where).mapped().figures;

@@ -1,10 +1,9 @@
-// Where the parts of a node leave their figures, and where whoever shows them reads: nobody is
-// asked for any. A leader leaves its own once a second and only when something has happened, so a
-// scrape costs the same whether or not the node is at work. Source: docs/design.md, section 3
-// ("Figures").
+// The board where the parts of a node leave their figures, so that readers need not ask any actor.
+// A leader leaves its figures once a second, and only if something has happened. So a scrape costs
+// the same whether or not the node is at work. Source: docs/monitoring.md.
 //
-// Counters belong to a node. What a leadership has counted stays in the sums when it ends: a sum
-// that falls looks like a node that was started again, and rates made of it are nonsense.
+// Counters belong to a node. A leadership's counts stay in the sums when it ends. A falling sum
+// would look like a restarted node, and spoil the rates made of it.
 #pragma once
 
 #include "actors/figures/partition_figures.hpp"
@@ -23,7 +22,7 @@
 
 namespace waybill {
 
-/// What the storage writer tells, once a second.
+/// The storage writer's figures, reported once a second.
 struct disk_figures {
   store_statistics store;
   std::uint64_t free_bytes = 0;
@@ -32,10 +31,10 @@ struct disk_figures {
 
 struct peer_figures {
   bool is_reachable = false;
-  std::optional<milliseconds> clock_ahead{}; ///< of this node's; none: not known
+  std::optional<milliseconds> clock_ahead{}; ///< ahead of this node's clock; none: not known
 };
 
-/// A message that took as long as its bucket of a histogram says.
+/// A message that serves as the example of its bucket in a histogram.
 struct slow_example {
   std::string message; ///< its id
   microseconds took{};
@@ -53,7 +52,7 @@ using by_stage = std::array<Each, 3>;
 enum class audit_verdict : std::uint8_t { balance, differ, unread };
 inline constexpr std::array<std::string_view, 3> verdict_names{"balance", "differ", "unread"};
 
-/// What ended leaderships of one topic have counted on this node.
+/// The counts of one topic's ended leaderships on this node.
 struct past_topic {
   topic_counters counted;
   std::map<std::string, group_counters, std::less<>> groups;
@@ -64,7 +63,7 @@ struct board_view {
   struct led {
     partition_id partition;
     std::shared_ptr<const partition_figures> figures;
-    wall_time checked{}; ///< when its books were audited last, or else its leadership began
+    wall_time checked{}; ///< the last audit of its books, or else the start of its leadership
   };
   std::vector<led> partitions; ///< by topic
   std::map<topic_id, std::shared_ptr<const past_topic>> past;
@@ -77,7 +76,7 @@ struct board_view {
   by_stage<slow_examples> examples;
 };
 
-/// One of something that is counted, for as long as this lives.
+/// Adds one to a counter for as long as this object lives.
 class counted_one {
 public:
   explicit counted_one(std::atomic<std::uint64_t>& among) noexcept : among_{&among} { ++among; }
@@ -95,37 +94,38 @@ private:
   std::atomic<std::uint64_t>* among_;
 };
 
-/// Any thread; nothing here waits for anybody.
+/// Any thread; no call waits for another actor.
 class figures_board {
 public:
   const wall_time started =
       std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
 
-  // ---- Counted as it happens.
+  // ---- Counted as it happens --------------------------------------------------------------------
   shared_histogram syncs;                    ///< synced writes of the journal
   shared_histogram http_answers;             ///< from a request until its answer was there
   std::atomic<std::uint64_t> lost{0};        ///< messages that the lists of losses name
   std::atomic<std::uint64_t> connections{0}; ///< of clients
   std::atomic<std::uint64_t> http_connections{0};
   std::atomic<std::uint64_t> producers{0}, consumers{0}; ///< sessions
-  /// Partitions with a copy here that another node leads, and that nobody leads, as is known here.
+  /// Partitions with a copy here: those led by another node, and those without a leader as far as
+  /// this node knows.
   std::atomic<std::uint64_t> following{0}, offline{0};
   std::atomic<std::uint64_t> topics{0}, partitions{0}; ///< that this node knows
   std::atomic<bool> coordinator_up{true};
-  std::atomic<std::int64_t> page_took{0}; ///< to write the metrics last, in microseconds
+  std::atomic<std::int64_t> page_took{0}; ///< the last writing of the metrics, in microseconds
   std::array<std::atomic<std::uint64_t>, verdict_names.size()> audits{};
   std::array<std::atomic<std::uint64_t>, 256> refused{}; ///< requests of producers, by `ec`
 
-  /// A batch was confirmed to its producer, its first message so long after it came.
+  /// A batch was confirmed to its producer, `took` after it came. `first`: its first message.
   void confirmed(std::string_view topic, std::uint32_t partition, message_offset first,
                  microseconds took);
-  /// This message took so long. One in ten seconds is kept for each bucket; the others cost a
-  /// comparison.
+  /// Offers a message as the example of its bucket. Each bucket keeps one in ten seconds; any other
+  /// costs only a comparison.
   void example(stage until, std::string_view topic, std::uint32_t partition, message_offset which,
                microseconds took, wall_time at);
   [[nodiscard]] quick_histogram confirms() const noexcept { return confirms_.read(); }
 
-  // ---- Told now and then.
+  // ---- Told now and then ------------------------------------------------------------------------
   void tell(const alarm_report& what);
   void tell(const disk_figures& now);
   void tell_peer(const std::string& node, bool is_reachable);
@@ -146,7 +146,7 @@ public:
 
 private:
   friend class leader_place;
-  using place_key = std::pair<partition_id, std::uint64_t>; ///< and which leadership
+  using place_key = std::pair<partition_id, std::uint64_t>; ///< with the leadership's number
   struct place {
     std::shared_ptr<const partition_figures> figures;
     wall_time checked{};
@@ -158,7 +158,7 @@ private:
   shared_histogram confirms_;
   /// When each bucket got its example, in milliseconds.
   by_stage<std::array<std::atomic<std::int64_t>, quick_histogram::size>> exampled_{};
-  mutable std::mutex guard_; ///< of the rest; never held for longer than it takes to copy
+  mutable std::mutex guard_; ///< guards the rest; held only while copying
   std::map<place_key, place> led_;
   std::map<std::pair<std::string, std::string>, alarm_level> alarms_; ///< by name and subject
   board_view others_;                                                 ///< all but `partitions`

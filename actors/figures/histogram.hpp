@@ -1,5 +1,5 @@
-// How long things took, counted in buckets: what Prometheus makes quantiles of. Pure values, and
-// the same for threads that count together.
+// Durations counted in buckets, from which Prometheus makes quantiles. Pure values, and a shared
+// form for several threads.
 #pragma once
 
 #include <algorithm>
@@ -13,12 +13,12 @@ namespace waybill {
 
 using std::chrono::microseconds;
 
-/// Where buckets end, in microseconds; behind the last lies one without an end. A confirm takes 0.4
-/// ms where nobody else is, and a producer gives up after 30 s.
+/// The ends of the buckets, in microseconds; a last bucket has no end. A confirm takes 0.4 ms on an
+/// idle node, and a producer gives up after 30 s.
 inline constexpr std::array<std::int64_t, 17> quick_ends{
     250,     500,     1'000,   2'000,     4'000,     8'000,     16'000,     32'000,    64'000,
     128'000, 256'000, 512'000, 1'000'000, 2'000'000, 5'000'000, 10'000'000, 30'000'000};
-/// For what waits for consumers: up to a day.
+/// For durations that depend on consumers: up to a day.
 inline constexpr std::array<std::int64_t, 13> slow_ends{
     1'000,      4'000,      16'000,      64'000,        256'000,       1'000'000,     4'000'000,
     15'000'000, 60'000'000, 300'000'000, 1'800'000'000, 7'200'000'000, 86'400'000'000};
@@ -51,7 +51,7 @@ struct histogram {
 using quick_histogram = histogram<quick_ends>;
 using slow_histogram = histogram<slow_ends>;
 
-/// For what many threads count. Any thread.
+/// A histogram that many threads add to. Any thread.
 class shared_histogram {
 public:
   void add(microseconds took) noexcept {

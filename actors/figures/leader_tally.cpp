@@ -1,4 +1,4 @@
-// See leader_tally.hpp.
+// Counts a leader's messages, and times its entries and deliveries.
 #include "actors/figures/leader_tally.hpp"
 
 namespace waybill {

@@ -1,4 +1,4 @@
-// See metrics_page.hpp.
+// Writes each metric of a node, with its name and help text.
 #include "actors/figures/metrics_page.hpp"
 
 #include "actors/figures/topic_sums.hpp"

@@ -1,5 +1,5 @@
-// All metrics of a node as one text: what `/metrics` answers. The table of them is
-// docs/monitoring.md; a test holds the two against each other.
+// All metrics of a node as one text: the answer of `/metrics`. docs/monitoring.md lists them, and a
+// test compares the two.
 #pragma once
 
 #include "actors/figures/figures_board.hpp"
@@ -11,16 +11,16 @@
 
 namespace waybill {
 
-/// What is not on the board.
+/// The facts for the page that are not on the board.
 struct metrics_frame {
   limits bounds;
   std::string version;
   process_figures used;
-  std::size_t bytes = 64u << 10; ///< of the text, about
+  std::size_t bytes = 64u << 10; ///< the text's expected size
 };
 
-/// Topics have series of their own as long as there are at most `http.metrics-topics-max` of them
-/// here; beyond that all of them are summed up. Reads the board alone.
+/// Topics have their own series while this node has at most `http.metrics-topics-max` of them.
+/// Beyond that all topics are summed up. Reads only the board.
 [[nodiscard]] std::string metrics_page(const figures_board& board, const metrics_frame& frame,
                                        text_form form);
 

@@ -1,5 +1,5 @@
-// See metrics_text.hpp. Sources: prometheus.io, "Exposition formats"; the OpenMetrics
-// specification 1.0.0.
+// Writes the lines of both text forms. Sources: prometheus.io, "Exposition formats"; the
+// OpenMetrics specification 1.0.0.
 #include "actors/figures/metrics_text.hpp"
 
 #include <array>

@@ -1,6 +1,5 @@
-// The two forms in which Prometheus reads metrics: its own text form (0.0.4), and OpenMetrics 1.0,
-// which can say beside a slow bucket which message was that slow. All is appended to one text.
-// Pure.
+// The two forms in which Prometheus reads metrics: its own text form (0.0.4), and OpenMetrics 1.0.
+// The latter can name a slow message beside its bucket. Everything is appended to one text. Pure.
 #pragma once
 
 #include "actors/figures/figures_board.hpp"
@@ -18,22 +17,22 @@ enum class metric_kind : std::uint8_t { counter, gauge, histogram };
 /// `name="value"`, with the value's quotes, backslashes and line ends escaped.
 [[nodiscard]] std::string label(std::string_view name, std::string_view value);
 
-/// Ages do not go on the wire: a time that stands can be subtracted from any clock.
+/// The page shows points in time, not ages: a reader can subtract a fixed time from any clock.
 [[nodiscard]] inline microseconds since_1970(wall_time at) { return at.time_since_epoch(); }
 
 class metrics_text {
 public:
-  /// @param bytes how large it will become, about
+  /// @param bytes the text's expected size
   metrics_text(text_form form, std::size_t bytes) : form_{form} { text_.reserve(bytes); }
 
-  /// What follows is this metric's, until the next. A metric stands in one place, also without a
-  /// value.
+  /// Begins a metric; the following samples belong to it. Each metric appears in one place, even
+  /// without a value.
   /// @param name of a counter without its `_total`
   /// @param help a sentence, without quotes and backslashes
   void begin(std::string_view name, metric_kind kind, std::string_view help);
 
-  /// @param labels as `label` makes them, with commas between; empty: none. `more`: likewise,
-  /// behind them
+  /// @param labels as `label` makes them, with commas between; empty: none
+  /// @param more further labels in the same form, put after `labels`
   void add(std::string_view labels, std::string_view more, std::uint64_t value);
   void add(std::string_view labels, std::uint64_t value) { add(labels, {}, value); }
   void add(std::uint64_t value) { add({}, {}, value); }

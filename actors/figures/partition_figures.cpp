@@ -49,7 +49,7 @@ group_figures& group_figures::operator+=(const group_figures& other) noexcept {
   dead_held += other.dead_held;
   on_their_way += other.on_their_way;
   in_doubt += other.in_doubt;
-  consumers = std::max(consumers, other.consumers); // each of them is in every partition
+  consumers = std::max(consumers, other.consumers); // each consumer is in every partition
   held_back += other.held_back;
   if (oldest == wall_time{} || (other.oldest != wall_time{} && other.oldest < oldest))
     oldest = other.oldest;

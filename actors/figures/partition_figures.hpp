@@ -1,5 +1,5 @@
-// What the leader of a partition tells about it: plain values. What only grows is counted from the
-// beginning of its leadership on.
+// The figures that a leader reports about its partition: plain values. Counters run from the start
+// of the leadership.
 #pragma once
 
 #include "actors/figures/histogram.hpp"
@@ -26,7 +26,7 @@ inline constexpr std::array<std::string_view, 5> reason_names{
 /// What producers have sent.
 struct topic_counters {
   std::uint64_t messages = 0, bytes = 0; ///< committed; bytes as they are kept
-  std::uint64_t batches = 0;             ///< likewise
+  std::uint64_t batches = 0;             ///< committed
   std::uint64_t repeated = 0;            ///< batches that came again, and were not taken twice
   topic_counters& operator+=(const topic_counters& other) noexcept;
 };
@@ -49,7 +49,7 @@ struct group_counters {
   group_counters& operator+=(const group_counters& other) noexcept;
 };
 
-/// A group as it stands: in one partition, or in several.
+/// A group's current state: in one partition, or summed over several.
 struct group_figures {
   group_counters counted;
   std::uint64_t ready = 0, leased = 0, delayed = 0;
@@ -57,7 +57,7 @@ struct group_figures {
   std::uint64_t on_their_way = 0, in_doubt = 0; ///< redrives to other partitions
   std::uint64_t consumers = 0;
   std::uint64_t held_back = 0; ///< partitions in which it gets nothing new
-  wall_time oldest{}; ///< when the oldest was published that is due; the clock's epoch: none is
+  wall_time oldest{}; ///< when the oldest due message was published; the clock's epoch: none is due
   group_figures& operator+=(const group_figures& other) noexcept;
 };
 
@@ -73,11 +73,12 @@ struct partition_figures {
   leader_durations took;
   std::vector<std::pair<std::string, group_figures>> groups; ///< by name
   bool is_under_replicated = false;
-  bool is_at_minimum = false; ///< one more replica that fails, and it waits
+  bool is_at_minimum = false; ///< the partition waits if one more replica fails
   bool is_waiting = false;    ///< it confirms nothing now
-  std::vector<std::pair<std::string, std::uint64_t>>
-      behind; ///< other replicas: node, entries it lacks
-  std::array<std::uint64_t, leader_limits.size()> fill{}; ///< of groups: the fullest
+  /// For each other replica: its node, and the entries that it lacks.
+  std::vector<std::pair<std::string, std::uint64_t>> behind;
+  /// For limits of a group: the fullest group.
+  std::array<std::uint64_t, leader_limits.size()> fill{};
 };
 
 } // namespace waybill

@@ -1,4 +1,4 @@
-// See partitions_page.hpp.
+// Writes the flow, replicas and backlog of each partition as metrics.
 #include "actors/figures/partitions_page.hpp"
 
 #include "actors/figures/topic_sums.hpp"
@@ -9,7 +9,7 @@ namespace {
 
 using partition_rows = std::vector<labelled<std::shared_ptr<const partition_figures>>>;
 
-/// Of two leaderships of one partition, of which one is ending, the later one counts.
+/// If a partition has two leaderships, because one is ending, the later one counts.
 partition_rows rows_of(const board_view& board, std::string_view topic) {
   partition_rows rows;
   for (const auto& each : board.partitions) {

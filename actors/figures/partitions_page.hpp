@@ -1,5 +1,5 @@
-// The metrics of one topic's partitions as one text: what `/metrics/partitions` answers. They are
-// apart from a node's, for a topic may have thousands of partitions.
+// The metrics of one topic's partitions as one text: the answer of `/metrics/partitions`. They have
+// their own page because a topic may have thousands of partitions.
 #pragma once
 
 #include "actors/figures/figures_board.hpp"
@@ -10,8 +10,8 @@
 
 namespace waybill {
 
-/// Of the partitions that this node leads; without any it has the metrics' names alone. Reads the
-/// board alone.
+/// Covers the partitions that this node leads; without any, the page has only the metrics' names.
+/// Reads only the board.
 [[nodiscard]] std::string partitions_page(const figures_board& board, std::string_view topic,
                                           text_form form);
 

@@ -1,4 +1,4 @@
-// See publish_times.hpp.
+// Adds marks of publish times, and thins them out with age.
 #include "actors/figures/publish_times.hpp"
 
 namespace waybill {
@@ -13,7 +13,7 @@ void publish_times::published(message_offset end, wall_time at) {
     thin_out();
 }
 
-/// A mark goes where the two beside it are as near to each other as their age allows.
+/// A mark goes if its two neighbours are close enough to each other for their age.
 void publish_times::thin_out() {
   constexpr int parts = 8;
   const auto now = marks_.back().at;
@@ -24,7 +24,7 @@ void publish_times::thin_out() {
       kept.push_back(marks_[i]);
   }
   kept.push_back(marks_.back());
-  if (kept.size() > marks_max / 4 * 3) // only where years lie in the log: the oldest go
+  if (kept.size() > marks_max / 4 * 3) // only if the log spans years: the oldest marks go
     kept.erase(kept.begin(), kept.end() - static_cast<std::ptrdiff_t>(marks_max / 2));
   marks_ = std::move(kept);
 }

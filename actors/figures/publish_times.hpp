@@ -1,5 +1,5 @@
-// When messages were published, by their offsets, for as long as somebody may ask how old one is:
-// to an eighth of its age, in a few hundred marks. Pure.
+// When messages were published, by offset, for as long as their age may be asked for. Exact to an
+// eighth of the age, in a few hundred marks. Pure.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -15,15 +15,16 @@ class publish_times {
 public:
   static constexpr std::size_t marks_max = 512;
 
-  /// @param next what comes from here on is told
+  /// @param next the first offset that `published` will report
   explicit publish_times(message_offset next) : marks_{{next, {}}} {}
-  /// Messages before `end` are in the log, the last of them published then. @pre neither falls
+  /// The messages before `end` are in the log, the last of them published at `at`. @pre neither
+  /// falls
   void published(message_offset end, wall_time at);
-  /// When this message was published, or a little later; none: before all that was told here, or
-  /// not yet.
+  /// When this message was published, or a little later. None: it lies before all known messages,
+  /// or is not published yet.
   [[nodiscard]] std::optional<wall_time> of(message_offset offset) const;
-  /// Calls with each time that some of these messages were published at, as far as it is known, and
-  /// with how many.
+  /// Calls `call` with each known publish time of these messages, and with their number at that
+  /// time.
   template <class Call>
   void each(offset_range messages, Call call) const {
     auto next = std::max(messages.first, marks_.front().end);
@@ -45,7 +46,7 @@ private:
   [[nodiscard]] std::vector<mark>::const_iterator behind(message_offset offset) const {
     return std::ranges::upper_bound(marks_, offset, {}, &mark::end);
   }
-  std::vector<mark> marks_; ///< ascending; the first one only says where the others begin
+  std::vector<mark> marks_; ///< ascending; the first only says where the rest begin
 };
 
 } // namespace waybill

@@ -1,4 +1,4 @@
-// See stop_survey.hpp.
+// A short-lived actor that gathers the in-sync sets and the reachable nodes, and judges a stop.
 #include "actors/figures/stop_survey.hpp"
 
 #include "actors/rules/replication/can_stop.hpp"
@@ -18,7 +18,7 @@ struct stop_survey_state {
   std::vector<replica_standing> standings;
   std::size_t unread = 0; ///< topics
 
-  /// Whoever waits is answered, however this ends.
+  /// The caller gets an answer, however the survey ends.
   ~stop_survey_state() {
     if (then)
       then({false, "Not known: the node is stopping, or a part of it failed. Ask again.\n"});
@@ -49,7 +49,7 @@ struct stop_survey_state {
             failed);
   }
 
-  /// A single node has every partition, and nobody else has any.
+  /// A single node has the only replica of every partition.
   void read(const topic_list& topics) {
     if (!node->cluster.is_clustered) {
       for (const auto& topic : topics)
@@ -93,7 +93,8 @@ struct stop_survey_state {
 
 void survey_stop(caf::actor_system& system, context_ptr node, milliseconds patience,
                  std::function<void(stop_verdict)> then) {
-  // CAF looks at a function's arguments also where it has none: a sanitizer objects.
+  // The function takes an argument because CAF reads the arguments even if there are none, and a
+  // sanitizer objects.
   const auto survey = [patience, then](caf::stateful_actor<stop_survey_state>* self,
                                        const context_ptr& here) -> caf::behavior {
     auto& state = self->state;

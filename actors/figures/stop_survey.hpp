@@ -1,5 +1,5 @@
-// Asks, for one answer, whether this node can be stopped: who has replicas stands with the
-// coordinator, and who can be reached with the partition supervisor. No leader is asked.
+// Finds out once whether this node can be stopped. The coordinator knows which nodes have replicas,
+// and the partition supervisor which can be reached. No leader is asked.
 #pragma once
 
 #include "actors/context.hpp"
@@ -14,7 +14,7 @@ struct stop_verdict {
   std::string text; ///< lines for people: why not, or that it can
 };
 
-/// Calls back once, from a thread of the actors. @param patience with each of those who are asked
+/// Calls back once, from a thread of the actors. @param patience for each actor that is asked
 void survey_stop(caf::actor_system& system, context_ptr node, milliseconds patience,
                  std::function<void(stop_verdict)> then);
 

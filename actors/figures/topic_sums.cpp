@@ -1,4 +1,4 @@
-// See topic_sums.hpp.
+// Adds up the figures of partitions into rows by topic and by group.
 #include "actors/figures/topic_sums.hpp"
 
 #include "actors/figures/metrics_text.hpp"
@@ -27,7 +27,7 @@ void add_partition(topic_sums& to, const led& from) {
     to.oldest_check = from.checked;
 }
 
-/// A group that no leader here has is not told of, though it was: it may be deleted.
+/// A past group that no leader here has any more is left out: it may have been deleted.
 void add_past(const past_topic& past, topic_counters& counted, group_rows& groups) {
   counted += past.counted;
   for (auto& [name, each] : groups)
