@@ -1,3 +1,4 @@
+// Proxies for another node's actors, and the passing of messages to and from them.
 #include "actors/links/far_actors.hpp"
 
 #include "actors/links/far_messages.hpp"
@@ -10,11 +11,11 @@ namespace waybill {
 
 namespace {
 
-/// Of messages that nobody has sent.
+/// The lane of messages without a sender.
 constexpr link_lane nobodys_lane = std::numeric_limits<link_lane>::max();
 
-/// Stands for an actor of another node. CAF has one of its own, which forgets requests once it is
-/// told of the actor's end: nobody answered them.
+/// Stands for an actor of another node. CAF's own proxy forgets requests once it learns of the
+/// actor's end, so they get no answer.
 class far_actor final : public caf::actor_proxy {
 public:
   far_actor(caf::actor_config& config, std::shared_ptr<far_actors> over)
@@ -26,17 +27,17 @@ public:
     const bool is_gone = getf(is_terminated_flag);
     if (!is_gone && over_->send(what, id(), why))
       return;
-    // CAF's own `bounce` says of every question that the receiver is down, and nothing of answers.
+    // CAF's own `bounce` answers every question with "receiver down", and ignores answers.
     if (what->mid.is_request() && what->sender)
       what->sender->enqueue(nullptr, what->mid.response_id(), caf::make_message(std::move(why)),
                             context);
     else if (what->mid.is_response() && !is_gone) {
       auto instead = caf::make_mailbox_element(what->sender, what->mid, {}, std::move(why));
       caf::error ignored;
-      over_->send(instead, id(), ignored); // it is small, and goes if anything does
+      over_->send(instead, id(), ignored); // small, so it goes if anything does
     }
   }
-  /// Who monitors it is told.
+  /// The actor's monitors are told.
   void kill_proxy(caf::execution_unit* context, caf::error why) override {
     cleanup(std::move(why), context);
   }
@@ -46,7 +47,7 @@ private:
   std::shared_ptr<far_actors> over_;
 };
 
-/// As CAF writes it behind an actor's number: with the mark before it.
+/// A node's name as CAF writes it after an actor's number: with the mark in front.
 std::string name_with_mark(caf::execution_unit* context, const caf::node_id& name) {
   std::vector<char> bytes;
   caf::binary_serializer to{context, bytes};
@@ -67,7 +68,7 @@ std::string_view rest_of(const caf::binary_deserializer& from) {
 struct far_actors::head {
   kind what = kind::message;
   caf::actor_id to = 0;
-  caf::actor_id from = 0; ///< 0: nobody's
+  caf::actor_id from = 0; ///< 0: no sender
   std::uint64_t id = 0;   ///< CAF's number of the question, or answer
 
   template <class Inspector>
@@ -79,7 +80,8 @@ struct far_actors::head {
   }
 };
 
-/// At an actor that was given out. The line takes it away again: an actor may outlive many lines.
+/// Attached to an actor that was given out. The line detaches it again: an actor may outlive many
+/// lines.
 class far_actors::end_watch final : public caf::attachable {
 public:
   end_watch(far_actors& by, caf::actor_id number)
@@ -133,11 +135,10 @@ far_actors::far_actors(caf::actor_system& system, caf::node_id peer, options o)
     : system_{system}, peer_{std::move(peer)}, options_{std::move(o)},
       own_name_{name_of(system).substr(sizeof node_mark)}, registry_{system, *this}, context_{
                                                                                          &system} {
-  context_.proxy_registry_ptr(&registry_); // where CAF's reader looks for those of other nodes
+  context_.proxy_registry_ptr(&registry_); // where CAF's reader looks for other nodes' actors
 }
 
-// ---- Outwards
-// ---------------------------------------------------------------------------------------
+// ---- Outwards -----------------------------------------------------------------------------------
 
 void far_actors::tell(link_lane lane, const head& what, const caf::error* why) {
   link_message made;
@@ -152,7 +153,7 @@ void far_actors::tell(link_lane lane, const head& what, const caf::error* why) {
     options_.send(lane, std::move(made));
 }
 
-/// Handles of this node's actors, in a message that is about to go.
+/// Gives out the handles of this node's actors in a message that is about to go.
 void far_actors::give_all_within(const std::vector<char>& bytes,
                                  const std::vector<std::size_t>& places) {
   for (const auto at : places) {
@@ -202,9 +203,9 @@ bool far_actors::send(caf::mailbox_element_ptr& what, caf::actor_id to, caf::err
     open_.insert_or_assign(key, asked{caf::weak_actor_ptr{from.get()}, to});
   }
   const auto lane = from ? from->aid : nobodys_lane;
-  if (made.size() > made.bytes.size()) // it refers to what lies in `what`
+  if (made.size() > made.bytes.size()) // the message refers to data in `what`
     made.keep(std::shared_ptr<const caf::mailbox_element>{std::move(what)});
-  options_.send(lane, std::move(made)); // if the line is gone, `end` answers who asks
+  options_.send(lane, std::move(made)); // if the line is gone, `end` answers the asker
   return true;
 }
 
@@ -225,7 +226,7 @@ caf::strong_actor_ptr far_actors::given(caf::actor_id number) {
   return found == given_.end() ? nullptr : found->second;
 }
 
-/// It is told behind all that the actor has sent.
+/// The actor's end is sent after all messages that the actor has sent.
 void far_actors::ended(caf::actor_id number, const caf::error& why) {
   decltype(given_)::node_type last; // let go without the lock
   {
@@ -238,7 +239,7 @@ void far_actors::ended(caf::actor_id number, const caf::error& why) {
   tell(number, {kind::down, number, 0, 0}, &why);
 }
 
-/// What is to come counts as well: many may ask before the first of it is there.
+/// Reserved bytes count too: many callers may ask before the first bytes are queued.
 std::shared_ptr<const void> far_actors::room_for(std::uint64_t bytes) {
   const auto before = expected_.fetch_add(bytes);
   const auto let_go = [own = shared_from_this(), bytes](const void*) { own->expected_ -= bytes; };
@@ -258,8 +259,7 @@ bool is_reached(const caf::strong_actor_ptr& who) {
   return who && (!far || !far->over().has_ended());
 }
 
-// ---- Inwards
-// ----------------------------------------------------------------------------------------
+// ---- Inwards ------------------------------------------------------------------------------------
 
 caf::strong_actor_ptr far_actors::make_proxy(caf::node_id node, caf::actor_id number) {
   if (number == caf::invalid_actor_id)
@@ -269,8 +269,7 @@ caf::strong_actor_ptr far_actors::make_proxy(caf::node_id node, caf::actor_id nu
     return nullptr;
   }
   ++known_;
-  tell(urgent_lane,
-       {kind::watch, number, 0, 0}); // it may have ended while its handle was under way
+  tell(urgent_lane, {kind::watch, number, 0, 0}); // the actor may have ended meanwhile
   caf::actor_config config;
   return caf::make_actor<far_actor, caf::strong_actor_ptr>(number, node, &system_, config,
                                                            shared_from_this());
@@ -305,7 +304,7 @@ std::optional<std::string> far_actors::take(std::string_view message) {
   return "what came is no message between actors";
 }
 
-/// Its answers have come before.
+/// The actor's answers have all arrived before this.
 void far_actors::down(caf::actor_id number, caf::error why) {
   registry_.erase(peer_, number, std::move(why));
   decltype(open_) unanswered;
@@ -324,7 +323,7 @@ void far_actors::down(caf::actor_id number, caf::error why) {
       who->enqueue(nullptr, caf::message_id{key.second}, nobody, &context_);
 }
 
-/// CAF takes an answer by its number alone.
+/// Needed because CAF accepts an answer by its number alone.
 bool far_actors::was_asked(const head& what) {
   const std::lock_guard lock{guard_};
   return open_.erase({what.to, what.id}) > 0;
@@ -357,7 +356,7 @@ std::optional<std::string> far_actors::deliver(const head& what, caf::binary_des
     receiver->enqueue(sender, id, std::move(content), &context_);
     return std::nullopt;
   }
-  if (id.is_response()) { // who asked must hear something, unless it has ended meanwhile
+  if (id.is_response()) { // the asker must hear something, unless it has ended
     if (receiver)
       receiver->enqueue(nullptr, id, caf::make_message(why), &context_);
   } else if (sender && id.is_request())

@@ -1,6 +1,6 @@
-// The actors of one other node, as this one's actors see them: typed handles like any others.
-// Messages to them are written for the line, and what comes over it is handed to who was given out.
-// Source: docs/design.md, section 4 ("Links between nodes").
+// The actors of one other node, as typed handles like any others. Messages to them are written for
+// the line. Incoming messages go to the local actors whose handles were given out.
+// Source: docs/replication.md.
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"
@@ -40,23 +40,23 @@ private:
   names names_;
 };
 
-/// One other node's, for as long as its connection lives. A peer reaches only actors whose handles
-/// it was given, in a greeting or a message; there are no names on the line, and neither exit
-/// messages, links, nor CAF's streams.
+/// The actors of one other node, for as long as its connection lives. A peer reaches only actors
+/// whose handles it was given, in a greeting or a message. The line carries no names, exit
+/// messages, links, or CAF streams.
 class far_actors final : public caf::proxy_registry::backend,
                          public std::enable_shared_from_this<far_actors> {
 public:
   struct options {
     std::shared_ptr<const incoming_types> types{};
-    std::uint64_t actors_max = 0;        ///< whom the other node may make known here
-    std::uint64_t message_bytes_max = 0; ///< that it takes
+    std::uint64_t actors_max = 0;        ///< that the other node may make known here
+    std::uint64_t message_bytes_max = 0; ///< the other node's limit
     std::function<void(link_lane, link_message)> send{}; ///< any thread
-    /// A message was refused: a sentence for people. Any thread.
+    /// A message was refused; the argument is a sentence for people. Any thread.
     std::function<void(std::string)> refused{};
     std::function<std::uint64_t()> waiting{};     ///< bytes that are not sent yet. Any thread
     std::uint64_t waiting_bytes_max = UINT64_MAX; ///< beyond that the line is cut
   };
-  /// @param peer the other's name, as `name_of` wrote it there
+  /// @param peer the other node's name, as its `name_of` wrote it
   /// @returns null if that is no such name
   static std::shared_ptr<far_actors> make(caf::actor_system& system, std::string_view peer,
                                           options o);
@@ -65,42 +65,39 @@ public:
 
   /// The other node may send to this actor from now on, until it ends.
   void give(const caf::strong_actor_ptr& who);
-  /// The other's actor with this number. Null: there are too many.
+  /// The other node's actor with this number. Null: there are too many.
   [[nodiscard]] caf::strong_actor_ptr find(caf::actor_id number);
 
-  /// A message came. One thread. @returns why the line is to be cut; none: it goes on
+  /// Takes an incoming message. One thread. @returns why to cut the line; none: it goes on
   [[nodiscard]] std::optional<std::string> take(std::string_view message);
-  /// The line is no more: who monitors an actor there is told that it is down, who waits for an
-  /// answer that there is none. The thread of `take`.
+  /// The line has ended. Monitors of its actors get a down message, and open questions get an
+  /// error. Runs on the thread of `take`.
   void end();
   [[nodiscard]] bool has_ended();
 
   /// See `room_on_line`.
   [[nodiscard]] std::shared_ptr<const void> room_for(std::uint64_t bytes);
 
-  // ---- For the handles
-  /// @returns whether it is under way, and `what` taken. Else `why` says why not.
+  // ---- For the handles --------------------------------------------------------------------------
+  /// @returns whether the message is under way, and `what` taken; otherwise `why` has the reason
   bool send(caf::mailbox_element_ptr& what, caf::actor_id to, caf::error& why);
   void let_go() { --known_; }
-  /// Whether this node's actor with that number may be named by the other.
+  /// Whether the other node may name this node's actor with that number.
   [[nodiscard]] bool was_given(caf::actor_id number) { return given(number) != nullptr; }
   [[nodiscard]] const std::string& own_name() const { return own_name_; }
   [[nodiscard]] const incoming_types& types() const { return *options_.types; }
 
-  /// By this an actor that was given out finds who waits for its end here.
+  /// The token that identifies this line's watch on an actor that was given out.
   [[nodiscard]] caf::attachable::token watch() const { return {watch_mark, this}; }
 
 private:
   static constexpr std::size_t watch_mark = 1'000; ///< CAF's own are small
   class end_watch;
   enum class kind : std::uint8_t { message, watch, down };
-  enum class whose : std::uint8_t {
-    nobodys,
-    senders,
-    receivers
-  }; ///< the one that a message is from
+  /// The node that a message is from.
+  enum class whose : std::uint8_t { nobodys, senders, receivers };
   struct head;
-  using question = std::pair<caf::actor_id, std::uint64_t>; ///< who asks; the answer's id
+  using question = std::pair<caf::actor_id, std::uint64_t>; ///< the asker; the answer's id
   struct asked {
     caf::weak_actor_ptr who;
     caf::actor_id whom;
@@ -134,14 +131,14 @@ private:
   std::map<question, asked> open_;
 };
 
-/// Room on the line to this actor for what is read from the disk to be sent there: hold it until
-/// that is sent. Null: a quarter of what may wait does so already, and the rest is for what cannot
-/// be put off. To an actor of this node there is always room. Any thread.
+/// Reserves room on the line to this actor, for data that is read from disk to be sent. Hold the
+/// result until the data is sent. Null: a quarter of the line's limit is waiting already; the rest
+/// is for messages that cannot be put off. An actor of this node always has room. Any thread.
 [[nodiscard]] std::shared_ptr<const void> room_on_line(const caf::strong_actor_ptr& to,
                                                        std::uint64_t bytes);
 
-/// Whether the line on which this actor came is still there; to one of this node there is always a
-/// way. Any thread.
+/// Whether the line to this actor is still there. An actor of this node is always reached. Any
+/// thread.
 [[nodiscard]] bool is_reached(const caf::strong_actor_ptr& who);
 
 } // namespace waybill

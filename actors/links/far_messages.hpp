@@ -1,5 +1,5 @@
-// How messages to and from other nodes are written and read: CAF's own format, with what is large
-// not copied, and a look at every handle, length and type that goes by.
+// Writes and reads the messages between nodes in CAF's own format. Large values are not copied, and
+// every handle, length and type is checked.
 #pragma once
 
 #include "actors/links/far_actors.hpp"
@@ -10,7 +10,8 @@
 
 namespace waybill {
 
-/// How CAF writes a node's name: a mark, then this. A handle is its actor's number and that.
+/// CAF writes a node's name as this mark and then `node_name_bytes`. A handle is an actor's number
+/// and its node's name.
 inline constexpr auto node_mark = static_cast<std::uint64_t>(caf::node_id::default_data::class_id);
 inline constexpr std::size_t node_name_bytes = 4 + caf::node_id::default_data::host_id_size;
 
@@ -30,13 +31,13 @@ inline constexpr std::size_t node_name_bytes = 4 + caf::node_id::default_data::h
   WAYBILL_PASS_ON(std::u16string)                                                                  \
   WAYBILL_PASS_ON(std::u32string)
 
-/// Writes into a message for the line. What is large is referred to: whoever sends the message
-/// keeps the values alive, and none of them is made for the writing.
+/// Writes into a message for the line. Large values are referred to, so the sender keeps them
+/// alive. None of them may be a temporary made for the writing.
 class far_writer final : public caf::serializer {
 public:
   far_writer(caf::execution_unit* context, link_message& to)
       : serializer{context}, to_{to}, inner_{context, to.bytes} {}
-  /// Where in `to.bytes` there may be a handle: its actor's number is there.
+  /// The places in `to.bytes` that may hold a handle; each is the place of the actor's number.
   [[nodiscard]] const std::vector<std::size_t>& handles() const { return handles_; }
 
   caf::error begin_object(std::uint16_t& number, std::string& types) override {
@@ -76,8 +77,8 @@ private:
   std::vector<std::size_t> handles_;
 };
 
-/// Reads a message from the line. An error: a type that does not cross, a length beyond what is
-/// there, an actor of this node whose handle the other one was not given.
+/// Reads a message from the line. Errors: a type that does not cross, a length beyond the bytes, or
+/// a local actor whose handle the other node was not given.
 class far_reader final : public caf::deserializer {
 public:
   far_reader(caf::execution_unit* context, far_actors& from, std::string_view bytes)

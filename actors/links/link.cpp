@@ -1,3 +1,4 @@
+// Greets the other node, reads and writes frames, and ends a link that is silent or refused.
 #include "actors/links/link.hpp"
 
 #include <algorithm>
@@ -10,13 +11,12 @@ namespace waybill {
 namespace {
 
 constexpr std::size_t reading_bytes = 256 * 1'024; ///< at once
-constexpr int batches_of_a_turn = 4;               ///< then the others' turn comes
+constexpr int batches_of_a_turn = 4;               ///< then the other links have their turn
 constexpr milliseconds check_again{250};
 
 } // namespace
 
-// ---- The bell
-// -----------------------------------------------------------------------------------------
+// ---- The bell -----------------------------------------------------------------------------------
 
 link_bell::link_bell() : socket_{eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} {}
 link_bell::~link_bell() { close(socket_); }
@@ -31,8 +31,7 @@ void link_bell::wakes_up(bool has_rung) {
   static_cast<void>(eventfd_read(socket_, &count));
 }
 
-// ---- What waits to be sent
-// ----------------------------------------------------------------------------
+// ---- The outlet ---------------------------------------------------------------------------------
 
 void link_outlet::begin(std::uint64_t gathered_bytes_max) {
   const std::lock_guard lock{guard_};
@@ -71,8 +70,7 @@ bool link_outlet::is_empty() {
   return lanes_.is_empty();
 }
 
-// ---- The link
-// -----------------------------------------------------------------------------------------
+// ---- The link -----------------------------------------------------------------------------------
 
 link::link(caf::actor_system& system, const link_hub_options& hub, std::uint64_t number,
            std::unique_ptr<link_stream> line, std::shared_ptr<link_bell> bell,
@@ -123,10 +121,10 @@ std::optional<std::string> link::greeted(std::string_view message) {
   if (auto why = hub_.terms.why_not(*line_, other->node))
     return why;
   if (!by_us_)
-    greet(); // also if it is refused: so it can say why
+    greet(); // even to a refused node, so that it can say why
   if (auto why = why_refused(own_, *other))
     return why;
-  // The kernel knows whose the other end is only once that has been accepted.
+  // The kernel knows the other end's owner only once the connection has been accepted.
   if (auto why = by_us_ ? hub_.terms.why_unknown(*line_) : std::nullopt)
     return why;
   if (by_us_ && !system_.assignable(other->interface, by_us_->interface))
@@ -172,7 +170,7 @@ bool link::line_ended() {
 
 bool link::read(milliseconds now) {
   bool goes_on = read_once(now);
-  while (goes_on && line_->has_input()) // the socket would not wake anybody for that
+  while (goes_on && line_->has_input()) // the socket would not signal that input
     goes_on = read_once(now);
   return goes_on;
 }
@@ -181,7 +179,7 @@ bool link::read_once(milliseconds now) {
   const auto count = line_->read(std::span{came_}.subspan(there_));
   if (!count)
     return line_ended();
-  silence_.heard(now); // also of a record of TLS that is not whole yet
+  silence_.heard(now); // even for a part of a TLS record
   if (*count == 0)
     return true;
   if (!std::exchange(is_heard_, true) && !by_us_)
@@ -250,7 +248,7 @@ bool link::look(milliseconds now, milliseconds polled) {
 }
 
 void link::end() {
-  if (const auto why = why_; !actors_ && !write(began_)) // who is refused reads by whom
+  if (const auto why = why_; !actors_ && !write(began_)) // says who refuses
     why_ = why;
   outlet_->close();
   if (actors_)

@@ -1,5 +1,5 @@
-// One connection between this node and another: from its greeting to its end. Belongs to the hub's
-// thread, but for what waits to be sent.
+// One connection between this node and another, from its greeting to its end. It belongs to the
+// hub's thread, except for the messages that wait to be sent.
 #pragma once
 
 #include "actors/links/far_actors.hpp"
@@ -26,10 +26,10 @@ public:
     if (is_asleep_.exchange(false))
       ring_now();
   }
-  // ---- The hub's thread
-  /// From now on it has to be woken: whoever looks for work after this misses none.
+  // ---- The hub's thread -------------------------------------------------------------------------
+  /// From now on the thread must be woken. It misses no work if it looks for work after this call.
   void falls_asleep() { is_asleep_ = true; }
-  /// @param has_rung what its socket says: who has woken it may write to that later than now
+  /// @param has_rung whether the socket is readable: the waker may write to it only later
   void wakes_up(bool has_rung);
   [[nodiscard]] int socket() const noexcept { return socket_; } ///< to wait for
 
@@ -39,7 +39,8 @@ private:
   std::atomic<bool> is_asleep_{false};
 };
 
-/// What waits to be sent over one link; actors put it there, of which some outlive the link.
+/// The messages that wait to be sent over one link. Actors put them here, and some outlive the
+/// link.
 class link_outlet {
 public:
   explicit link_outlet(std::shared_ptr<link_bell> bell) : bell_{std::move(bell)} {}
@@ -59,7 +60,7 @@ private:
 
 class link {
 public:
-  /// Who waits for the other's greeting; none: the other one has called.
+  /// Waits for the other node's greeting; there is none if the other node has called.
   using waiter = std::promise<result<far_door>>;
   struct call {
     std::string wanted;
@@ -79,12 +80,13 @@ public:
   /// The node at the other end; empty: it has not greeted yet.
   [[nodiscard]] const std::string& peer() const noexcept { return peer_; }
 
-  /// Reads what has come. @returns whether the link goes on; else `why` says why not
+  /// Reads the bytes that have come. @returns whether the link goes on; else `why` has the reason
   [[nodiscard]] bool read(milliseconds now);
-  /// Writes what waits, as far as the line takes it.
+  /// Writes the waiting messages, as far as the line takes them.
   [[nodiscard]] bool write(milliseconds now);
-  /// Looks at the time that has passed.
-  /// @param polled what had come by then was read: who sleeps long takes nobody for silent
+  /// Checks the time that has passed.
+  /// @param polled all bytes that had come by then were read, so a long sleep makes no node seem
+  ///   silent
   [[nodiscard]] bool look(milliseconds now, milliseconds polled);
   /// The line took less than there was: wait until it takes more.
   [[nodiscard]] bool is_blocked() const noexcept { return is_blocked_; }
@@ -93,11 +95,11 @@ public:
   }
 
   struct reason {
-    std::string words;       ///< a sentence for people; none: nobody needs to know
-    bool is_refusal = false; ///< what came was wrong, and did not just end
+    std::string words;       ///< a sentence for people; empty: nothing to report
+    bool is_refusal = false; ///< the input was wrong, and did not just end
   };
   [[nodiscard]] const reason& why() const noexcept { return why_; }
-  /// Tells all who have to do with it.
+  /// Tells all actors and callers that depend on the link.
   void end();
 
 private:
@@ -117,17 +119,17 @@ private:
   std::optional<call> by_us_;
   link_greeting own_;
   std::string peer_;
-  std::shared_ptr<far_actors> actors_; ///< none: it has not greeted yet
+  std::shared_ptr<far_actors> actors_; ///< none: the other node has not greeted yet
 
   std::vector<char> came_; ///< small until there was a greeting
-  std::size_t there_ = 0;  ///< bytes of it
+  std::size_t there_ = 0;  ///< bytes in `came_`
   link_gathering gathering_;
   link_batch batch_;
   bool is_blocked_ = false;
   link_silence silence_;
   const milliseconds began_;
   bool is_heard_ = false;  ///< something has come
-  milliseconds checked_{}; ///< whether the other may still be there
+  milliseconds checked_{}; ///< the last check of the other node against the terms
   std::optional<limit_gauge> waiting_;
   reason why_;
 };

@@ -1,3 +1,4 @@
+// The hub's thread: polls all links, accepts connections, and reports refusals.
 #include "actors/links/link_hub.hpp"
 
 #include "actors/links/link.hpp"
@@ -14,12 +15,12 @@ namespace waybill {
 
 namespace {
 
-constexpr milliseconds told_again{10'000}; ///< the same refusal: a port scan is no thousand alarms
+constexpr milliseconds told_again{10'000}; ///< the same refusal: a port scan must not flood
 
 constexpr int accepted_at_once = 64;   ///< then the links' turn comes
-constexpr milliseconds door_rest{100}; ///< of a door where nobody can be let in
+constexpr milliseconds door_rest{100}; ///< when the process cannot accept connections
 
-/// Who waits at the door stays there, and would wake the thread again and again.
+/// After these errors the connection stays in the queue, and would wake the thread again and again.
 bool is_shortage(int error) {
   return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
@@ -31,7 +32,7 @@ milliseconds steady_now() {
       std::chrono::steady_clock::now().time_since_epoch());
 }
 
-/// Tells `link-refused` now and then, and all other alarms as they come.
+/// Passes `link-refused` on only now and then, and all other alarms as they come.
 class refusals {
 public:
   explicit refusals(alarm_way to) : to_{std::move(to)} {}
@@ -88,13 +89,13 @@ public:
 
   const std::uint16_t port;
 
-  /// A call of ours; or the end of a link.
+  /// A call that this node makes, or the end of a link.
   struct wish {
     std::unique_ptr<link_stream> line;
     link::call by_us;
     std::uint64_t end = 0;
   };
-  /// @returns whether there is still somebody to do it
+  /// @returns whether the thread is still there to do it
   bool add(wish what) {
     {
       const std::lock_guard lock{guard_};
@@ -121,13 +122,13 @@ private:
     }
     while (!links_.empty())
       end(links_.begin());
-    for (auto& each : wishes_) // nobody adds any now
+    for (auto& each : wishes_) // no wishes are added any more
       if (each.line)
         each.by_us.greeted.set_value(is_ending);
     door_.reset();
   }
 
-  /// @returns whether it is to stop
+  /// @returns whether the thread is to stop
   bool look_at_wishes() {
     std::vector<wish> all;
     {
@@ -155,7 +156,8 @@ private:
       each = is_meant(*each) ? end(each) : std::next(each);
   }
 
-  /// With what was sent or said meanwhile nobody has to be woken.
+  /// Does not sleep if messages or wishes came meanwhile, so their senders need not wake the
+  /// thread.
   void wait() {
     waiting_.assign(1, {bell_->socket(), POLLIN, 0});
     const short in = steady_now() < door_rests_until_ ? 0 : POLLIN;
@@ -190,7 +192,7 @@ private:
         met_.emplace_back(each->number(), each->peer());
       each = goes_on ? std::next(each) : end(each);
     }
-    // A node has one connection to this one: an older one is broken, and that was not noticed.
+    // A node has one connection to this node, so an older one must have broken unnoticed.
     for (const auto& [newest, peer] : std::exchange(met_, {}))
       end_link([&](const link& l) { return l.number() < newest && l.peer() == peer; });
   }
@@ -207,7 +209,7 @@ private:
         if (links_.size() < options_.bounds.connections_max) {
           line->follow_first_bytes(options_.terms.context());
           add_link(std::move(line), std::nullopt);
-          connections_.rose(links_.size()); // told before one is refused
+          connections_.rose(links_.size()); // warns before one is refused
         } else
           options_.alarms({"link-refused", "links.connections-max", alarm_level::warning,
                            "a connection was closed at once: there are " +
@@ -243,12 +245,12 @@ private:
 
   limit_gauge connections_{options_.alarms, "links.connections-max", "",
                            near_limit{options_.bounds.connections_max}};
-  std::list<link> links_; ///< this and what follows is the thread's
+  std::list<link> links_; ///< this member and the following are the thread's
   std::uint64_t last_number_ = 0;
   milliseconds door_rests_until_{}, polled_{};
   std::vector<pollfd> waiting_; ///< the bell, the door's sockets, the links in their order
-  std::vector<std::pair<std::uint64_t, std::string>> met_; ///< by number: they have just greeted
-  std::thread thread_;                                     ///< begins when all the others are there
+  std::vector<std::pair<std::uint64_t, std::string>> met_; ///< links that have just greeted
+  std::thread thread_;                                     ///< starts after all other members exist
 };
 
 link_hub::link_hub(std::unique_ptr<loop> running) : loop_{std::move(running)} {}

@@ -1,3 +1,4 @@
+// The sockets of links: dialling, listening, detecting TLS, reading and writing.
 #include "actors/links/link_stream.hpp"
 
 #include "net/tls/socket_peer.hpp"
@@ -19,11 +20,11 @@ namespace waybill {
 
 namespace {
 
-/// What waits in the kernel cannot be overtaken by what is urgent.
+/// Kept small, because urgent frames cannot overtake bytes that wait in the kernel.
 constexpr int unsent_bytes_max = 128 * 1'024;
 constexpr std::size_t parts_of_a_call = 1'024; ///< that a system call takes
 
-/// TLS's own "handshake failure". What a link sends first begins with zeros.
+/// TLS's own "handshake failure". A plain link's first bytes are zeros, so the two differ.
 constexpr std::string_view tls_alert{"\x15\x03\x03\x00\x02\x02\x28", 7};
 
 struct address_freer {
@@ -74,7 +75,7 @@ bool is_loopback(const sockaddr& address) {
   return address.sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&v6.sin6_addr);
 }
 
-/// In both families it is at the same place.
+/// The port lies at the same place in both address families.
 constexpr std::size_t port_at = offsetof(sockaddr_in, sin_port);
 static_assert(port_at == offsetof(sockaddr_in6, sin6_port));
 

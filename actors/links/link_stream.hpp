@@ -1,5 +1,5 @@
 // Connections between nodes as streams of bytes: dialling, listening, and reading and writing that
-// never block. TLS belongs here; who may be at the other end is said by link_terms.hpp.
+// never block. TLS belongs here; link_terms.hpp says which peers are allowed.
 #pragma once
 
 #include <chrono>
@@ -27,21 +27,21 @@ public:
   link_stream(const link_stream&) = delete;
   link_stream& operator=(const link_stream&) = delete;
 
-  // ---- TLS. Without either of the first two it is plain.
-  /// The side that dials. Blocks for so long at the most. @returns whether it is secured
+  // ---- TLS; the stream is plain unless one of the first two is called ---------------------------
+  /// The side that dials. Blocks for at most `patience`. @returns whether the stream is secured
   [[nodiscard]] bool secure(std::shared_ptr<const tls::context> by, const std::string& node,
                             std::chrono::milliseconds patience);
   /// The side that accepts: the first bytes decide. @param by null: a handshake is declined
   void follow_first_bytes(std::shared_ptr<const tls::context> by);
-  /// Tells a peer that has come without TLS that this will not do.
+  /// Tells a peer that has come without TLS that TLS is required.
   void insist_on_tls();
-  /// Null: it is plain.
+  /// Null: the stream is plain.
   [[nodiscard]] const tls::session* secured() const;
-  /// Whether the other side has declined a handshake, for it has no certificate.
+  /// Whether the other side has declined a handshake because it has no certificate.
   [[nodiscard]] bool has_found_no_tls() const;
-  /// Why it has ended, if either side has refused the other; else empty.
+  /// Why the stream has ended, if either side has refused the other; else empty.
   [[nodiscard]] std::string refusal() const;
-  /// Whether `read` may have more, although the socket has not.
+  /// Whether `read` may return more bytes, although the socket has none.
   [[nodiscard]] bool has_input() const;
   /// Whether bytes that were taken have not gone out yet; writing nothing sends them.
   [[nodiscard]] bool has_output() const;
@@ -55,7 +55,7 @@ public:
   [[nodiscard]] bool is_here() const;
 
 private:
-  /// @returns whether it goes on
+  /// @returns whether the connection goes on
   [[nodiscard]] bool look_at_first_bytes();
 
   const int socket_;
@@ -75,15 +75,15 @@ struct host_and_port {
 
 enum class port_state : std::uint8_t {
   open,
-  refused, ///< nobody listens there: the process that did has ended
+  refused, ///< nothing listens there: the process has ended
   silent   ///< no answer in time, or no way there
 };
 struct dialled {
   port_state state = port_state::silent;
-  std::unique_ptr<link_stream> line{}; ///< of an open one
+  std::unique_ptr<link_stream> line{}; ///< only if the port is open
 };
-/// Connects to HOST:PORT. Blocks for so long at the most for each address that the host has, and
-/// while its name is looked up.
+/// Connects to HOST:PORT. Blocks while the name is looked up, and for at most `patience` for each
+/// address of the host.
 [[nodiscard]] dialled dial(const std::string& address, std::chrono::milliseconds patience);
 
 /// Sockets that listen at every address that a host has on this machine.
@@ -97,7 +97,7 @@ public:
 
   [[nodiscard]] std::span<const int> sockets() const noexcept { return sockets_; }
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
-  /// Null: nobody waits there, or `errno` says what the process lacks to let them in.
+  /// Null: no connection waits, or `errno` says what the process lacks to accept one.
   [[nodiscard]] static std::unique_ptr<link_stream> accept(int socket);
 
 private:
@@ -106,8 +106,8 @@ private:
   std::uint16_t port_ = 0;
 };
 
-/// Whether this machine alone can reach the host by the addresses that it has here: Debian's
-/// installer gives a machine's own name to 127.0.1.1. Blocks while the name is looked up.
+/// Whether the host's addresses, as resolved here, are reachable only from this machine. Debian's
+/// installer maps a machine's own name to 127.0.1.1. Blocks while the name is looked up.
 [[nodiscard]] bool leads_to_loopback(const std::string& host);
 
 } // namespace waybill

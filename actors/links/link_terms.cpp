@@ -1,4 +1,4 @@
-// See link_terms.hpp.
+// Checks a link's peer by its system user, its certificate and the bans.
 #include "actors/links/link_terms.hpp"
 
 #include "net/tls/keys.hpp"

@@ -1,7 +1,7 @@
-// The name under which the actors of this process are known to others. Only a network module may
-// give it to CAF 0.17.6, which then takes a handle from elsewhere for what it is:
-// caf::net::middleman is declared in CAF's core and defined nowhere, so it is ours. Load it into
-// each configuration whose actors meet others: `config.load<caf::net::middleman>()`.
+// The name under which other nodes know the actors of this process. CAF 0.17.6 needs it to
+// recognise foreign handles, and takes it only from a network module. caf::net::middleman is
+// declared in CAF's core and defined nowhere, so it is defined here. Load it into each
+// configuration whose actors meet other nodes: `config.load<caf::net::middleman>()`.
 #pragma once
 
 #include <caf/actor_system.hpp>
@@ -17,8 +17,8 @@ namespace caf::net {
 class middleman : public actor_system::module {
 public:
   explicit middleman(actor_system& system) : system_{system} {}
-  /// Before the first actor is spawned. Random: what CAF would draw from the machine is the same
-  /// again in two containers.
+  /// Runs before the first actor is spawned. The name is random, because CAF's own would be the
+  /// same in two containers on a machine.
   void init(actor_system_config&) override {
     std::random_device random;
     node_id::default_data::host_id_type name;
