@@ -1,3 +1,4 @@
+// The alarm desk: enters reports into the book, and passes the news to sinks and followers.
 #include "actors/node/alarm_desk.hpp"
 
 #include "actors/node/not_taken.hpp"
@@ -11,7 +12,7 @@ namespace {
 
 constexpr const char* sink_behind = "sink-behind";
 constexpr milliseconds look_again{100};      ///< for a sink that was not there
-constexpr std::size_t followers_max = 1'000; ///< who wait for news; further ones are refused
+constexpr std::size_t followers_max = 1'000; ///< that wait for news; further ones are refused
 
 } // namespace
 
@@ -26,8 +27,7 @@ struct alarm_desk_state {
   struct line {
     alarm_sink sink;
     std::unique_ptr<teller<alarm_report>> queue{};
-    caf::actor_addr
-        ended{}; ///< the one that ended while it was asked: whoever follows it is waited for
+    caf::actor_addr ended{}; ///< the sink that ended while it was asked; its successor is awaited
   };
 
   alarm_desk_actor::stateful_pointer<alarm_desk_state> self;
@@ -36,7 +36,7 @@ struct alarm_desk_state {
   std::vector<follower> followers;
   std::optional<milliseconds> tick_armed;
 
-  /// What no sink has been handed yet is: a node that fails says why before it is gone.
+  /// Hands the sinks their remaining alarms, so that a failing node says why before it is gone.
   ~alarm_desk_state() {
     for (auto& each : lines)
       if (const auto sink = each.sink.find())
@@ -83,7 +83,7 @@ struct alarm_desk_state {
     };
   }
 
-  /// Not out of the midst of a sink's queue.
+  /// Goes through the mailbox, because the caller is in the middle of a sink's queue.
   void tell_later(alarm_report report) { self->send(self, atom::alarm_v, std::move(report)); }
 
   void take(const alarm_report& report) {
@@ -91,7 +91,7 @@ struct alarm_desk_state {
     arm_tick();
   }
 
-  /// A sink that fails at such news would make more of it without an end.
+  /// A sink is not told that it is behind: failing at that news would cause more without end.
   [[nodiscard]] static bool speaks_of(const alarm_report& report, const alarm_sink& sink) {
     return report.name == sink_behind && report.subject == sink.name;
   }

@@ -1,5 +1,5 @@
-// Collects alarms, and hands them to sinks: the log is the first. The same alarm twice is told
-// once. A sink that is slow or fails holds up nobody: it has a queue of its own.
+// Collects alarms, and hands them to sinks: the log is the first. A repeated alarm is announced
+// once. Each sink has its own queue, so a slow or failing sink holds up no other.
 #pragma once
 
 #include "actors/context.hpp"
@@ -12,7 +12,8 @@
 
 namespace waybill {
 
-/// One listener to alarms. Its handle is looked up each time, for who is restarted has a new one.
+/// One listener to alarms. Its handle is looked up each time, because a restarted sink has a new
+/// one.
 struct alarm_sink {
   std::string name;
   std::function<alarm_sink_actor()> find; ///< any thread; an empty handle: not at this moment
@@ -20,7 +21,7 @@ struct alarm_sink {
 };
 
 struct alarm_desk_args {
-  /// What stands; it outlives a desk that fails, and belongs to one desk at a time.
+  /// The standing alarms. The book outlives a desk that fails, and belongs to one desk at a time.
   std::shared_ptr<alarm_book> book;
   /// A sink that does not take an alarm within `patience` is not told of it.
   milliseconds patience{};

@@ -1,3 +1,4 @@
+// The actor that writes each alarm to the log.
 #include "actors/node/alarm_log.hpp"
 
 namespace waybill {

@@ -7,7 +7,7 @@
 
 namespace waybill {
 
-/// The sink, which ends when it is told to: behind all that it was told before.
+/// The sink. On `stop` it ends, after all alarms that it was sent before.
 using alarm_log_actor = alarm_sink_actor::extend<caf::reacts_to<atom::stop>>;
 
 [[nodiscard]] alarm_log_actor spawn_alarm_log(caf::actor_system& system,

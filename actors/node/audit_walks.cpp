@@ -1,3 +1,4 @@
+// Runs audits in turns: reads logs and dead letters, answers the askers, and raises the alarm.
 #include "actors/node/audit_walks.hpp"
 
 #include "actors/limit_gauge.hpp"
@@ -11,11 +12,11 @@ namespace {
 constexpr std::size_t piece_bytes = 4u << 20;
 constexpr std::size_t letters_piece = 1'000;
 constexpr std::size_t unreadable_max = 1'000; ///< entries; a walk that meets more ends there
-/// Whoever asks gives up after a second at the earliest.
+/// An asker gives up after a second at the earliest.
 constexpr milliseconds ask_again{200};
 constexpr milliseconds answer_within{500};
 constexpr milliseconds abandoned_after{30'000};
-/// A walk has pinned the store, and what could be dropped stays there until it ends.
+/// A walk pins the store, so nothing is dropped until the walk ends.
 constexpr std::size_t pieces_without_room_max = 256;
 
 std::string first_fault(const audited_partition& books) {
@@ -34,13 +35,12 @@ std::string first_fault(const audited_partition& books) {
 
 } // namespace
 
-/// Numbers begin at the time: so those of an auditor before name nothing here.
+/// Numbers begin at the current time, so that an earlier auditor's numbers name nothing here.
 audit_walks::audit_walks(reader self, context_ptr node)
     : self_{self}, node_{std::move(node)}, newest_{static_cast<std::uint64_t>(
                                                now_of(*self).wall.time_since_epoch().count())} {}
 
-// ---- Whoever asks
-// -----------------------------------------------------------------------------------
+// ---- The askers ---------------------------------------------------------------------------------
 
 caf::result<audit_answer>
 audit_walks::ask(partition_id partition, const caf::strong_actor_ptr& copy, std::uint64_t number) {
@@ -63,7 +63,7 @@ audit_walks::ask(partition_id partition, const caf::strong_actor_ptr& copy, std:
       return to_error(w->outcome->error());
     return audit_answer{0, w->last, w->last, **w->outcome};
   }
-  if (w->waiting.pending()) // whoever asks again has given that up
+  if (w->waiting.pending()) // an asker that asks again has given up its last question
     w->waiting.deliver(audit_answer{number, w->next, w->last, {}});
   w->asked = now_of(*self_).steady;
   w->waiting = self_->make_response_promise<audit_answer>();
@@ -92,7 +92,7 @@ void audit_walks::end(const walk_ptr& w, result<books_ptr> outcome) {
   if (!*w->outcome)
     count(audit_verdict::unread);
   if (!w->waiting.pending())
-    return; // it is there when he asks again
+    return; // the outcome is kept for the next question
   all_.erase(w->number);
   if (*w->outcome)
     w->waiting.deliver(audit_answer{0, w->last, w->last, **w->outcome});
@@ -104,8 +104,7 @@ std::function<void(const caf::error&)> audit_walks::fails(const walk_ptr& w) {
   return [this, w](const caf::error& why) { end(w, to_failure(why)); };
 }
 
-// ---- The walk
-// ---------------------------------------------------------------------------------------
+// ---- The walk -----------------------------------------------------------------------------------
 
 result<audit_walks::walk_ptr> audit_walks::begin(partition_id partition,
                                                  const caf::strong_actor_ptr& copy) {
@@ -145,7 +144,7 @@ void audit_walks::step() {
     return;
   const auto w = reading_.front();
   reading_.pop_front();
-  if (all_.contains(w->number)) // else nobody wants to know any more
+  if (all_.contains(w->number)) // else the audit was abandoned
     go_on(w);
   if (!reading_.empty()) // behind all that waits in the mailbox
     self_->send(self_, atom::tick_v);
@@ -164,14 +163,14 @@ void audit_walks::go_on(const walk_ptr& w) {
   reading_.push_back(w);
 }
 
-/// So that no audit is the reason why the node refuses messages.
+/// An audit must not be the reason why the node refuses messages.
 bool audit_walks::has_room() const {
   const auto free = node_->data->disk_free();
   return !free || *free / 2 >= node_->bounds.storage.disk_free_min;
 }
 
-/// An entry that is damaged is a fault, and the walk goes on behind it: one is not taken for many.
-/// What only cannot be read at this moment is none.
+/// A damaged entry is one fault, and the walk goes on after it. An entry that is unreadable only at
+/// this moment is no fault.
 result<void> audit_walks::read_piece(walk& w) {
   const auto piece = node_->data->read(w.partition, w.next, piece_bytes);
   const log_index behind{w.last.value + 1};
@@ -219,14 +218,13 @@ void audit_walks::close(const walk_ptr& w) {
           fails(w));
 }
 
-// ---- What it has found
-// ------------------------------------------------------------------------------
+// ---- The findings -------------------------------------------------------------------------------
 
 void audit_walks::count(audit_verdict how) const {
   ++node_->figures->audits[static_cast<std::size_t>(how)];
 }
 
-/// Whoever asked for it: a difference concerns everybody.
+/// A difference raises an alarm, whoever asked for the audit.
 void audit_walks::tell_balance(const std::string& subject, const walk& w,
                                const audited_partition& books) {
   if (books.balances)
@@ -240,7 +238,7 @@ void audit_walks::tell_balance(const std::string& subject, const walk& w,
                !books.balances});
 }
 
-/// Whose messages, and which; where only sums differ, since when.
+/// Names the group and its messages. If only sums differ, says when the books last balanced.
 std::string audit_walks::difference(const walk& w, const audited_partition& books) const {
   if (const auto& named = w.books->most_telling_fault(); !named.empty())
     return named;

@@ -1,5 +1,5 @@
-// The audits under way on a node: logs are read piece by piece, and who asked hears how far that is
-// until the books are there. Source: docs/design.md, section 7 ("Checked").
+// The audits under way on a node. Logs are read piece by piece, and the asker hears of the progress
+// until the books are ready. Source: docs/books.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -17,23 +17,24 @@
 
 namespace waybill {
 
-/// A part of the storage reader that audits, which alone calls it.
+/// A part of the auditing storage reader, and called only by it.
 class audit_walks {
 public:
   using reader = storage_reader_actor::pointer;
 
   audit_walks(reader self, context_ptr node);
 
-  /// Pins the store, asks the copy's actor where it stands, waits until the writer has written what
-  /// that rests on, reads, and asks again what has changed meanwhile: in this order nothing moves
-  /// between what is compared without being known.
+  /// Pins the store, asks the copy's actor for its state, and waits until the writer has written
+  /// that state's entries. Then reads the log, and asks again what has changed meanwhile. In this
+  /// order no change between the compared sides goes unnoticed.
   /// @param copy an `audited_actor`: the partition's leader, or a follower
   /// @param number of an audit that was begun; 0: begin one
   caf::result<audit_answer> ask(partition_id partition, const caf::strong_actor_ptr& copy,
                                 std::uint64_t number);
-  /// Reads the next piece: several audits take turns, so nobody waits for the end of a long one.
+  /// Reads the next piece. Audits take turns, so none waits for the end of a long one.
   void step();
-  /// Now and then: whoever has asked for this one hears how far it is, or has gone for good.
+  /// Call now and then: tells the audit's asker the progress, or drops the audit if the asker is
+  /// gone.
   void look(std::uint64_t number);
 
 private:
@@ -43,12 +44,12 @@ private:
     audited_actor copy;
     std::shared_ptr<store_pin> pin;
     milliseconds asked{};
-    caf::typed_response_promise<audit_answer> waiting{}; ///< pending: somebody waits for news
+    caf::typed_response_promise<audit_answer> waiting{}; ///< pending: an asker waits for news
     std::optional<auditor> books{};                      ///< while it reads
     log_index next{1}, last{};
     std::size_t unreadable = 0, pieces = 0;
     std::vector<std::string> groups{}; ///< whose dead letters are still to be read
-    message_offset letters_from{};     ///< of the last of them
+    message_offset letters_from{};     ///< in the last of `groups`
     std::optional<result<books_ptr>> outcome{};
   };
   using walk_ptr = std::shared_ptr<walk>;
@@ -71,8 +72,8 @@ private:
   const context_ptr node_;
   std::map<std::uint64_t, walk_ptr> all_; ///< by number
   std::deque<walk_ptr> reading_;
-  std::uint64_t newest_;                       ///< number
-  std::map<partition_id, log_index> balanced_; ///< where the newest audit without a fault stood
+  std::uint64_t newest_;                       ///< the newest audit's number
+  std::map<partition_id, log_index> balanced_; ///< the position of the newest audit without a fault
 };
 
 } // namespace waybill

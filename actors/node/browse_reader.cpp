@@ -1,3 +1,4 @@
+// Walks a log forwards or backwards for one look, and finds offsets by time.
 #include "actors/node/browse_reader.hpp"
 
 #include "actors/rules/books/offset_ranges.hpp"
@@ -21,7 +22,7 @@ public:
   look(const store& data, partition_id partition, const browse_wish& wish)
       : data_{data}, partition_{partition}, wish_{wish}, filter_{wish} {}
 
-  /// Looks at one message of `left` and its neighbours. @returns which they were
+  /// Examines the message `next` and its neighbours within `left`. @returns the examined messages
   result<offset_range> at(message_offset next, const offset_range& left) {
     const auto found = data_.glance_at(partition_, next);
     if (!found)
@@ -37,7 +38,7 @@ public:
   }
   [[nodiscard]] bool is_full() const { return filter_.is_full(); }
 
-  /// What was found, in the order of the log.
+  /// The messages found, in the order of the log.
   browsed_messages close() {
     std::ranges::sort(found_, {}, [](const chunk& each) { return each.messages.front().offset; });
     browsed_messages all;
@@ -125,8 +126,7 @@ private:
   message_filter filter_;
   chunks found_;
   std::vector<offset_range> gone_;
-  std::optional<std::vector<dropped_range>>
-      dropped_; ///< as they are as long as the store is pinned
+  std::optional<std::vector<dropped_range>> dropped_; ///< valid as long as the store is pinned
 };
 
 /// The group that a redrive meant this message for; empty: it came for all.

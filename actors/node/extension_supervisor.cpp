@@ -1,3 +1,4 @@
+// Restarts extensions, and keeps a queue of dead letters for each listener.
 #include "actors/node/extension_supervisor.hpp"
 
 #include "actors/limit_gauge.hpp"
@@ -9,7 +10,7 @@ namespace waybill {
 
 namespace {
 
-constexpr milliseconds find_again{100}; ///< for who was not there
+constexpr milliseconds find_again{100}; ///< for an extension that was not there
 
 } // namespace
 
@@ -68,7 +69,7 @@ struct extension_supervisor_state {
         return;
       }
       failed(place, "its function has started nothing");
-    } catch (const std::exception& e) { // the program's own function: nothing of it is known
+    } catch (const std::exception& e) { // the program's own function may throw anything
       failed(place, e.what());
     }
   }
@@ -102,8 +103,7 @@ struct extension_supervisor_state {
     arm_tick();
   }
 
-  // ---- Dead letters
-  // -------------------------------------------------------------------------------
+  // ---- Dead letters -----------------------------------------------------------------------------
 
   teller<buried_ptr>::ways ways_to(const extension_slot& slot) {
     const auto tell = [this, title = slot.title()](bool raised, std::string words) {

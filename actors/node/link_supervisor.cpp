@@ -1,3 +1,4 @@
+// Opens the hub, keeps a link to each node that the coordinator names, and answers greetings.
 #include "actors/node/link_supervisor.hpp"
 
 #include "actors/links/link_hub.hpp"
@@ -24,7 +25,7 @@ struct link_supervisor_state {
   static inline const char* name = "link-supervisor";
 
   struct other {
-    node_record record; ///< none yet: it has greeted this node before the coordinator told of it
+    node_record record; ///< empty if the node greeted before the coordinator named it
     node_link_actor link;
     peer_news news; ///< the last
   };
@@ -40,7 +41,7 @@ struct link_supervisor_state {
     for (const auto& [peer, each] : others)
       caf::anon_send_exit(each.link, caf::exit_reason::user_shutdown);
     if (hub)
-      hub->stop(); // links hold it for a while
+      hub->stop(); // links hold the hub for a while
   }
 
   void start(link_supervisor_args a) {
@@ -56,7 +57,7 @@ struct link_supervisor_state {
   }
 
   [[nodiscard]] link_hub_options options_of_hub() {
-    auto& system = self->system(); // alarms come as long as somebody holds a far actor's handle
+    auto& system = self->system(); // alarms can come while a far actor's handle is held
     return {.protocol = node_protocol,
             .node = args.node->node,
             .cluster = args.cluster,
@@ -70,8 +71,8 @@ struct link_supervisor_state {
             .terms = args.terms};
   }
 
-  /// Who is started again knows nothing: the coordinator is told again where this node is, the
-  /// other nodes get the new handle, and the new partition supervisor whom it can reach.
+  /// A restarted sibling knows nothing. A new coordinator is told this node's address again. A new
+  /// partition supervisor is told the reachable nodes, and those nodes get its handle.
   void tick() {
     self->delayed_send(self, look_interval, atom::tick_v);
     const auto records = find_role<coordinator_actor>(self->system(), role::coordinator);
@@ -105,7 +106,7 @@ struct link_supervisor_state {
       const auto peer = key.substr(node_prefix.size());
       const auto record = parse_node_record(stored.value);
       if (peer == args.node->node || stored.version == 0 || !record)
-        continue; // one that is gone is still asked: its session may have ended without it
+        continue; // a node that is gone is still called: perhaps only its session ended
       auto& each = others[peer];
       if (each.link && each.record == *record)
         continue;
@@ -121,7 +122,7 @@ struct link_supervisor_state {
     o.link = spawn_node_link(self->system(), {args.node, self, hub, peer, o.record, args.terms});
     if (o.news.now == peer_news::state::up && o.news.process == o.record.process &&
         !connects_to(args.node->node, peer))
-      self->send(o.link, atom::peer_v, o.news); // it was faster than the coordinator
+      self->send(o.link, atom::peer_v, o.news); // the node was faster than the coordinator
   }
 
   caf::result<node_greeting> hello(const node_greeting& from) {
@@ -143,8 +144,8 @@ struct link_supervisor_state {
     return greeting_of(*args.node, *self);
   }
 
-  /// Who was connected anew may still be told of as gone with the connection before: then this node
-  /// has forgotten it, and it greets again.
+  /// The end of an old connection may be reported after the node has connected anew. Then this node
+  /// has forgotten the guest, which greets again.
   caf::result<std::int64_t> ping() {
     if (!guests.contains(caf::actor_cast<caf::actor_addr>(self->current_sender())))
       return to_error({ec::unreachable, "node " + args.node->node + " was not greeted; greet it"});
@@ -157,7 +158,7 @@ struct link_supervisor_state {
       return;
     const auto& peer = found.mapped();
     if (std::ranges::any_of(guests, [&](const auto& each) { return each.second == peer; }))
-      return; // it has connected anew
+      return; // the node has connected anew
     auto news = others[peer].news;
     news.now = peer_news::state::lost;
     news.partitions = peer_actor{};

@@ -1,5 +1,6 @@
-// A node's door to the others, and its links to them: says where it is, learns who else is there,
-// and tells the partition supervisor whom it can reach. Source: docs/design.md, section 3.
+// A node's door to other nodes, and its links to them. Announces the node's address, learns of
+// other nodes, and tells the partition supervisor which are reachable.
+// Source: docs/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -7,7 +8,7 @@
 
 namespace waybill {
 
-/// Which messages a node speaks with others; raised when they change.
+/// The version of the messages between nodes; raised when they change.
 inline constexpr std::uint32_t node_protocol = 7;
 
 struct link_supervisor_args {
@@ -17,7 +18,7 @@ struct link_supervisor_args {
   link_terms terms{};
 };
 
-/// What of it other nodes ask first: who greets is given this.
+/// The part of the link supervisor that other nodes ask first. A node that greets gets this handle.
 using link_door_actor =
     caf::typed_actor<caf::replies_to<atom::hello, node_greeting>::with<node_greeting>,
                      caf::replies_to<atom::ping>::with<std::int64_t>>;

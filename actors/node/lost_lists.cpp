@@ -1,3 +1,4 @@
+// Reads the lists of lost messages, and raises or clears the alarm of each.
 #include "actors/node/lost_lists.hpp"
 
 #include "actors/rules/books/lost_list.hpp"
@@ -33,11 +34,11 @@ std::uint64_t lost_lists::messages() const {
   return all;
 }
 
-/// Further losses are news, though an alarm stands for the first.
+/// Further losses are announced, although an alarm stands for the first.
 void lost_lists::read(const lost_file& which, list& known) {
   auto found = lost_list::of_file(which.name);
   if (!found)
-    return; // a person's own file, or a list that was renamed: it is dealt with
+    return; // a person's own file, or a list renamed because it is dealt with
   const auto whole = data_.read_lost(which, [&found](std::string_view line) { found->read(line); });
   known.messages = found->count();
   take_back(known, "its list has changed");

@@ -1,5 +1,5 @@
-// The lists of lost messages in a node's data directory: of each an alarm stands until a person has
-// removed it, also over restarts. Source: docs/design.md, section 7.
+// The lists of lost messages in a node's data directory. An alarm stands for each list until a
+// person removes it, also across restarts. Source: docs/books.md.
 #pragma once
 
 #include "actors/limit_gauge.hpp"
@@ -12,16 +12,16 @@
 
 namespace waybill {
 
-/// Who writes a list tells nobody: it is found here, also when the node was killed in between.
+/// A list's writer tells no actor. The list is found here, even if the node was killed in between.
 class lost_lists {
 public:
-  /// @param data outlives it
+  /// @param data outlives this object
   lost_lists(const store& data, std::string node, alarm_way to)
       : data_{data}, node_{std::move(node)}, to_{std::move(to)} {}
-  /// Now and then, not where anybody waits: reads a folder, and what is new in it. A list that
-  /// changes is read when it has not grown since the last look.
+  /// Reads the folder and its new lists. Call it now and then, on a thread that may block. A
+  /// changed list is read once it has not grown since the last look.
   void look();
-  /// How many messages the lists name that were read.
+  /// The number of messages in the lists that were read.
   [[nodiscard]] std::uint64_t messages() const;
 
 private:

@@ -1,3 +1,4 @@
+// Walks through a copy's entries and tables of contents, and lists the lost messages.
 #include "actors/node/lost_survey.hpp"
 
 #include "actors/rules/books/receipts.hpp"
@@ -22,7 +23,7 @@ bool lost_survey::step() {
   if (piece && !piece->empty()) {
     for (const auto& e : *piece)
       if (found_.what() == lost_list::kind::given_up && e.kind == entry_kind::messages)
-        // What a redrive sent again is a dead letter still.
+        // A message that a redrive sent again is still a dead letter.
         lines_ += found_.add(position_of(e), offsets_of(e));
     end_ = offsets_of(piece->back()).end;
     next_ = log_index{piece->back().index.value + 1};
@@ -73,7 +74,7 @@ void lost_survey::write() {
   if (lines_.empty())
     return;
   if (found_.what() == lost_list::kind::missing && path_.empty())
-    data_.remove_lost(found_.file_name()); // each time all of it is found again
+    data_.remove_lost(found_.file_name()); // each survey finds all of them again
   const auto written = data_.append_lost(found_.file_name(), lines_);
   if (written)
     path_ = *written;

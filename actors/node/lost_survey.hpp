@@ -1,6 +1,6 @@
-// What a copy has lost, or is about to give up, told for people: a receipt of each message whose
-// entry, or its line in a table of contents, is there; a range of offsets where neither is.
-// Source: docs/design.md, section 7.
+// Lists for people the messages that a copy has lost, or is about to give up. A message gets a
+// receipt if its entry, or its line in a table of contents, is there. Other messages are listed as
+// ranges of offsets. Source: docs/books.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -13,17 +13,17 @@
 
 namespace waybill {
 
-/// Goes through one copy, and writes what it finds to a file of the data directory as it goes: a
-/// receipt a line, as `waybill verify --file` takes them. Every call may block.
+/// Walks through one copy, and writes its findings to a file in the data directory as it goes. The
+/// file has a receipt a line, as `waybill verify --file` takes them. Every call may block.
 class lost_survey {
 public:
-  /// @param data outlives it
-  /// @param from what lies there and behind is given up; of what is missing all is looked for
+  /// @param data outlives this object
+  /// @param from the first entry that is given up; missing messages are looked for in the whole log
   lost_survey(store& data, partition_id partition, lost_list begun, log_index from = log_index{1});
   /// Reads on, some 4 MiB. @returns whether there is more
   [[nodiscard]] bool step();
   [[nodiscard]] const lost_list& found() const { return found_; }
-  /// Where all of it is listed; empty: nothing was found, or the disk has not taken all.
+  /// The file with the full list; empty: nothing was found, or not all of it could be written.
   [[nodiscard]] std::string file() const { return is_unlisted_ ? std::string{} : path_; }
 
 private:
@@ -40,12 +40,12 @@ private:
   bool is_unlisted_ = false;
 };
 
-/// A list that the disk has not taken cannot be found there, so its alarm stands until the node
-/// ends.
+/// Raises the alarm for a list that could not be written. No file clears it, so it stands until the
+/// node ends.
 void tell_unlisted(caf::local_actor& self, const lost_survey& survey, const std::string& node);
 
-/// Where a copy and the log that replaces it part: what lies from there on is in that log no more.
-/// Two logs are the same up to one place, and differ behind it, so it is found by halving.
+/// The first entry of a copy that is not in the log that replaces it. Two logs are equal up to one
+/// place and differ after it, so this is a binary search.
 [[nodiscard]] log_index first_given_up(const store& data, const lost_tail& what);
 
 } // namespace waybill

@@ -1,3 +1,4 @@
+// Dials and greets another node, pings it, and watches its clock.
 #include "actors/node/node_link.hpp"
 
 #include "actors/limit_gauge.hpp"
@@ -23,9 +24,9 @@ struct node_link_state {
   node_link_actor::stateful_pointer<node_link_state> self;
   node_link_args args;
   link_door_actor peer;   ///< of the other node, while this one has connected to it
-  std::uint64_t line = 0; ///< the connection to it
-  bool is_plain = false;  ///< that one
-  /// Of connections, whether they came about or not. What is said of an earlier one comes too late.
+  std::uint64_t line = 0; ///< the connection to the other node
+  bool is_plain = false;  ///< that connection has no TLS
+  /// Counts the tries to connect, successful or not. News of an earlier try is ignored.
   std::uint64_t attempt = 0;
   bool is_up = false;
   bool is_gone = false;            ///< as the supervisor was told
@@ -52,7 +53,7 @@ struct node_link_state {
                peer_news{args.peer, args.record.process, now, partitions});
   }
 
-  /// Instead of what was to come next.
+  /// Replaces the step that was due next.
   void next_step_after(milliseconds span) {
     due = now_of(*self).steady + span;
     self->delayed_send(self, span, atom::tick_v);
@@ -67,7 +68,7 @@ struct node_link_state {
     auto called = dial(args.record.actors, dial_patience);
     if (called.state == port_state::refused && !is_gone)
       tell(peer_news::state::gone);
-    if (args.record.protocol != node_protocol) // both see it, whoever would connect
+    if (args.record.protocol != node_protocol) // both nodes see this, whichever would connect
       refuse("node " + args.node->node + " speaks version " + std::to_string(node_protocol) +
              " with other nodes, and node " + args.peer + " version " +
              std::to_string(args.record.protocol) + ": run versions of Waybill that go together");
@@ -83,7 +84,7 @@ struct node_link_state {
                            self->system().message_types<link_door_actor>());
   }
 
-  /// @errors as `link_hub::greet`; `not_found`: the other has no certificate
+  /// @errors as `link_hub::greet`; `not_found`: the other node has no certificate
   [[nodiscard]] result<far_door> greet_over_tls(std::unique_ptr<link_stream> to) const {
     if (to->secure(args.terms.context(), args.peer, args.node->bounds.links.greeting_timeout))
       return greet(std::move(to));
@@ -93,7 +94,7 @@ struct node_link_state {
     return failure{code, "node " + args.peer + ": " + to->refusal()};
   }
 
-  /// A link without TLS ends as soon as one with it stands. @returns whether that has happened
+  /// A plain link ends as soon as a link with TLS stands. @returns whether that has happened
   bool change_to_tls() {
     if (!is_plain || !args.terms.context())
       return false;
@@ -118,7 +119,7 @@ struct node_link_state {
     pause = std::min(pause * 2, pause_max);
   }
 
-  /// @returns whether it is the connection of now
+  /// @returns whether the number is that of the current connection
   [[nodiscard]] bool is_current(std::uint64_t number) const { return number == attempt; }
 
   void connect(std::unique_ptr<link_stream> to) {
@@ -154,7 +155,7 @@ struct node_link_state {
               if (other.partitions)
                 met(other);
               else
-                greet_again(); // they are being started, or the way to them broke
+                greet_again(); // its partitions are starting, or the way to them broke
             },
             [this, number = attempt](const caf::error& why) {
               if (!is_current(number))
@@ -192,11 +193,11 @@ struct node_link_state {
     next_step_after(first_ping_after);
   }
 
-  /// Whether the other knows of this connection as well, and its clock. That it is silent is
-  /// noticed by the hub, which ends the connection: an answer that is late is none.
+  /// Checks that the other node knows this connection too, and reads its clock. A late answer is
+  /// ignored: the hub notices silence, and ends the connection.
   void ping() {
     if (!peer)
-      return; // the other one has connected, and does this
+      return; // the other node has connected, and pings
     if (change_to_tls())
       return;
     const auto asked = now_of(*self).wall;
@@ -206,7 +207,7 @@ struct node_link_state {
               if (!is_current(number))
                 return;
               const auto took = now_of(*self).wall - asked;
-              if (took < skew_max) // else nobody knows when it was answered
+              if (took < skew_max) // else the time of the answer is unknown
                 look_at_skew(wall_time{milliseconds{theirs}} - (asked + took / 2));
               next_step_after(ping_interval);
             },
@@ -214,7 +215,7 @@ struct node_link_state {
               if (!is_current(number))
                 return;
               if (why == caf::sec::request_timeout)
-                next_step_after(ping_interval); // much goes over a slow line
+                next_step_after(ping_interval); // a slow line is busy
               else
                 down();
             });
@@ -240,11 +241,11 @@ struct node_link_state {
   void lost() {
     is_up = false;
     pause = pause_min;
-    next_step_after(milliseconds{0}); // its port tells whether its process has ended
+    next_step_after(milliseconds{0}); // the node's port shows whether its process has ended
   }
 
-  /// Of a node that connects to this one. The supervisor knows: to repeat it to it could overtake
-  /// that the node has connected anew.
+  /// News of a node that connects to this one. The supervisor knows it already, and an echo could
+  /// overtake the news of a new connection.
   void heard(const peer_news& news) {
     if (news.now != peer_news::state::up)
       return lost();

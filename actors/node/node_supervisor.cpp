@@ -1,3 +1,4 @@
+// Starts, restarts and stops the actor of each role.
 #include "actors/node/node_supervisor.hpp"
 
 #include "actors/coordination/embedded_coordinator.hpp"
@@ -35,7 +36,7 @@ struct node_supervisor_state {
   node_supervisor_args args;
   std::map<caf::actor_addr, caf::atom_value> children;
   std::optional<restart_intensity> intensity;
-  std::shared_ptr<alarm_book> alarms; ///< what stands; outlives a desk that fails
+  std::shared_ptr<alarm_book> alarms; ///< the standing alarms; outlives a desk that fails
   bool stopping = false;
   std::size_t ending = roles.size();      ///< children before this one are still to be ended
   std::optional<caf::atom_value> awaited; ///< the child that was told to end last
@@ -64,7 +65,7 @@ struct node_supervisor_state {
     self->monitor(child->address());
     children[child->address()] = what;
     if (what == role::partition_supervisor && opener.pending())
-      ask_partitions(); // its forerunner took the question along
+      ask_partitions(); // its predecessor ended without answering
   }
 
   caf::strong_actor_ptr spawn_child(caf::atom_value what) {
@@ -90,7 +91,7 @@ struct node_supervisor_state {
       return strong(spawn_partition_supervisor(system, args.node));
     if (what == role::session_supervisor)
       return strong(spawn_session_supervisor(system, args.node));
-    return strong(spawn_storage_reader(system, args.node, what)); // each has its own
+    return strong(spawn_storage_reader(system, args.node, what)); // each reading role has its own
   }
 
   [[nodiscard]] alarm_desk_args desk_args() const {
@@ -113,7 +114,7 @@ struct node_supervisor_state {
     children.erase(found);
     self->system().registry().erase(what);
     if (stopping) {
-      // One that ends before its turn must not set off a second row: who is left would be
+      // A child that ends before its turn must not start a second round: the rest would be
       // forgotten.
       if (awaited == what)
         end_next();
@@ -132,8 +133,7 @@ struct node_supervisor_state {
     self->delayed_send(self, intensity->delay(), atom::create_v, what);
   }
 
-  /// A coordinator reads the store when it starts: what its forerunner handed to the writer comes
-  /// first.
+  /// A coordinator reads the store when it starts, so its predecessor's writes must finish first.
   void restart(caf::atom_value what) {
     if (stopping)
       return;
@@ -153,7 +153,7 @@ struct node_supervisor_state {
   void fail(const failure& why) {
     for (const auto each : roles)
       self->system().registry().erase(each);
-    // Who waits is told: one that dies with its actor is never answered.
+    // Answer the waiting callers: a promise that dies with its actor is never answered.
     for (auto* waiting : {&stopper, &opener})
       if (waiting->pending())
         waiting->deliver(to_error(why));
@@ -170,8 +170,8 @@ struct node_supervisor_state {
   void ask_partitions() {
     const auto partitions =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
-    // Without a time-out: the more there is to recover, the longer it takes; the caller has its
-    // own. An error says that it has ended: whoever follows it is asked again.
+    // No time-out: recovery takes longer the more there is, and the caller has its own time-out. An
+    // error means that the partition supervisor has ended; its successor is asked again.
     self->request(partitions, caf::infinite, atom::open_v)
         .then(
             [this](done) {
@@ -181,8 +181,8 @@ struct node_supervisor_state {
             [](const caf::error&) {});
   }
 
-  /// Sessions first, then leaders, then everyone else from the top down; the writer writes what
-  /// waits.
+  /// Stops sessions first, then leaders, then all other children from the top down. The writer
+  /// still writes what waits.
   caf::result<done> stop() {
     stopping = true;
     stopper = self->make_response_promise<done>();
@@ -210,7 +210,7 @@ struct node_supervisor_state {
       if (const auto child = caf::actor_cast<caf::strong_actor_ptr>(found->first)) {
         awaited = found->second;
         self->send_exit(caf::actor_cast<caf::actor>(child), caf::exit_reason::user_shutdown);
-        return; // its end calls again
+        return; // the child's end calls this again
       }
     }
     stopper.deliver(done{});

@@ -1,5 +1,5 @@
-// The root of a node's actors: starts everything in order, restarts what fails, stops in order.
-// Source: docs/design.md, section 3.
+// The root of a node's actors: starts them in order, restarts those that fail, and stops them in
+// order. Source: docs/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -10,7 +10,7 @@
 
 namespace waybill {
 
-/// Where a node of a cluster finds the others, and they it.
+/// Where a node of a cluster finds the other nodes, and where they find it.
 struct cluster_place {
   zookeeper_options coordinator;
   node_record self;
@@ -23,9 +23,8 @@ struct node_supervisor_args {
   std::optional<cluster_place> cluster; ///< none: a single node, with an embedded coordinator
 };
 
-/// Ends by itself, with the reason, when the store fails (`storage_failed`) or when a child fails
-/// more often than the supervision limits allow: whoever spawned it monitors it and ends the
-/// process.
+/// Ends by itself, with the reason, when the store fails (`storage_failed`) or a child fails more
+/// often than the supervision limits allow. Its spawner monitors it, and ends the process.
 [[nodiscard]] node_supervisor_actor spawn_node_supervisor(caf::actor_system& system,
                                                           node_supervisor_args args);
 

@@ -1,3 +1,4 @@
+// Answers reads from the store: entries, dead letters, receipts, traces, looks and audits.
 #include "actors/node/storage_reader.hpp"
 
 #include "actors/node/audit_walks.hpp"
@@ -25,7 +26,7 @@ struct storage_reader_state {
   storage_reader_actor::stateful_pointer<storage_reader_state> self;
   context_ptr node;
 
-  /// From the entry with `offset` on. An empty list: it is not there (any more).
+  /// From the entry with `offset` on. An empty list: the entry is not there (any more).
   caf::result<entry_list> read(partition_id partition, message_offset offset, std::uint64_t bytes) {
     const auto first = node->data->entry_with(partition, offset);
     if (!first)
@@ -86,7 +87,7 @@ struct storage_reader_state {
 
   std::optional<audit_walks> audits;
 
-  /// Of a copy that does not serve, while others are audited.
+  /// A search for the missing messages of a copy that does not serve. It takes turns with audits.
   struct search {
     lost_survey survey;
     caf::typed_response_promise<std::string> answer;
@@ -128,8 +129,8 @@ struct storage_reader_state {
 
   [[nodiscard]] milliseconds patience() const { return node->bounds.storage.request_timeout; }
 
-  /// Of an entry that cannot be read: its line in a table of contents; or, where the entry behind
-  /// it continues just this one, its place between the neighbours.
+  /// The place of an unreadable entry, from its line in a table of contents. Or else from its
+  /// neighbours, if the next entry continues exactly this one.
   [[nodiscard]] std::optional<log_place> known_of(partition_id partition,
                                                   const log_position& at) const {
     const auto found = node->data->places(partition, at.index, 1);
@@ -152,7 +153,7 @@ struct storage_reader_state {
       return judge_receipt(**found, offset, at);
     if (!found && found.error().code != ec::damaged)
       return to_error(found.error());
-    // In this order: what was dropped is covered by a checkpoint that is read after it.
+    // In this order: a checkpoint that is read later covers all entries dropped so far.
     const auto dropped = data.dropped(partition);
     if (!dropped)
       return to_error(dropped.error());
@@ -172,7 +173,7 @@ struct storage_reader_state {
     return judge_receipt(*dropped, epochs, offset, at);
   }
 
-  /// A person waits for it: the answer comes in time, with what there is by then.
+  /// A person is waiting, so the answer comes in time, with the findings so far.
   [[nodiscard]] walk_end end_of_patience() const {
     return std::chrono::steady_clock::now() + patience() / 2;
   }

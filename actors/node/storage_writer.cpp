@@ -1,3 +1,4 @@
+// Gathers entries, records, promises and checkpoints into synced writes, and watches the disk.
 #include "actors/node/storage_writer.hpp"
 
 #include "actors/limit_gauge.hpp"
@@ -24,7 +25,7 @@ std::uint64_t bytes_of(const entries& many) {
   return sum;
 }
 
-/// Of what keeps a log from being truncated: the others can be written to.
+/// Whether a failed truncation concerns only its own log, so that other logs can still be written.
 bool concerns_one_log(ec code) {
   return code == ec::disk_full || code == ec::damaged || code == ec::overloaded;
 }
@@ -57,10 +58,9 @@ struct storage_writer_state {
 
   storage_writer_actor::stateful_pointer<storage_writer_state> self;
   context_ptr node;
-  std::map<partition_id, epoch> promised; ///< also those that wait below; ask `promised_of`
-  /// An entry of these was not written, and why: what its sender had sent behind it would leave a
-  /// hole. Nothing more is taken until somebody has promised anew, and been told where the log
-  /// ends.
+  std::map<partition_id, epoch> promised; ///< also unwritten ones; ask `promised_of`
+  /// Partitions with an entry that was not written, and why. Later entries would leave a hole. So
+  /// none is taken until a new promise, whose answer says where the log ends.
   std::map<partition_id, failure> refused;
   std::vector<append_waiting> appends;
   std::vector<promise_waiting> promises;
@@ -119,8 +119,8 @@ struct storage_writer_state {
     return answer;
   }
 
-  /// What a leader of a lower epoch still sends is refused, as it is by `append`; entries of
-  /// earlier epochs are welcome from the one that leads.
+  /// Refuses a leader of a lower epoch, as `append` does. The current leader may send entries of
+  /// earlier epochs.
   caf::result<log_index> replicate(follower_write& what) {
     if (what.sender != promised_of(what.partition))
       return not_taken(bytes_of(what.what),
@@ -128,7 +128,8 @@ struct storage_writer_state {
     return what.drop_after ? replace(what) : append_later(what.partition, what.what);
   }
 
-  /// A follower's log that ends otherwise than its leader's: rare, and by itself.
+  /// Replaces the end of a follower's log that differs from its leader's. That is rare, and gets a
+  /// write of its own.
   caf::result<log_index> replace(const follower_write& what) {
     flush();
     node->pending_bytes -= bytes_of(what.what);
@@ -190,7 +191,7 @@ struct storage_writer_state {
     auto& highest = promised_of(partition);
     if (next < highest)
       return to_error({ec::not_leader, "a higher epoch of this partition was promised"});
-    if (next > highest) // else it is on the disk, or will be before the answer
+    if (next > highest) // else the promise is on the disk, or will be before the answer
       gathered.promises.emplace_back(partition, next);
     highest = next;
     auto answer = self->make_response_promise<recovered_ptr>();
@@ -252,7 +253,7 @@ struct storage_writer_state {
     return done{};
   }
 
-  /// Who gives up a tail of the log asks for this first: afterwards nobody has it.
+  /// Must be called before a tail of the log is given up: afterwards the tail is gone.
   void list_lost(const lost_tail& what) {
     flush();
     if (broken)
@@ -289,7 +290,7 @@ struct storage_writer_state {
       fail(written.error());
   }
 
-  /// Behind the entries: an audit asks in this way when those before it are written.
+  /// Answered after the entries: an audit uses this to learn that earlier entries are written.
   void answer_records() {
     if (broken)
       return;
@@ -351,7 +352,8 @@ struct storage_writer_state {
     promises.clear();
   }
 
-  /// A follower may have applied what then found no room: its checkpoint would be ahead of its log.
+  /// A follower may have applied entries that then found no room: its checkpoint would be ahead of
+  /// its log.
   void refuse_checkpoints() {
     std::erase_if(checkpoints, [this](checkpoint_waiting& each) {
       const auto full = refused.find(each.partition);
@@ -399,7 +401,7 @@ struct storage_writer_state {
     }
   }
 
-  /// Whoever raised it sees only what grows.
+  /// Clears the alarm, because the leader that raised it sees only growth.
   void watch_pending() {
     const auto pending = node->pending_bytes.load();
     const near_limit most{node->bounds.storage.pending_bytes_max};
@@ -426,12 +428,12 @@ struct storage_writer_state {
     if (!more && more.error().code != ec::disk_full)
       return fail(more.error());
     if (more && *more)
-      self->send(self, atom::tidy_v); // behind what producers wait for
+      self->send(self, atom::tidy_v); // behind the producers' writes
     else
       self->delayed_send(self, tidy_interval, atom::tidy_v);
   }
 
-  /// Everyone who waits is told; none of it may be believed to be on the disk.
+  /// Fails all waiting callers: none may believe that its data is on the disk.
   void fail(const failure& why) {
     if (broken)
       return;
@@ -457,7 +459,7 @@ storage_writer(storage_writer_actor::stateful_pointer<storage_writer_state> self
                context_ptr node) {
   self->state.self = self;
   self->state.start(std::move(node));
-  // A clean end writes what waits: its senders may have counted on it.
+  // A clean end writes the waiting data: its senders may have counted on that.
   self->set_exit_handler([self](const caf::exit_msg& m) {
     self->state.flush();
     self->quit(m.reason);

@@ -1,3 +1,4 @@
+// Reads a log in pieces for a message's story, or to find the messages with a key.
 #include "actors/node/story_reader.hpp"
 
 #include "storage/model/compression.hpp"
@@ -16,7 +17,7 @@ constexpr std::uint64_t window = 4'096; ///< entries; a search goes back by so m
 
 bool is_late(walk_end until) { return std::chrono::steady_clock::now() >= until; }
 
-/// The message's own entry, or the first behind what was dropped with it.
+/// The message's own entry, or the first entry after the dropped range that held it.
 result<log_index> beginning_of(const store& data, partition_id partition, message_offset offset) {
   const auto own = data.entry_with(partition, offset);
   if (!own)
@@ -32,7 +33,7 @@ result<log_index> beginning_of(const store& data, partition_id partition, messag
   return failure{ec::damaged, "the message is missing: audit this partition at once"};
 }
 
-/// Adds those of one entry, ascending.
+/// Adds the offsets of one entry's messages with this key, ascending.
 result<void> add_offsets_with(const std::string& key, const entry& e,
                               std::vector<message_offset>& to) {
   const auto read = make_cached_entry(e);

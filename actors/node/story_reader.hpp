@@ -1,5 +1,5 @@
 // Walks through a partition's log for `waybill trace`: the life of one message, and messages with a
-// key. For the auditor's thread: they take as long as the log is, or as they are given.
+// key. Runs on the auditor's thread, because a walk lasts until the log or its time ends.
 #pragma once
 
 #include "actors/messages.hpp"
@@ -17,7 +17,8 @@ using walk_end = std::chrono::steady_clock::time_point;
 [[nodiscard]] result<message_story> read_story(const store& data, const story_question& asked,
                                                walk_end until);
 
-/// From the entry `last` on backwards, for people ask for the newest. @errors likewise
+/// Searches backwards from the entry `last`, because people ask for the newest.
+/// @errors as `read_story`
 [[nodiscard]] result<found_messages> find_messages(const store& data, partition_id partition,
                                                    log_index last, const std::string& key,
                                                    std::uint32_t most, walk_end until);

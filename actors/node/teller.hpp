@@ -1,5 +1,5 @@
-// Tells a listener one thing after the other, and never waits longer than is said: what does not
-// fit into the queue, and what the listener does not take in time, is counted and not told.
+// Tells a listener one item after the other, with a bounded wait. Items that overflow the queue, or
+// that the listener does not take in time, are counted and dropped.
 #pragma once
 
 #include "storage/model/error.hpp"
@@ -12,22 +12,23 @@
 
 namespace waybill {
 
-/// Belongs to one actor, and is used on its thread alone; it stays where it is.
+/// Belongs to one actor, and is used only on its thread. It must not be moved.
 template <class What>
 class teller {
 public:
-  /// None: it was taken.
+  /// Null: the listener took the item.
   using answer = std::function<void(const failure* why_not)>;
   struct ways {
     /// Whether there is a listener at this moment.
     std::function<bool()> is_there;
-    /// Asks it; calls back once, later, within a bounded time.
+    /// Asks the listener; calls back once, later, within a bounded time.
     std::function<void(const What&, answer)> ask;
-    /// What it is told last has made a gap: so many were not told since it had caught up.
+    /// An item was dropped. `lost`: all dropped since the listener last caught up.
     std::function<void(std::uint64_t lost, const failure& why)> behind;
-    /// All that waited was told again. Comes once after one or more of `behind`.
+    /// The listener has caught up with the queue. Comes once after one or more calls of `behind`.
     std::function<void(std::uint64_t lost)> caught_up;
-    /// It has failed: call `next` in a moment. Until then it may have ended, and another one begun.
+    /// The listener has failed: call `next` in a moment. By then a new listener may have replaced
+    /// it.
     std::function<void()> later;
   };
 
@@ -41,7 +42,7 @@ public:
     waiting_.push_back(std::move(what));
     ask();
   }
-  /// One more that it is not told, without having been pushed.
+  /// Counts an item as dropped that was never pushed.
   void lose(const failure& why) {
     ++lost_;
     ways_.behind(lost_, why);
@@ -52,7 +53,7 @@ public:
     ask();
   }
   [[nodiscard]] bool is_idle() const noexcept { return asked_ || waiting_.empty(); }
-  /// What was never handed over; the teller is at its end.
+  /// The items that were never handed over. Only for the teller's end.
   [[nodiscard]] std::deque<What> take_rest() {
     if (asked_)
       waiting_.pop_front();
@@ -82,7 +83,7 @@ private:
 
   ways ways_;
   std::size_t most_;
-  std::deque<What> waiting_; ///< the first was asked, where `asked_`
+  std::deque<What> waiting_; ///< the first is with the listener if `asked_`
   bool asked_ = false;
   bool resting_ = false; ///< after a failure
   std::uint64_t lost_ = 0;
