@@ -1,3 +1,4 @@
+// Passes each administrative call to the leaders or supervisors concerned, and answers the client.
 #include "actors/session/admin_session.hpp"
 
 #include "actors/process_figures.hpp"
@@ -15,7 +16,8 @@ constexpr std::uint32_t letters_max = 1'000;
 constexpr std::size_t offsets_max = 1'000;
 constexpr std::uint32_t found_max = 1'000;
 constexpr milliseconds follow_patience_max{60'000};
-/// A leader tells from memory how it stands: one that does not has ended, perhaps with its node.
+/// A leader describes itself from memory. One that does not answer by then has ended, perhaps with
+/// its node.
 constexpr milliseconds describe_patience{3'000};
 
 failure no_partition(const topic_view& topic, std::uint32_t partition) {
@@ -31,7 +33,7 @@ struct admin_session_state {
 
   admin_session_actor::stateful_pointer<admin_session_state> self;
   admin_session_args args;
-  std::map<call_id, caf::actor_addr> audits; ///< under way, and which leader makes them
+  std::map<call_id, caf::actor_addr> audits; ///< under way, with the leader that runs each
   std::set<caf::actor_addr> watched;         ///< leaders
 
   [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
@@ -61,7 +63,7 @@ struct admin_session_state {
       if (partition >= found.partitions.size())
         return answer(call, no_partition(found, partition));
       const auto& place = found.partitions[partition];
-      if (place.out_of_service) // a person has to act: to repeat the call does not help
+      if (place.out_of_service) // a person has to act: repeating the call does not help
         return answer(call, failure{ec::damaged, place.why.detail});
       if (!place.leader)
         return answer(call, place.why);
@@ -69,8 +71,7 @@ struct admin_session_state {
     });
   }
 
-  // ---- Topics
-  // -------------------------------------------------------------------------------------
+  // ---- Topics -----------------------------------------------------------------------------------
 
   void operator()(call_id call, const create_topic_call& what) {
     answer_done(call,
@@ -150,7 +151,8 @@ struct admin_session_state {
     one_less();
   }
 
-  /// By its leader; one that does not answer, or is not there, stands there as offline, with why.
+  /// Asks the partition's leader. Without a leader or an answer the partition shows as offline,
+  /// with the reason.
   void describe(const topic_view& topic, std::uint32_t number,
                 std::function<void(partition_view)> then) {
     const auto& place = topic.partitions[number];
@@ -170,7 +172,7 @@ struct admin_session_state {
               });
   }
 
-  /// With what the coordinator knows of it.
+  /// Adds the facts from the coordinator's record of the partition.
   void describe_by_record(partition_id id, partition_view view,
                           std::function<void(partition_view)> then) {
     if (!args.node->cluster.is_clustered)
@@ -191,8 +193,7 @@ struct admin_session_state {
             [view, then](const caf::error&) { then(view); });
   }
 
-  // ---- Groups
-  // -------------------------------------------------------------------------------------
+  // ---- Groups -----------------------------------------------------------------------------------
 
   void operator()(call_id call, const list_groups_call& what) {
     look_up_topic(self, args.node, what.topic,
@@ -245,7 +246,7 @@ struct admin_session_state {
                 });
   }
 
-  /// A partition that nobody leads has nobody to ask.
+  /// A partition without a leader gets its finding here, because there is no leader to ask.
   void operator()(call_id call, const explain_group_call& what) {
     struct gathering {
       findings all;
@@ -329,8 +330,7 @@ struct admin_session_state {
     });
   }
 
-  // ---- Dead letters
-  // -------------------------------------------------------------------------------
+  // ---- Dead letters -----------------------------------------------------------------------------
 
   void operator()(call_id call, const list_letters_call& what) {
     with_topic(call, what.topic, [this, call, what](const topic_view& found) {
@@ -338,7 +338,7 @@ struct admin_session_state {
         return answer(call, no_partition(found, what.partition));
       const partition_id id{found.id, what.partition};
       const auto& leader = found.partitions[what.partition].leader;
-      if (!leader) // they may be in this node's store all the same
+      if (!leader) // the dead letters may be in this node's store all the same
         return read_letters(call, id, what);
       self->request(leader, patience(), atom::transfers_v, what.group)
           .then(
@@ -400,8 +400,7 @@ struct admin_session_state {
                 });
   }
 
-  // ---- The books
-  // ----------------------------------------------------------------------------------
+  // ---- The books --------------------------------------------------------------------------------
 
   void operator()(call_id call, const audit_call& what) {
     with_leader(call, what.topic, what.partition,
@@ -422,7 +421,8 @@ struct admin_session_state {
                 });
   }
 
-  /// One whose node is gone answers nothing: who waits for its books asks the next leader.
+  /// A leader whose node is gone never answers, so clients that wait for its books must ask the
+  /// next.
   void leader_down(const caf::actor_addr& which) {
     watched.erase(which);
     for (auto each = audits.begin(); each != audits.end();)
@@ -444,7 +444,7 @@ struct admin_session_state {
       if (const auto& leader = found.partitions[what.partition].leader)
         self->request(leader, patience(), atom::verify_v, what.offset, what.entry)
             .then(told, failed);
-      else // it may be in some node's store all the same, also where that is damaged
+      else // the message may still be in some node's store, even a damaged one
         self->request(partitions(), patience(), atom::verify_v, found.name, what.partition,
                       what.offset, what.entry)
             .then(told, failed);
@@ -479,10 +479,9 @@ struct admin_session_state {
                 });
   }
 
-  // ---- Alarms
-  // ---------------------------------------------------------------------------------------
+  // ---- Alarms -----------------------------------------------------------------------------------
 
-  /// Who names another process knows nothing of this one's news.
+  /// A client that names another process knows none of this process's news.
   void operator()(call_id call, const list_alarms_call& what) {
     const bool known = what.started == args.node->started;
     const auto wait = std::clamp(what.patience, milliseconds{0}, follow_patience_max);
@@ -496,8 +495,7 @@ struct admin_session_state {
             [this, call](const caf::error& why) { refuse(call, why); });
   }
 
-  // ---- The cluster
-  // --------------------------------------------------------------------------------
+  // ---- The cluster ------------------------------------------------------------------------------
 
   void operator()(call_id call, const list_nodes_call&) {
     self->request(partitions(), patience(), atom::nodes_v)
@@ -520,8 +518,7 @@ struct admin_session_state {
               [this, call](const caf::error& why) { refuse(call, why); });
   }
 
-  // ---- The process
-  // --------------------------------------------------------------------------------
+  // ---- The process ------------------------------------------------------------------------------
 
   void operator()(call_id call, const node_stats_call& what) {
     answer(call, std::make_shared<const node_figures>(read_process_figures(), args.node->started,

@@ -1,5 +1,5 @@
-// What one connection asks beside publishing and consuming: topics, groups, dead letters, the
-// books.
+// Serves one connection's calls other than publishing and consuming: topics, groups, dead letters,
+// the books.
 #pragma once
 
 #include "actors/context.hpp"

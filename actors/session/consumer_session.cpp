@@ -1,3 +1,4 @@
+// The consumer session: joining, deliveries, credit, leaders that end, and leaving.
 #include "actors/session/consumer_session.hpp"
 
 #include "actors/rules/delivery/credit_shares.hpp"
@@ -16,10 +17,10 @@ namespace {
 
 constexpr std::size_t consumer_name_bytes_max = 256;
 constexpr milliseconds rebalance_interval{50};
-/// Likewise, once less credit than partitions has gone round and nothing was there.
+/// The interval after a credit smaller than the number of partitions has gone round in vain.
 constexpr milliseconds idle_rebalance_interval{250};
-/// So long a subscription waits for partitions without a leader, or whose leader does not answer,
-/// when it has others.
+/// How long a subscription that has joined some partitions waits for those without a leader, or
+/// whose leader does not answer.
 constexpr milliseconds joining_patience{1'000};
 constexpr milliseconds look_up_pause_max{1'000};
 
@@ -47,26 +48,26 @@ struct consumer_session_state {
   std::vector<place> places;
   std::map<caf::actor_addr, std::uint32_t> numbers; ///< of leaders: their places
   std::size_t joined_count = 0;
-  std::size_t awaited_count = 0;  ///< that may still join while it opens
-  std::set<std::uint32_t> lapsed; ///< leases ran out there, and the client has said nothing since
+  std::size_t awaited_count = 0; ///< leaders that may still join during the opening
+  /// Leases ran out in these partitions, and the client has been silent since.
+  std::set<std::uint32_t> lapsed;
   std::optional<credit_shares> shares;
   std::map<std::uint64_t, asked> unanswered; ///< by question
   std::uint64_t next_question = 1;
   bool opening = true;
   bool ending = false;
-  std::optional<call_id> closing;      ///< it ends because its client said so
-  bool has_left = false;               ///< every leader has let it go
+  std::optional<call_id> closing;      ///< the client's call that ends the session
+  bool has_left = false;               ///< every leader has let the consumer go
   std::optional<failure> last_refusal; ///< of a leader
   std::optional<milliseconds> ticks_at, rebalances_at, looks_at, opens_by;
   milliseconds look_up_pause = look_up_again;
   std::uint32_t granted = 0;        ///< credit: messages
-  std::size_t fruitless_rounds = 0; ///< of it, since the last delivery
+  std::size_t fruitless_rounds = 0; ///< rebalancing rounds since the last delivery
 
   [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
   [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
 
-  // ---- The beginning
-  // --------------------------------------------------------------------------------
+  // ---- The beginning ----------------------------------------------------------------------------
 
   void start(consumer_session_args a) {
     args = std::move(a);
@@ -111,7 +112,7 @@ struct consumer_session_state {
       return;
     opening = false;
     args.port->answer(args.opening, why);
-    self->quit(); // leaders that it joined see it end
+    self->quit(); // the joined leaders see the session end
   }
 
   void join_everywhere(const topic_view& found) {
@@ -143,7 +144,7 @@ struct consumer_session_state {
             join_request{what().group, args.consumer, what().consumer, share.messages, share.bytes})
         .then(
             [this, number, leader](milliseconds group_lease) {
-              if (places[number].leader == leader) // else it has ended meanwhile
+              if (places[number].leader == leader) // else the leader has ended meanwhile
                 joined(number, group_lease);
             },
             [this, number, leader](const caf::error& error) {
@@ -156,12 +157,12 @@ struct consumer_session_state {
     joined_count += !std::exchange(places[number].joined, true);
     lease = group_lease;
     if (!opening)
-      tell(number, shares->share(number)); // it may be another by now
+      tell(number, shares->share(number)); // the share may have changed by now
     else if (joined_count >= awaited_count)
       open();
   }
 
-  /// With those that lead. The others are taken in as soon as they do.
+  /// Opens with the partitions that have a leader. The rest are joined as soon as they have one.
   void open() {
     if (!std::exchange(opening, false))
       return;
@@ -182,10 +183,9 @@ struct consumer_session_state {
     lost(number);
   }
 
-  // ---- Deliveries and what becomes of them
-  // -------------------------------------------------------------
+  // ---- Deliveries and their settlement ----------------------------------------------------------
 
-  std::vector<chunks> waiting; ///< came before every leader had joined it
+  std::vector<chunks> waiting; ///< deliveries that came before every leader was joined
 
   void deliver(chunks& what_came) {
     for (auto& c : what_came) {
@@ -194,7 +194,7 @@ struct consumer_session_state {
       std::uint32_t fresh = 0;
       std::uint64_t bytes = 0;
       for (const auto& m : c.messages)
-        if (places[c.partition].held.emplace(m.offset, m.bytes).second) { // it is released once
+        if (places[c.partition].held.emplace(m.offset, m.bytes).second) { // released only once
           ++fresh;
           bytes += m.bytes;
         }
@@ -208,8 +208,8 @@ struct consumer_session_state {
     arm_tick();
   }
 
-  /// For a client without zstd. Of a batch that goes out whole at least half is wanted, so that its
-  /// bytes are bounded by the credit like those of one that came plain.
+  /// For a client without zstd. A batch goes out whole only if at least half of it is wanted. So
+  /// the credit bounds its bytes, as it does for a plain batch.
   static void make_plain(chunk& c) {
     auto plain = plain_batch(c.batch);
     WAYBILL_ASSERT(plain); // checked on arrival, and by its hash when it was read
@@ -233,13 +233,13 @@ struct consumer_session_state {
                                               to_string(limit_value{longest}) +
                                               " (delivery.lease-max): ask for less"});
     auto& p = places[partition];
-    if (!p.joined || ending || request.ranges.empty()) // a leader that it has left does not answer
+    if (!p.joined || ending || request.ranges.empty()) // a leader that was left does not answer
       return args.port->answer(call, settle_outcome{0, {ec::none, {}}, request.ranges});
     request.question = next_question++;
     request.consumer = args.consumer;
     const bool releases = request.kind != settle_kind::extend;
     unanswered.emplace(request.question, asked{call, partition, request.ranges, releases});
-    if (releases) // the answer may take long, where a partition waits for replicas
+    if (releases) // now, since the answer is slow if a partition waits for replicas
       release(partition, request.ranges);
     self->send(p.leader, atom::settle_v, std::move(request));
   }
@@ -258,8 +258,8 @@ struct consumer_session_state {
     arm_tick();
   }
 
-  /// What was delivered once more while this was on its way is settled too. What the leader calls
-  /// lost was not, and may have come again since.
+  /// A message that was delivered again while the request was under way is settled too. Messages
+  /// that the leader calls lost are not settled, and may have come again since.
   void settled_at(std::uint32_t partition, const std::vector<offset_range>& ranges,
                   const std::vector<offset_range>& lost) {
     offset_set some{ranges};
@@ -269,8 +269,8 @@ struct consumer_session_state {
     args.port->settled(what().subscription, partition, some.ranges());
   }
 
-  /// Leases, at the leader who says so. What of them is still on its way is void; and the leader
-  /// sends nothing more before it knows that the client lives.
+  /// The sending leader reports leases that ran out. Their deliveries still under way are void. The
+  /// leader sends nothing more until it knows that the client lives.
   void ran_out(const std::vector<offset_range>& messages) {
     const auto from = numbers.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
     if (messages.empty() || from == numbers.end())
@@ -278,10 +278,10 @@ struct consumer_session_state {
     release(from->second, messages);
     args.port->settled(what().subscription, from->second, messages);
     lapsed.insert(from->second);
-    args.port->deliver(what().subscription, {}); // nothing, but it has to be answered
+    args.port->deliver(what().subscription, {}); // empty, but the client must answer
   }
 
-  /// The client has said something: so it is there, also for leaders whom it has told nothing.
+  /// The client has spoken, so tell the leaders where its leases ran out that it lives.
   void heard() {
     for (const auto number : std::exchange(lapsed, {}))
       if (places[number].joined)
@@ -289,7 +289,7 @@ struct consumer_session_state {
                    settle_request{0, args.consumer, settle_kind::extend, {}, {}, {}});
   }
 
-  /// Settled, or lost: either way this consumer holds them no longer.
+  /// Settled or lost: either way this consumer no longer holds the messages.
   void release(std::uint32_t partition, const std::vector<offset_range>& ranges) {
     auto& held = places[partition].held;
     std::uint32_t count = 0;
@@ -305,8 +305,7 @@ struct consumer_session_state {
     shares->released(partition, count, bytes);
   }
 
-  // ---- Credit
-  // -----------------------------------------------------------------------------------------
+  // ---- Credit -----------------------------------------------------------------------------------
 
   void credit(call_id call, std::uint32_t messages, std::uint64_t bytes) {
     if (const auto why = bad_credit(messages, bytes, args.node->bounds.delivery))
@@ -321,7 +320,7 @@ struct consumer_session_state {
     args.port->answer(call, done{});
   }
 
-  /// One tick for all that has its time.
+  /// One tick serves all deadlines.
   void arm_tick() {
     if (ending)
       return;
@@ -347,11 +346,11 @@ struct consumer_session_state {
   void tell(std::uint32_t number, const credit_share& share) {
     const auto leader = places[number].leader;
     if (!places[number].joined)
-      return shares->confirmed(number); // it is told when it joins
+      return shares->confirmed(number); // the leader is told at the join
     self->request(leader, patience(), atom::credit_v, args.consumer, share.messages, share.bytes)
         .then([this, number](done) { shares->confirmed(number); },
-              // A leader that is late is told again: what it gives back would be nobody's. When it
-              // has ended, what was shared with it is shared anew.
+              // A late leader is told again; otherwise the credit that it gives back would be lost.
+              // The share of a leader that has ended is shared out anew.
               [this, number, leader](const caf::error& error) {
                 if (!ending && places[number].leader == leader &&
                     error == caf::sec::request_timeout)
@@ -362,7 +361,7 @@ struct consumer_session_state {
   void tick() {
     const auto now = now_of(*self).steady;
     if (!ticks_at || now < *ticks_at)
-      return; // another one comes
+      return; // another tick will come
     ticks_at.reset();
     if (opens_by && *opens_by <= now) {
       opens_by.reset();
@@ -383,19 +382,18 @@ struct consumer_session_state {
     arm_tick();
   }
 
-  // ---- Leaders that end
-  // -------------------------------------------------------------------------------
+  // ---- Leaders that end -------------------------------------------------------------------------
 
   void leader_down(const caf::down_msg& down) {
     const auto found = numbers.find(down.source);
     if (found == numbers.end())
       return;
-    look_up_pause = look_up_again; // the next one begins soon
+    look_up_pause = look_up_again; // the next leader begins soon
     looks_at.reset();
     lost(found->second);
   }
 
-  /// The new leader delivers again what was out here: nothing of it can be settled any more.
+  /// The new leader redelivers the messages that were out here, so none can be settled any more.
   void lost(std::uint32_t number) {
     auto& p = places[number];
     const bool had_some =
@@ -429,8 +427,8 @@ struct consumer_session_state {
       looks_at = now_of(*self).steady + look_up_pause;
   }
 
-  /// Those without a leader, for as long as there are any: also of a damaged copy another one may
-  /// come to lead.
+  /// Looks up the partitions without a leader, as long as there are any. Even a partition with a
+  /// damaged copy may get another leader.
   void look_up_lost() {
     if (ending || numbers.size() == places.size())
       return;
@@ -460,10 +458,9 @@ struct consumer_session_state {
       self->quit(to_error(why));
   }
 
-  // ---- The end
-  // ----------------------------------------------------------------------------------------
+  // ---- The end ----------------------------------------------------------------------------------
 
-  /// Leaves everywhere; `then` when all have answered, or are gone.
+  /// Leaves every leader; calls `then` when all have answered, or are gone.
   void leave(leaving how, std::function<void()> then) {
     ending = true;
     const auto left = std::make_shared<std::size_t>(1);
@@ -480,7 +477,7 @@ struct consumer_session_state {
     one_less();
   }
 
-  /// Nothing of it comes after this call; what came before is answered first.
+  /// The client's last call; its earlier calls are answered first.
   void close(call_id call) {
     closing = call;
     leave_closed();
@@ -493,7 +490,7 @@ struct consumer_session_state {
     });
   }
 
-  /// An ack that was sent before has its answer first: whoever waits for it would take it for lost.
+  /// Earlier acks are answered first; otherwise the client would take them for lost.
   void end_if_idle() {
     if (!has_left || !unanswered.empty())
       return;

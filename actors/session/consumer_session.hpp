@@ -1,6 +1,6 @@
-// One subscription of one client: joins its group at every partition's leader, shares its credit
-// out among them, passes deliveries on and settles what comes back. Source: docs/design.md,
-// section 6.
+// One subscription of one client. The session joins its group at every partition's leader, and
+// shares its credit out among them. It passes deliveries to the client, and settlements to the
+// leaders. Source: docs/delivery.md.
 #pragma once
 
 #include "actors/context.hpp"

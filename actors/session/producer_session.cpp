@@ -1,3 +1,4 @@
+// The producer session: opening, checking batches, interceptors, leaders that end, and closing.
 #include "actors/session/producer_session.hpp"
 
 #include "actors/rules/delivery/group.hpp"
@@ -14,9 +15,9 @@ namespace waybill {
 
 namespace {
 
-/// So long a producer that is to be open everywhere waits for partitions without a leader, or whose
-/// leader does not answer, when others are open: most elections take less. It has its value from
-/// the client library, which gives an opening 10 s.
+/// How long an opening for all partitions waits, once some are open, for those without a leader or
+/// an answer. Most elections take less. The value follows from the client library, which gives an
+/// opening 10 s.
 constexpr milliseconds opening_patience{3'000};
 
 } // namespace
@@ -30,8 +31,8 @@ struct producer_session_state {
     last_batch last;
     bool open = false;
     bool is_asked_for = true;
-    failure closed{ec::none, {}};       ///< why it is not open, and will not be
-    std::optional<failure> elsewhere{}; ///< why another node is to be asked, while it has no leader
+    failure closed{ec::none, {}};       ///< why the partition is not open, and will not be
+    std::optional<failure> elsewhere{}; ///< why to ask another node, while there is no leader
   };
 
   producer_session_actor::stateful_pointer<producer_session_state> self;
@@ -44,24 +45,24 @@ struct producer_session_state {
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
   };
   std::map<std::uint64_t, asked> unanswered; ///< by question
-  /// A batch that an interceptor is asked about. It goes to the leader behind those before it.
+  /// A batch that an interceptor is asked about. It goes to the leader after all earlier batches.
   struct offered {
     publish_request request; ///< without its body
     shared_bytes batch;      ///< as it was sent
-    shared_bytes plain;      ///< the same, or what was compressed in it; none: it was not shown
+    shared_bytes plain;      ///< `batch`, decompressed if need be; none: it was not shown
     offered_ptr shown;       ///< counted as long as `plain` is needed
     std::optional<interception> answer{};
   };
   extension_slot* interceptor = nullptr;               ///< of the topic; null: none
   std::map<std::uint32_t, std::deque<offered>> offers; ///< by partition, in the order of arrival
-  std::uint64_t offered_bytes = 0;                     ///< of them, plain
+  std::uint64_t offered_bytes = 0;                     ///< of `offers`, decompressed
   std::uint64_t next_question = 1;
   bool opening = true;
-  std::size_t settled_once = 0; ///< places before it have been: no answer looks at all of them
+  std::size_t settled_once = 0; ///< earlier places were settled, so no answer scans them all
   bool ending = false;
-  std::optional<call_id> closing; ///< it ends because its client said so
+  std::optional<call_id> closing; ///< the client's call that ends the session
   bool looking = false;
-  milliseconds opens_by{}; ///< with what is open by then
+  milliseconds opens_by{}; ///< then it opens with the partitions that are open
   std::optional<failure> last_refusal;
 
   [[nodiscard]] const std::string& topic_name() const { return args.producer.topic; }
@@ -87,7 +88,7 @@ struct producer_session_state {
                   });
   }
 
-  /// It was never open: the call is answered, and nothing is left.
+  /// The producer was never open: answers the call, and ends the session.
   void refuse(const failure& why) {
     if (!opening)
       return;
@@ -132,7 +133,7 @@ struct producer_session_state {
             [this, number](const caf::error& error) { not_opened_at(number, to_failure(error)); });
   }
 
-  /// Of a producer that is to be open everywhere: partitions that are not may still come.
+  /// For a producer that is to be open everywhere: partitions that are not open yet may still come.
   void go_on_opening(const topic_ptr& found) {
     if (now_of(*self).steady >= opens_by) {
       if (std::ranges::none_of(places, &place::open))
@@ -151,10 +152,11 @@ struct producer_session_state {
       look_up_later();
   }
 
-  /// Whether it is to be open in every partition: then one without a leader is worth waiting for.
+  /// Whether the producer is to be open in every partition. Then a leaderless one is worth waiting
+  /// for.
   [[nodiscard]] bool is_whole() const { return args.producer.partitions.empty(); }
 
-  /// @returns false: the client asks for partitions that there are not
+  /// @returns false: the client asks for partitions that do not exist
   [[nodiscard]] bool choose_places() {
     if (is_whole())
       return true;
@@ -182,7 +184,7 @@ struct producer_session_state {
                                 "sync? Repeat"};
   }
 
-  /// The others are open all the same, and the client asks for this one again.
+  /// The other partitions are open all the same, and the client asks for this one again.
   void not_opened(std::uint32_t number, const failure& why) {
     places[number].leader = partition_leader_actor{};
     places[number].open = false;
@@ -193,10 +195,10 @@ struct producer_session_state {
     if (!is_of_one_partition(why.code))
       return refuse(why);
     if (!opening || is_closed(places[number]))
-      return; // its leader has ended, and that was heard before; or it came too late
+      return; // the leader's end was heard of before, or the answer came too late
     last_refusal = why;
     if (is_whole()) {
-      places[number].leader = partition_leader_actor{}; // it is looked up again
+      places[number].leader = partition_leader_actor{}; // the leader is looked up again
       return;
     }
     not_opened(number, without_leader(number));
@@ -211,7 +213,7 @@ struct producer_session_state {
   void opened_at(std::uint32_t number, const opened_here& opened) {
     auto& p = places[number];
     if (is_closed(p))
-      return; // the client was told so, and asks for it again
+      return; // the client was told so, and asks for the partition again
     p.opened = opened.opened;
     p.last = opened.last;
     p.open = true;
@@ -234,8 +236,7 @@ struct producer_session_state {
   [[nodiscard]] static bool is_closed(const place& p) { return p.closed.code != ec::none; }
   [[nodiscard]] static bool is_settled(const place& p) { return p.open || is_closed(p); }
 
-  // ---- Batches
-  // ------------------------------------------------------------------------------------
+  // ---- Batches ----------------------------------------------------------------------------------
 
   [[nodiscard]] std::optional<failure> refusal(std::uint32_t partition,
                                                const shared_bytes& batch) const {
@@ -265,8 +266,8 @@ struct producer_session_state {
     return std::nullopt;
   }
 
-  /// A compressed batch is held to the bounds of a plain one, and by nothing but the answer here is
-  /// it told that it holds the latter: what was decompressed ends with the call.
+  /// A compressed batch must meet the same limits as a plain one. The decompressed copy is dropped
+  /// when this returns.
   [[nodiscard]] result<checked_batch> check(std::string_view batch) const {
     const auto& limits = args.node->bounds.net;
     const batch_limits bounds{limits.batch_messages_max, limits.message_bytes_max};
@@ -317,8 +318,7 @@ struct producer_session_state {
                std::move(request));
   }
 
-  // ---- Interceptors
-  // ---------------------------------------------------------------------------------
+  // ---- Interceptors -----------------------------------------------------------------------------
 
   void offer(std::uint32_t partition, publish_request request, const shared_bytes& batch) {
     const auto plain = plain_batch(batch);
@@ -356,7 +356,7 @@ struct producer_session_state {
             });
   }
 
-  /// What taking it apart adds to a batch; also of an empty one something waits in a mailbox.
+  /// The memory that parsing adds to a batch. Even an empty batch takes room in a mailbox.
   [[nodiscard]] static std::uint64_t weight_of(const std::vector<message_view>& messages) {
     std::uint64_t weight = sizeof(offered_batch) + 256;
     for (const auto& each : messages)
@@ -364,7 +364,8 @@ struct producer_session_state {
     return weight;
   }
 
-  /// It is not even shown: one that hangs keeps what it was asked about.
+  /// The batch is not even shown: an interceptor that hangs keeps the batches that it was asked
+  /// about.
   [[nodiscard]] failure no_room() const {
     return {ec::overloaded, "the " + interceptor->title() + " of topic \"" + topic_name() +
                                 "\" has " + std::to_string(extension_bytes_max >> 20) +
@@ -372,13 +373,13 @@ struct producer_session_state {
                                 "taken; repeat later"};
   }
 
-  /// Nothing passes unseen: it is refused, and may come again.
+  /// No batch passes unjudged: it is refused, and may come again.
   [[nodiscard]] failure unjudged(const std::string& why) const {
     return {ec::extension_failed, "the " + interceptor->title() + " of topic \"" + topic_name() +
                                       "\" " + why + ", so the batch was not taken; repeat"};
   }
 
-  /// Every session of the topic sees it; people are told once.
+  /// Every session of the topic sees the delay; people are told once.
   void tell_late(bool late) {
     if (interceptor->late.load(std::memory_order_relaxed) == late ||
         interceptor->late.exchange(late) == late)
@@ -414,10 +415,10 @@ struct producer_session_state {
     end_if_idle();
   }
 
-  /// Also what is refused goes to the leader: it may be a repeat of what was taken before.
+  /// A refused batch goes to the leader too: it may repeat a batch that was taken before.
   void go_on(std::uint32_t partition, offered& what) {
     if (!unanswered.contains(what.request.question))
-      return; // its leader has ended meanwhile, and the client knows
+      return; // the leader has ended meanwhile, and the client knows
     const auto& p = places[partition];
     if (!p.leader) {
       const auto asked = unanswered.extract(what.request.question);
@@ -431,7 +432,7 @@ struct producer_session_state {
     pass_on(p, std::move(what.request));
   }
 
-  /// @returns why it is refused, if it is
+  /// @returns why the batch is refused, if it is
   failure carry_out(offered& what) const {
     using verdict = interception::verdict;
     const auto& answer = *what.answer;
@@ -461,7 +462,8 @@ struct producer_session_state {
     return {ec::none, {}};
   }
 
-  /// A change that makes no batch of it: the interceptor's fault, and the same with a repeat.
+  /// The change gave an invalid batch. That is the interceptor's fault, and a repeat would fail
+  /// too.
   [[nodiscard]] failure not_allowed(const failure& why) const {
     return {ec::rejected, "what the " + interceptor->title() + " of topic \"" + topic_name() +
                               "\" made of the batch cannot be taken: " + why.detail};
@@ -488,8 +490,7 @@ struct producer_session_state {
     end_if_idle();
   }
 
-  // ---- Leaders that end
-  // -----------------------------------------------------------------------------
+  // ---- Leaders that end -------------------------------------------------------------------------
 
   void leader_down(const caf::down_msg& down) {
     for (std::uint32_t number = 0; number < places.size(); ++number) {
@@ -498,7 +499,7 @@ struct producer_session_state {
         continue;
       p.leader = partition_leader_actor{};
       if (opening && is_whole()) {
-        p.open = false; // the next one is looked up
+        p.open = false; // the next leader is looked up
         continue;
       }
       if (opening) {
@@ -564,10 +565,9 @@ struct producer_session_state {
       p.closed = found.why;
   }
 
-  // ---- The end
-  // --------------------------------------------------------------------------------------
+  // ---- The end ----------------------------------------------------------------------------------
 
-  /// What leaders have is still answered; then the session ends.
+  /// The batches that leaders have are still answered; then the session ends.
   void end() {
     if (opening)
       return refuse({ec::stopping, "the node is stopping; repeat elsewhere or later"});
@@ -575,7 +575,7 @@ struct producer_session_state {
     end_if_idle();
   }
 
-  /// Nothing of it comes after this call; what came before is answered first.
+  /// The client's last call; its earlier calls are answered first.
   void close(call_id call) {
     closing = call;
     ending = true;

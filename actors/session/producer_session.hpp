@@ -1,5 +1,5 @@
 // One open producer of one client: checks its batches, hands them to the partitions' leaders, and
-// answers the client's connection. Source: docs/design.md, sections 3 and 7.
+// answers the client's connection. Source: docs/publishing.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,3 +1,4 @@
+// Spawns sessions, tells their connections when they fail, and ends them when the node stops.
 #include "actors/session/session_supervisor.hpp"
 
 #include "actors/session/admin_session.hpp"
@@ -15,13 +16,13 @@ constexpr std::chrono::seconds end_patience{10};
 struct session_supervisor_state {
   static inline const char* name = "session-supervisor";
 
-  /// What to tell the connection when a session ends: `opening` is answered by the session itself,
-  /// unless it ended before.
+  /// What to tell the connection when a session ends. The session answers `opening` itself, unless
+  /// it ends before that.
   struct child {
     caf::actor session;
     port_ptr port;
     call_id opening;
-    ec failed; ///< what its client is told when it fails: what helps is another one
+    ec failed; ///< the client's error if the session fails; a new session helps
     std::optional<counted_one> counted{};
   };
 
@@ -76,7 +77,7 @@ struct session_supervisor_state {
   void subscribe(const port_ptr& port, call_id call, const subscribe_call& what) {
     if (refuses(port, call))
       return;
-    // Unlike any of another process, which the partition's state may still speak of.
+    // Differs from the ids of other processes, which the partition's state may still name.
     const consumer_id id{node->process.value + ++consumers};
     watch(spawn_consumer_session(self->system(), {node, port, call, what, id}), port, call)
         .counted.emplace(node->figures->consumers);
@@ -90,13 +91,12 @@ struct session_supervisor_state {
     children.erase(found);
     if (down.reason && down.reason != caf::exit_reason::normal) {
       auto why = to_failure(down.reason);
-      auto unopened = why; // not `unknown_producer`: that would mean that its batches are forgotten
+      auto unopened = why; // not `unknown_producer`: that would mean its batches are forgotten
       if (why.code == ec::internal) {
         why = {gone.failed, "the session failed and is gone (" + why.detail + "): open it again"};
         unopened = {ec::stopping, why.detail};
       }
-      // The connection has at most one of the two waiting; what it does not wait for, it passes
-      // over.
+      // The connection waits for at most one of these two, and ignores the other.
       gone.port->answer(gone.opening, unopened);
       gone.port->session_ended(down.source, why);
     }

@@ -1,5 +1,5 @@
-// Spawns and watches the sessions of all connections. A session that fails is not resumed by guess:
-// its connection is told, and the client opens it again from what is on disk.
+// Spawns and watches the sessions of all connections. A failed session is not resumed by guess. Its
+// connection is told, and the client opens it again from the state on disk.
 #pragma once
 
 #include "actors/context.hpp"
