@@ -7,3 +7,12 @@ add_test(NAME include_rules_self_test
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/include_rules_test.py)
 waybill_label(include_rules LABELS architecture)
 waybill_label(include_rules_self_test LABELS architecture)
+
+# Long functions, long files and like numbers side by side: the exceptions may only shrink.
+add_test(NAME ratchet
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ratchet.py
+                 ${PROJECT_SOURCE_DIR})
+add_test(NAME ratchet_self_test
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ratchet_test.py)
+waybill_label(ratchet LABELS architecture)
+waybill_label(ratchet_self_test LABELS architecture)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Reads every source's includes, and names the file and line that breaks the rules of the house.
 
-The folder is the architecture (docs/design.md, section 2): who may include whom, which folders may
+The folder is the architecture (docs/architecture.md): who may include whom, which folders may
 know which library, and that the rules read no clock and no random source. Prints a line for each
 breach, `file:line: what and why`, and exits with 1 if there is one.
 
@@ -21,12 +21,29 @@ SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
 BOTH_ENDS = {"net/plain_words.hpp", "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
 TLS = {f"net/tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
+# What every room of actors/rules may include.
+RULES = STORE | {"config/limits.hpp"}
+
+
+def rooms(*names):
+    """What a room of actors/rules may include: these rooms, or single headers of them."""
+    return RULES | {f"actors/rules/{name}" for name in names}
+
 
 # Part of the house: what it may include of ours besides itself. A name that ends in `/` is all of
 # that folder. The first part that a path lies in counts. None: everything.
 PARTS = {
     "apps/": None,
-    "actors/rules/": STORE | {"config/limits.hpp"},
+    # A room of the rules includes only rooms below it.
+    "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/"),
+    "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
+    "actors/rules/access/": rooms("delivery/"),
+    "actors/rules/books/": rooms("alarms/", "delivery/"),
+    "actors/rules/alarms/": rooms("delivery/"),
+    # These headers lie above delivery, and each closes a circle of rooms. Add none.
+    "actors/rules/delivery/": rooms("alarms/group_watch.hpp", "books/books_marks.hpp", "books/offset_ranges.hpp"),
+    "actors/rules/links/": RULES,
+    "actors/rules/": RULES,
     "actors/access/": STORE | TLS | {"actors/"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp"},
     "actors/": STORE | {"actors/", "config/limits.hpp", "config/link_limits.hpp"},
@@ -79,6 +96,9 @@ RULES_WORDS = {
 }
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>|(\S.*))')
+# Comments, raw texts, texts and characters. Numbers are matched so that the `'` of 1'000 begins no character.
+NOT_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|\b(?:u8|[uUL])?R"(?P<mark>[^\s(]*)\(.*?\)(?P=mark)"|"(?:\\.|[^"\\\n])*"|"""
+                      r"""(?P<number>\b\d\w*(?:'\w+)+)|'(?:\\.|[^'\\\n])+'""", re.DOTALL)
 
 
 class Source:
@@ -112,13 +132,14 @@ class Source:
 
 def strip(text):
     """The lines of a C++ text, its comments and the insides of its texts taken out."""
-    pattern = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'', re.DOTALL)
 
     def blank(found):
+        if found["number"]:
+            return found.group()
         inside = re.sub(r"[^\n]", "", found.group())
         return inside if found.group().startswith("/") else '""' + inside
 
-    return pattern.sub(blank, text).splitlines()
+    return NOT_CODE.sub(blank, text).splitlines()
 
 
 def part_of(path):
@@ -129,7 +150,7 @@ def allowed(part, path):
     if PARTS[part] is None:
         return not path.startswith("tests/") or part == "tests/"
     if path.startswith(part):
-        return True
+        return part != "actors/rules/" or part_of(path) == part  # a room without a line gets no other room
     return any(path.startswith(each) if each.endswith("/") else path == each for each in PARTS[part])
 
 
@@ -174,7 +195,7 @@ def rules_breaches(source):
 def reach_breaches(sources, start):
     """Follows the headers of ours from `start`, and tells the way to a library it must not reach."""
     part = part_of(start.path)
-    never = NEVER_REACH.get(part, [])
+    never = next((libraries for folder, libraries in NEVER_REACH.items() if start.path.startswith(folder)), [])
     if part == "storage/" and start.path in STORE:
         never = LIBRARIES  # what all of the house includes brings no library along
     seen = {start.path}
@@ -207,7 +228,7 @@ def main():
     found, count = breaches(root)
     for line in found:
         print(line)
-    print(f"{count} sources read, {len(found)} breaches of docs/design.md, section 2")
+    print(f"{count} sources read, {len(found)} breaches of docs/architecture.md")
     # A tree without sources is no clean tree but the wrong directory.
     sys.exit(1 if found or count == 0 else 0)
 

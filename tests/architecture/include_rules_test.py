@@ -76,6 +76,23 @@ class IncludeRules(unittest.TestCase):
         self.assertTrue(any(line.startswith("actors/rules/a.hpp:1:") and "reaches Cap'n Proto" in line
                             for line in found), found)
 
+    def test_a_room_of_the_rules_includes_only_rooms_below_it(self):
+        self.assertEqual(breaches_with(
+            actors__rules__serving__a_dot_cpp='#include "actors/rules/replication/a.hpp"\n',
+            actors__rules__replication__a_dot_hpp='#include "actors/rules/delivery/a.hpp"\n'), [])
+        self.assert_one(breaches_with(actors__rules__replication__a_dot_cpp='#include "actors/rules/serving/a.hpp"\n'),
+                        "actors/rules/replication/ may not include actors/rules/serving/a.hpp")
+        self.assert_one(breaches_with(actors__rules__delivery__a_dot_cpp='#include "actors/rules/books/ledger.hpp"\n'),
+                        "actors/rules/delivery/ may not include")
+
+    def test_a_room_without_a_line_in_the_table_includes_no_other_room(self):
+        self.assert_one(breaches_with(actors__rules__new__a_dot_cpp='#include "actors/rules/books/a.hpp"\n'),
+                        "may not include actors/rules/books/a.hpp")
+
+    def test_a_room_of_the_rules_reaches_no_library_either(self):
+        found = breaches_with(actors__rules__books__a_dot_cpp='#include "storage/model/flat_message.hpp"\n')
+        self.assert_one(found, "reaches Cap'n Proto")
+
     def test_rules_read_no_clock(self):
         for text in ("auto t = std::chrono::system_clock::now();", "auto t = clock.now();",
                      "auto t = std::time(nullptr);", "std::chrono::steady_clock c;"):
