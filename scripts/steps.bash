@@ -12,12 +12,14 @@ fail() {
 }
 
 # step WORDS COMMAND…: one line before, one after; the command's output goes to a log, and is shown
-# when it fails. In a pipe a line each minute says that the step still runs.
+# when it fails. In a pipe a line each minute says that the step still runs. Afterwards `step_log` names
+# the log.
 step() {
   local words=$1 log started=$SECONDS pid
   shift
   mkdir -p "$steps_logs"
   log=$steps_logs/$(tr -cs 'a-zA-Z0-9' '-' <<< "$words" | sed 's/^-*//; s/-*$//').log
+  step_log=$log
   echo "== $words"
   "$@" > "$log" 2>&1 &
   pid=$!
