@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes Waybill's sources into a user's build, in both ways that README.md shows, word for word.
+"""Takes Waybill's sources into a user's build, in both ways that docs/installing.md shows, word for word.
 
 The sources come out of git, as a commit of this tree as it is now. The user's program publishes and
 consumes; it has what warnings are made for, and is built where none of the node's libraries can be
@@ -40,7 +40,7 @@ def committed(work: pathlib.Path) -> str:
 
 
 class Project:
-    """A user's project, whose lines about Waybill are a piece of README.md."""
+    """A user's project, whose lines about Waybill are a piece of docs/installing.md."""
 
     def __init__(self, directory: pathlib.Path, lines: str) -> None:
         self.directory, self.build = directory, directory / "build"
@@ -92,7 +92,7 @@ def main() -> None:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--build", type=pathlib.Path, required=True, help="the build's directory")
     binaries = parser.parse_args().build.resolve() / "apps"
-    shown = re.findall(r"^```cmake\n(.*?)^```$", (ROOT / "README.md").read_text(),
+    shown = re.findall(r"^```cmake\n(.*?)^```$", (ROOT / "docs" / "installing.md").read_text(),
                        re.DOTALL | re.MULTILINE)
     fetched, beside = [lines for lines in shown if "find_package" not in lines]
     with tempfile.TemporaryDirectory(prefix="waybill-subproject-") as directory:
