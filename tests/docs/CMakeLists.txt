@@ -1,0 +1,12 @@
+# The documents against the tree: read in the files themselves. No program is built for it.
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+waybill_program_test(docs_references
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${PROJECT_SOURCE_DIR}
+  LABELS docs)
+waybill_program_test(docs_references_self_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/references_test.py LABELS docs)
+waybill_program_test(docs_alarms_page
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/alarms_page.py ${PROJECT_SOURCE_DIR}
+  LABELS docs)
+waybill_program_test(docs_alarms_page_self_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/alarms_page_test.py LABELS docs)
