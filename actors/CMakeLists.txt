@@ -1,16 +1,35 @@
 # What the actors decide by: no CAF, no KJ, no LevelDB, no clock.
 add_library(waybill_rules STATIC
-  rules/delivery/delivery.cpp rules/delivery/delivery_policy.cpp rules/delivery/delivery_view.cpp rules/delivery/dispatch.cpp rules/delivery/dispatch_deliver.cpp
-  rules/delivery/dispatch_ordered.cpp rules/delivery/dispatch_silence.cpp rules/delivery/dispatch_times.cpp rules/delivery/dispatch_view.cpp rules/delivery/key_order.cpp rules/delivery/gathering.cpp
-  rules/delivery/group.cpp rules/delivery/offset_set.cpp rules/delivery/producers.cpp rules/replication/replication.cpp rules/replication/in_sync_set.cpp rules/replication/commit_wait.cpp rules/replication/follower_stream.cpp rules/replication/election.cpp rules/replication/log_ends.cpp
-  rules/books/ledger.cpp rules/books/chain_walk.cpp rules/books/offset_ranges.cpp rules/delivery/retention.cpp
-  rules/delivery/credit_shares.cpp rules/alarms/alarms.cpp rules/alarms/alarm_book.cpp rules/delivery/placement.cpp
-  rules/delivery/transfers.cpp rules/replication/replicated_state.cpp rules/replication/spread.cpp rules/books/receipts.cpp
-  rules/replication/leader_log.cpp rules/delivery/redriven_batch.cpp rules/books/books_marks.cpp rules/books/lost_list.cpp rules/books/history.cpp rules/books/story.cpp
-  rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp rules/links/link_lanes.cpp
-  rules/replication/follower_log.cpp rules/books/damage.cpp rules/replication/log_match.cpp rules/replication/adoption.cpp rules/delivery/diagnosis.cpp rules/replication/lost_record.cpp
-  rules/replication/can_stop.cpp rules/access/grants.cpp rules/access/ip_network.cpp rules/access/logins.cpp rules/access/users.cpp
-  rules/books/message_filter.cpp)
+  rules/access/grants.cpp rules/access/ip_network.cpp rules/access/logins.cpp rules/access/users.cpp
+  rules/alarms/alarm_book.cpp rules/alarms/alarms.cpp
+  rules/books/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
+  rules/books/history.cpp rules/books/ledger.cpp rules/books/lost_list.cpp
+  rules/books/message_filter.cpp rules/books/receipts.cpp rules/books/story.cpp
+  rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp
+  rules/links/link_lanes.cpp
+  rules/delivery/credit_shares.cpp rules/delivery/deliveries.cpp rules/delivery/deliveries_view.cpp
+  rules/delivery/delivery_policy.cpp rules/delivery/diagnosis.cpp rules/delivery/dispatch.cpp
+  rules/delivery/dispatch_deliver.cpp rules/delivery/dispatch_ordered.cpp
+  rules/delivery/dispatch_silence.cpp rules/delivery/dispatch_times.cpp
+  rules/delivery/dispatch_view.cpp rules/delivery/gathering.cpp rules/delivery/group.cpp
+  rules/delivery/groups_state.cpp rules/delivery/groups_view.cpp rules/delivery/key_order.cpp
+  rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp rules/delivery/placement.cpp
+  rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/retention.cpp
+  rules/delivery/transfers.cpp
+  rules/replication/adoption.cpp rules/replication/can_stop.cpp rules/replication/claimant.cpp
+  rules/replication/cluster_view.cpp rules/replication/commit_wait.cpp
+  rules/replication/copy_keeper.cpp rules/replication/election.cpp rules/replication/follower.cpp
+  rules/replication/follower_log.cpp rules/replication/follower_stream.cpp
+  rules/replication/follower_streams.cpp rules/replication/in_sync_keeper.cpp
+  rules/replication/in_sync_set.cpp rules/replication/leader.cpp rules/replication/leader_log.cpp
+  rules/replication/log_ends.cpp rules/replication/log_match.cpp rules/replication/lost_record.cpp
+  rules/replication/partition_record.cpp rules/replication/record_recovery.cpp
+  rules/replication/replicated_state.cpp rules/replication/replication.cpp
+  rules/replication/spread.cpp rules/replication/succession.cpp
+  rules/serving/consumer_desk.cpp rules/serving/courier.cpp rules/serving/desk_context.cpp
+  rules/serving/group_desk.cpp rules/serving/history_writer.cpp rules/serving/letter_desk.cpp
+  rules/serving/publish_desk.cpp rules/serving/retention_watch.cpp
+  rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp)
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
@@ -23,27 +42,35 @@ target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The actors: thin shells around the rules and the store.
 add_library(waybill_actors STATIC
-  context.cpp crossing.cpp extension_board.cpp limit_gauge.cpp figures/stop_survey.cpp
-  coordination/cluster_records.cpp coordination/embedded_coordinator.cpp coordination/known_topics.cpp
-  coordination/record_mirror.cpp coordination/record_write.cpp coordination/zookeeper_coordinator.cpp
-  coordination/zookeeper_closing.cpp coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
+  context.cpp crossing.cpp extension_board.cpp limit_gauge.cpp process_figures.cpp
+  figures/stop_survey.cpp
+  coordination/cluster_records.cpp coordination/embedded_coordinator.cpp
+  coordination/known_topics.cpp coordination/record_mirror.cpp coordination/record_write.cpp
+  coordination/zookeeper_closing.cpp coordination/zookeeper_coordinator.cpp
+  coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
   coordination/zookeeper_session.cpp
-  node/alarm_desk.cpp node/alarm_log.cpp node/extension_supervisor.cpp node/node_supervisor.cpp process_figures.cpp node/storage_reader.cpp node/story_reader.cpp node/browse_reader.cpp
-  node/storage_writer.cpp node/audit_walks.cpp node/lost_lists.cpp node/lost_survey.cpp
-  partition/courier.cpp partition/delivery_pump.cpp partition/leader_admin.cpp
-  partition/leader_alarms.cpp partition/leader_commit.cpp partition/leader_retention.cpp
-  partition/leader_deliver.cpp partition/leader_policy.cpp partition/leader_publish.cpp partition/leader_purge.cpp
-  partition/leader_letters.cpp partition/leader_transfer.cpp partition/partition_leader.cpp
-  partition/leader_replicas.cpp partition/leader_in_sync.cpp partition/leader_record.cpp partition/replica_follower.cpp
-  partition/copy_carrier.cpp partition/leader_books.cpp partition/leader_figures.cpp partition/leader_history.cpp
-  partition/leader_browse.cpp
-  partition/partition_supervisor.cpp partition/supervisor_copies.cpp partition/supervisor_ends.cpp partition/supervisor_peers.cpp
-  partition/supervisor_topics.cpp partition/supervisor_moves.cpp partition/supervisor_replicas.cpp partition/supervisor_audits.cpp
-  partition/supervisor_log_ends.cpp partition/supervisor_strays.cpp partition/supervisor_adoption.cpp
-  node/link_supervisor.cpp node/node_link.cpp links/link_stream.cpp links/link_terms.cpp
+  links/far_actors.cpp links/link.cpp links/link_hub.cpp links/link_stream.cpp links/link_terms.cpp
+  links/types_between_nodes.cpp
+  node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_reader.cpp
+  node/extension_supervisor.cpp node/link_supervisor.cpp node/lost_lists.cpp node/lost_survey.cpp
+  node/node_link.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
+  node/story_reader.cpp
   session/admin_session.cpp session/consumer_session.cpp session/producer_session.cpp
   session/session_supervisor.cpp
-  links/far_actors.cpp links/link.cpp links/link_hub.cpp links/types_between_nodes.cpp)
+  partition/copy_carrier.cpp partition/courier.cpp partition/delivery_pump.cpp
+  partition/partition_leader.cpp partition/partition_supervisor.cpp partition/replica_follower.cpp
+  partition/leading/client_lines.cpp partition/leading/figures_teller.cpp
+  partition/leading/group_gauges.cpp partition/leading/letter_herald.cpp
+  partition/leading/lookup_desk.cpp partition/leading/message_feed.cpp
+  partition/leading/partition_gauges.cpp partition/leading/policy_desk.cpp
+  partition/leading/replica_alarms.cpp partition/leading/replica_books.cpp
+  partition/leading/replica_lines.cpp partition/leading/transfer_lines.cpp
+  partition/supervising/adoption_desk.cpp partition/supervising/audit_round.cpp
+  partition/supervising/coordinator_watch.cpp partition/supervising/leader_directory.cpp
+  partition/supervising/move_desk.cpp partition/supervising/own_copy.cpp
+  partition/supervising/peer_table.cpp partition/supervising/supervisor_scope.cpp
+  partition/supervising/topic_desk.cpp partition/supervising/topic_recall.cpp
+  partition/supervising/topic_table.cpp)
 waybill_use_precompiled(waybill_actors caf)
 set_target_properties(waybill_actors PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core

@@ -1,8 +1,7 @@
+// The keys and the JSON of the coordinator's records.
 #include "actors/coordination/cluster_records.hpp"
 
 #include <nlohmann/json.hpp>
-
-#include <algorithm>
 
 namespace waybill {
 
@@ -100,11 +99,6 @@ result<topic_record> parse_topic_record(std::string_view text) {
                             : durability::replicated,
                         from.value("replicas", std::uint32_t{0})};
   });
-}
-
-epoch epoch_after(epoch recorded, wall_time now) {
-  const auto since_1970 = std::max(now.time_since_epoch(), milliseconds{0});
-  return epoch{std::max(recorded.value + 1, static_cast<std::uint64_t>(since_1970.count()))};
 }
 
 result<node_record> parse_node_record(std::string_view text) {

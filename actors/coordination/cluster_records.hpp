@@ -1,8 +1,9 @@
 // The facts of a cluster as the coordinator keeps them: nodes, topics, and who leads which
 // partition; their keys and their text (JSON, so that a person can read them where they lie).
-// Source: docs/design.md, section 4.
+// Source: docs/replication.md.
 #pragma once
 
+#include "actors/rules/replication/partition_record.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/records.hpp"
 #include "storage/model/types.hpp"
@@ -13,12 +14,6 @@
 #include <vector>
 
 namespace waybill {
-
-/// When a producer of a topic gets its receipt; numbers are in records.
-enum class durability : std::uint8_t {
-  replicated = 1, ///< when the message is committed: on disk at every member of the in-sync set
-  local = 2       ///< when it is on the leader's disk: a failover can lose the last moments
-};
 
 /// Key: `topics/NAME`.
 struct topic_record {
@@ -43,29 +38,6 @@ struct node_record {
   wall_time started{};
   friend bool operator==(const node_record&, const node_record&) = default;
 };
-
-/// A replica by name: its node, its copy, and the process that speaks for it.
-struct member_record {
-  std::string node;
-  copy_id copy;
-  process_id process;
-  friend bool operator==(const member_record&, const member_record&) = default;
-};
-
-/// Key: `partitions/TOPIC-ID/NUMBER`.
-struct partition_record {
-  epoch current;
-  member_record leader;
-  std::vector<member_record> in_sync;
-  std::vector<std::string> replicas; ///< nodes
-  log_position committed;            ///< the highest known committed when this was written
-  /// The last epoch whose leader was made by force: what was committed before it may be gone.
-  epoch forced{};
-};
-/// Which epoch to claim: above the recorded one, and by the clock, so that a number does not come
-/// again when a backup is put back that knows nothing of it, or for a new topic of an old name.
-/// Receipts are told apart by it for ever.
-[[nodiscard]] epoch epoch_after(epoch recorded, wall_time now);
 
 inline constexpr std::string_view topic_prefix = "topics/";
 inline constexpr std::string_view node_prefix = "nodes/";

@@ -94,8 +94,6 @@ private:
   static constexpr std::size_t watch_mark = 1'000; ///< CAF's own are small
   class end_watch;
   enum class kind : std::uint8_t { message, watch, down };
-  /// The node that a message is from.
-  enum class whose : std::uint8_t { nobodys, senders, receivers };
   struct head;
   using question = std::pair<caf::actor_id, std::uint64_t>; ///< the asker; the answer's id
   struct asked {

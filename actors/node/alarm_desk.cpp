@@ -27,7 +27,6 @@ struct alarm_desk_state {
   struct line {
     alarm_sink sink;
     std::unique_ptr<teller<alarm_report>> queue{};
-    caf::actor_addr ended{}; ///< the sink that ended while it was asked; its successor is awaited
   };
 
   alarm_desk_actor::stateful_pointer<alarm_desk_state> self;

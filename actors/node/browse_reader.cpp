@@ -1,7 +1,7 @@
 // Walks a log forwards or backwards for one look, and finds offsets by time.
 #include "actors/node/browse_reader.hpp"
 
-#include "actors/rules/books/offset_ranges.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/records_codec.hpp"

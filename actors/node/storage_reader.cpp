@@ -6,6 +6,7 @@
 #include "actors/node/lost_lists.hpp"
 #include "actors/node/lost_survey.hpp"
 #include "actors/node/story_reader.hpp"
+#include "storage/model/assert.hpp"
 
 #include <deque>
 #include <functional>
@@ -106,6 +107,7 @@ struct storage_reader_state {
   }
 
   void search_on() {
+    WAYBILL_ASSERT(!searches.empty()); // a step is under way only while somebody awaits an answer
     const auto now = searches.front();
     if (now->survey.step())
       return self->send(self, atom::lost_v);
@@ -122,6 +124,7 @@ struct storage_reader_state {
   std::optional<lost_lists> lists; ///< the auditor's
 
   void look_at_lists() {
+    WAYBILL_ASSERT(lists); // only the auditor asks itself for this
     lists->look();
     node->figures->lost = lists->messages();
     self->delayed_send(self, look_at_lists_again, atom::looked_v);

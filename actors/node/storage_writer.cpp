@@ -294,6 +294,7 @@ struct storage_writer_state {
   void answer_records() {
     if (broken)
       return;
+    WAYBILL_ASSERT(gathered.records.empty() && appends.empty()); // the answer covers both
     for (auto& each : records)
       each.deliver(done{});
     records.clear();
@@ -309,6 +310,7 @@ struct storage_writer_state {
 
   /// @returns the first append that is not written yet
   std::size_t write_appends(std::size_t first) {
+    WAYBILL_ASSERT(gathered.promises.empty()); // a promise is on the disk before its entries
     write_set together;
     std::uint64_t bytes = 0;
     auto end = first;
@@ -341,6 +343,7 @@ struct storage_writer_state {
   void answer_promises() {
     if (broken)
       return;
+    WAYBILL_ASSERT(gathered.promises.empty() && appends.empty()); // the log's end is final
     for (auto& each : promises) {
       refused.erase(each.partition);
       auto now = node->data->current(each.partition);

@@ -1,3 +1,4 @@
+// A carrier's pieces: the checkpoint, live entries, dead letters, and the end.
 #include "actors/partition/copy_carrier.hpp"
 
 #include "storage/checkpoint_codec.hpp"

@@ -1,6 +1,6 @@
-// Brings a replica that is too far behind the newest checkpoint of this node's copy, piece by
-// piece, the next when the last is on its disk. Source: docs/design.md, section 4 ("A replica too
-// far behind").
+// Brings the newest checkpoint of this node's copy to a replica that is too far behind. Each piece
+// goes when the one before is on the replica's disk.
+// Source: docs/replication.md ("A replica too far behind").
 #pragma once
 
 #include "actors/context.hpp"

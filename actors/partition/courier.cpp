@@ -1,179 +1,111 @@
-// See courier.hpp.
+// A courier's actor: its host, and the table of its messages.
 #include "actors/partition/courier.hpp"
 
-#include "actors/rules/delivery/redriven_batch.hpp"
+#include "actors/partition/actor_hosts.hpp"
+#include "actors/rules/serving/courier.hpp"
 #include "actors/topic_leaders.hpp"
-#include "storage/model/entry.hpp"
-#include "storage/model/records_codec.hpp"
 
 #include <limits>
 
 namespace waybill {
 
-struct courier_state {
+class courier_state final : courier_host {
+public:
   static inline const char* name = "courier";
 
-  courier_actor::stateful_pointer<courier_state> self;
-  courier_args args;
-  partition_leader_actor target; ///< none: it is being looked up
-  bool waiting = false;          ///< for its answer
-  bool armed = false;
-  std::uint64_t question = 0;
+  courier_state(courier_actor::pointer self, courier_args args)
+      : self_{self}, node_{std::move(args.node)}, leader_{std::move(args.leader)},
+        rules_{std::move(args.order), *this} {}
 
-  [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
-
-  void start(courier_args a) {
-    args = std::move(a);
-    self->monitor(args.leader);
-    go_on();
-  }
-
-  void go_on() {
-    if (args.batch.empty())
-      read_letters();
-    else if (!waiting)
-      look_up();
-  }
-
-  void later() {
-    if (!std::exchange(armed, true))
-      self->delayed_send(self, look_up_again, atom::tick_v);
-  }
-
-  // ---- The batch, made again
-  // -----------------------------------------------------------------------
-
-  /// Behind what the writer still has to write: letters that were just made are in the store.
-  void read_letters() {
-    const auto writer = find_role<storage_writer_actor>(self->system(), role::storage_writer);
-    const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
-    const auto failed = [this](const caf::error& error) {
-      const auto why = to_failure(error);
-      if (why.code != ec::damaged)
-        return later();
-      tell({transfer_step::doubt,
-            {ec::damaged, "its dead letters cannot be read: " + why.detail},
-            {},
-            {}});
+  courier_actor::behavior_type start() {
+    self_->set_down_handler([this](const caf::down_msg& down) { lose(down.source); });
+    self_->monitor(leader_);
+    rules_.go_on();
+    return {
+        [this](atom::published, const publish_outcomes& outcomes) {
+          for (const auto& each : outcomes)
+            if (target_ && each.question == question_)
+              answer(each);
+        },
+        [this](atom::tick) { rules_.go_on(); },
     };
-    self->request(writer, patience(), atom::record_v, record_list{})
-        .then(
-            [this, reader, failed](done) {
-              self->request(reader, patience(), atom::redrive_v, args.source, args.group,
-                            args.what.dead_letters, std::numeric_limits<std::uint64_t>::max())
-                  .then([this](const letter_list& letters) { make_batch(*letters); }, failed);
-            },
-            failed);
   }
 
-  void make_batch(const std::vector<dead_letter>& letters) {
-    auto batch = redriven_batch(args.topic, args.source.number, letters);
-    if (!batch || hash_of(*batch) != args.what.hash)
-      return tell({transfer_step::doubt,
-                   {ec::in_doubt, "the batch cannot be made again as it was sent" +
-                                      (batch ? std::string{} : ": " + batch.error().detail)},
-                   {},
-                   {}});
-    args.batch = *std::move(batch);
-    look_up();
+private:
+  void read_letters(answer_to<letter_list> then) override {
+    const auto& order = rules_.order();
+    read_letters_behind_writer(self_, *node_, std::move(then), atom::redrive_v, order.source,
+                               order.group, order.what.dead_letters,
+                               std::numeric_limits<std::uint64_t>::max());
   }
 
-  // ---- The target
-  // ---------------------------------------------------------------------------------
-
-  void look_up() {
-    look_up_topic(self, args.node, args.what.topic,
-                  [this](const topic_ptr& found, const failure* why) {
+  void send(publish_request batch, receipt_to then) override {
+    question_ = batch.question;
+    then_ = std::move(then);
+    look_up_topic(self_, node_, rules_.order().what.topic,
+                  [this, batch](const topic_ptr& found, const failure* why) {
                     if (found)
-                      return send_to(*found);
-                    if (why->code != ec::unknown_topic) // nobody was asked yet
-                      return later();
-                    take(judge_transfer(why->code, args.known), *why);
+                      send_to(*found, batch);
+                    else if (why->code == ec::unknown_topic)
+                      fail(*why);
+                    else
+                      fail({ec::partition_offline, why->detail});
                   });
   }
 
-  void send_to(const topic_view& found) {
-    const auto number = args.what.target.number;
-    if (found.id != args.what.target.topic)
-      return take(
-          judge_transfer(ec::unknown_topic, args.known),
-          {ec::unknown_topic, "the topic \"" + args.what.topic +
+  void send_to(const topic_view& found, const publish_request& batch) {
+    const auto& transfer = rules_.order().what;
+    if (found.id != transfer.target.topic)
+      return fail(
+          {ec::unknown_topic, "the topic \"" + transfer.topic +
                                   "\" was deleted; the one that has its name now is another"});
-    const auto& place = found.partitions.at(number);
+    const auto& place = found.partitions.at(transfer.target.number);
     if (!place.leader)
-      return later();
-    target = place.leader;
-    if (target != args.leader) // which is watched already
-      self->monitor(target);
-    waiting = true;
-    const auto checked = static_cast<std::uint32_t>(args.what.dead_letters.size());
-    const auto producer = transfer_producer(args.source);
-    self->send(target, atom::publish_v, caf::actor_cast<publisher_actor>(self),
-               publish_request{++question, producer, args.what.opened, args.what.number,
-                               args.what.previous, args.what.hash, checked, 0,
-                               encode_publish_body({producer, args.what.opened, args.what.number,
-                                                    args.what.previous, args.batch})});
+      return fail({ec::partition_offline, place.why.detail});
+    target_ = place.leader;
+    if (target_ != leader_) // the own leader is monitored already
+      self_->monitor(target_);
+    self_->send(target_, atom::publish_v, caf::actor_cast<publisher_actor>(self_), batch);
   }
 
-  void published(const publish_outcomes& outcomes) {
-    for (const auto& each : outcomes) {
-      if (!waiting || each.question != question)
-        continue;
-      let_go();
-      const auto verdict = judge_transfer(each.why.code, args.known);
-      if (verdict.next == transfer_step::done)
-        return tell({verdict.next, {ec::none, {}}, each.first, each.entry});
-      take(verdict, each.why);
-    }
+  void wake_later() override { self_->delayed_send(self_, look_up_again, atom::tick_v); }
+
+  void end(const carried& outcome) override {
+    self_->send(leader_, atom::carried_v, rules_.order().begun, outcome);
+    self_->quit();
   }
 
-  void let_go() {
-    waiting = false;
-    if (target != args.leader)
-      self->demonitor(target.address());
-    target = partition_leader_actor{};
+  void lose(const caf::actor_addr& who) {
+    if (who == leader_.address())
+      self_->quit();
+    else if (target_ && who == target_.address())
+      fail({ec::timed_out, "the target's leader has ended before it answered"});
   }
 
-  void down(const caf::down_msg& down) {
-    if (down.source == args.leader.address())
-      return self->quit();
-    if (!waiting || down.source != target.address())
-      return;
-    let_go();
-    args.known = judge_lost_answer().known;
-    later();
+  void fail(const failure& why) { answer({question_, why, {}, {}}); }
+
+  void answer(const publish_outcome& outcome) {
+    if (const auto asked = std::exchange(target_, {}); asked && asked != leader_)
+      self_->demonitor(asked.address());
+    std::exchange(then_, nullptr)(outcome);
   }
 
-  void take(const transfer_verdict& verdict, const failure& why) {
-    args.known = verdict.known;
-    if (verdict.next == transfer_step::repeat)
-      return later();
-    tell({verdict.next, why, {}, {}});
-  }
-
-  void tell(carried what) {
-    self->send(args.leader, atom::carried_v, args.begun, std::move(what));
-    self->quit();
-  }
+  courier_actor::pointer self_;
+  context_ptr node_;
+  partition_leader_actor leader_;
+  courier rules_;
+  partition_leader_actor target_; ///< while its answer is awaited
+  std::uint64_t question_ = 0;
+  receipt_to then_;
 };
 
-static courier_actor::behavior_type courier(courier_actor::stateful_pointer<courier_state> self,
-                                            courier_args args) {
-  auto& state = self->state;
-  state.self = self;
-  self->set_down_handler([&state](const caf::down_msg& down) { state.down(down); });
-  state.start(std::move(args));
-  return {
-      [&state](atom::published, const publish_outcomes& outcomes) { state.published(outcomes); },
-      [&state](atom::tick) {
-        state.armed = false;
-        state.go_on();
-      },
-  };
+static courier_actor::behavior_type
+run_courier(courier_actor::stateful_pointer<state_holder<courier_state>> self, courier_args args) {
+  return self->state.held.emplace(self, std::move(args)).start();
 }
 
 courier_actor spawn_courier(caf::actor_system& system, courier_args args) {
-  return system.spawn(courier, std::move(args));
+  return system.spawn(run_courier, std::move(args));
 }
 
 } // namespace waybill

@@ -1,3 +1,4 @@
+// Lookups of entries in memory, and chunks made of them.
 #include "actors/partition/delivery_pump.hpp"
 
 #include "storage/model/assert.hpp"

@@ -1,6 +1,5 @@
-// Turns orders of the delivery rules into chunks of messages: finds entries in memory, says which
-// must be read, cuts batches of which only a part goes out. Source: docs/design.md, section 5 ("The
-// hot tail").
+// Turns orders of the delivery rules into chunks of messages. It finds entries in memory, says
+// which must be read, and cuts batches of which only a part goes out. Source: docs/storage.md.
 #pragma once
 
 #include "actors/messages.hpp"

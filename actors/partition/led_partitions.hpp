@@ -1,5 +1,5 @@
-// Who leads which partition of the cluster, as a node has heard, and how many each node leads: to
-// walk over all of them for each new topic would take longer with each.
+// The leaders of the cluster's partitions, with a count for each node. A new topic needs the
+// counts, and a walk over all partitions would make each topic slower than the one before.
 #pragma once
 
 #include "actors/messages.hpp"

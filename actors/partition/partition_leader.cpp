@@ -1,313 +1,269 @@
-// A leader's beginning and end, and its behaviour as a table of contents.
+// A leader's actor: its parts, and the table of its messages. The order of a turn stands in
+// actors/rules/serving/served_partition.cpp.
 #include "actors/partition/partition_leader.hpp"
 
-#include "actors/partition/partition_leader_state.hpp"
+#include "actors/partition/leading/letter_herald.hpp"
+#include "actors/partition/leading/lookup_desk.hpp"
+#include "actors/partition/leading/message_feed.hpp"
+#include "actors/partition/leading/policy_desk.hpp"
+#include "actors/partition/leading/replica_books.hpp"
+#include "actors/partition/leading/transfer_lines.hpp"
 #include "storage/model/assert.hpp"
 
 namespace waybill {
 
 namespace {
 
-constexpr std::uint64_t replay_bytes = 4u << 20;
+leader_terms terms_of(const partition_leader_args& args) {
+  WAYBILL_ASSERT(args.leading == args.record.current); // the epoch is the one that was claimed
+  leader_terms terms{.partition = args.partition,
+                     .topic = args.topic,
+                     .node = args.node->node,
+                     .self = args.self,
+                     .record = args.record,
+                     .version = args.version,
+                     .committed = args.committed,
+                     .applied = args.applied,
+                     .min_in_sync = args.min_in_sync,
+                     .confirms = args.confirms,
+                     .replicas = args.replicas,
+                     .is_clustered = args.node->cluster.is_clustered,
+                     .pace = pace_of(args.node->cluster)};
+  for (const auto& each : args.peers)
+    terms.peers.push_back({each.node, each.process, each.now});
+  return terms;
+}
 
 } // namespace
 
-void partition_leader_state::start() {
-  record = args.record;
-  writer = find_role<storage_writer_actor>(self->system(), role::storage_writer);
-  if (!writer)
-    return step_down({ec::stopping, "the store is closed"});
-  // Without a time-out, as every request to the writer: it answers, or ends and the node with it.
-  self->request(writer, caf::infinite, atom::promise_v, args.partition, args.leading)
-      .then([this](const recovered_ptr& found) { begin(*found); },
-            [this](const caf::error& why) { step_down(to_failure(why)); });
-}
+class partition_leader_state final : partition_observer {
+public:
+  static inline const char* name = "partition-leader";
 
-void partition_leader_state::begin(const recovered_partition& found) {
-  if (found.damage)
-    return step_down({ec::damaged, found.damage->detail});
-  if (found.last.index < args.committed.index)
-    return step_down({ec::damaged, partition_text(args.topic, args.partition.number) +
-                                       ": this copy has lost entries " +
-                                       std::to_string(found.last.index.value + 1) + " to " +
-                                       std::to_string(args.committed.index.value) +
-                                       " at least, which were committed: messages from offset " +
-                                       std::to_string(found.next_offset.value) + " on"});
-  log.emplace(args.partition, args.leading, found);
-  state.emplace(args.node->bounds, state_to_begin_from(found), now_of(*self).steady);
-  pump.emplace(args.partition, args.node->cache, args.node->plain);
-  start_index = log_index{found.last.index.value + 1};
-  if (const auto there = position_at(args.committed.index); there && *there != args.committed)
-    return step_down({ec::damaged, "entry " + std::to_string(args.committed.index.value) + " of " +
-                                       subject() + " is not the one that was committed"});
-  std::vector<replica_name> names;
-  for (const auto& each : args.record.in_sync)
-    names.push_back(name_of(each));
-  commits.emplace(commit_rule::options{args.min_in_sync, args.leading, args.self, names,
-                                       start_index, state->at().index});
-  if (args.node->bounds.storage.history_bytes > 0)
-    seen.emplace(args.node->node, found.last.index);
-  begin_gauges();
-  begin_followers(std::move(names));
-  append(entry_kind::epoch_start, 0, {}, {});
-}
-
-/// What the follower that was here has applied is as good as a checkpoint, and newer.
-partition_snapshot
-partition_leader_state::state_to_begin_from(const recovered_partition& found) const {
-  const auto checkpointed = found.checkpointed.value_or(partition_snapshot{});
-  if (args.applied && args.applied->at.index >= checkpointed.at.index &&
-      args.applied->at.index <= found.last.index)
-    return *args.applied;
-  return checkpointed;
-}
-
-/// Applies what the log holds beyond the checkpoint, piece by piece. The epoch's start is on disk
-/// at every member, so all before it is committed.
-void partition_leader_state::replay() {
-  if (state->at().index.value + 1 == start_index.value)
-    return leads();
-  const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
-  if (!reader)
-    return step_down({ec::internal, "there is no storage reader at this moment"});
-  self->request(reader, args.node->bounds.storage.request_timeout, atom::replay_v, args.partition,
-                log_index{state->at().index.value + 1}, replay_bytes)
-      .then([this](const entry_list& piece) { take_replayed(*piece); },
-            [this](const caf::error& why) { step_down(to_failure(why)); });
-}
-
-void partition_leader_state::take_replayed(const entries& piece) {
-  for (const auto& e : piece) {
-    if (e.index == start_index)
-      break;
-    if (e.index.value != state->at().index.value + 1 || e.previous != state->at().hash)
-      return step_down({ec::damaged, partition_text(args.topic, args.partition.number) +
-                                         " has a hole or a broken chain after index " +
-                                         std::to_string(state->at().index.value)});
-    apply(e, {});
+  partition_leader_state(leader_pointer self, const partition_leader_args& args)
+      : scope_(self, args),
+        disk_(self, *scope_.node, args.partition,
+              find_role<storage_writer_actor>(self->system(), role::storage_writer)),
+        record_(self, *scope_.node, args.partition), replicas_(scope_, disk_, args),
+        served_(terms_of(args), args.retention, scope_.node->bounds,
+                {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_}) {
+    for (auto* const each : std::initializer_list<partition_observer*>{
+             &clients_, &feed_, &alarms_, &gauges_, &figures_, &herald_, &policies_, &books_, this})
+      served_.observe(*each);
   }
-  if (piece.empty())
-    return step_down({ec::damaged, partition_text(args.topic, args.partition.number) +
-                                       " has no entry at index " +
-                                       std::to_string(state->at().index.value + 1)});
-  replay();
-}
 
-void partition_leader_state::leads() {
-  now_is = phase::leading;
-  begin_figures();
-  self->send(args.parent, atom::stored_v, args.partition, args.leading);
-  commit(); // the epoch's start
-  for (const auto& group : state->groups().group_names())
-    warn(group, {}); // what was dropped unread under another leader
-  carry_on();
-}
-
-std::string partition_leader_state::subject() const {
-  return partition_text(args.topic, args.partition.number);
-}
-
-std::optional<failure> partition_leader_state::refusal() const {
-  switch (now_is) {
-  case phase::recovering:
-    return failure{ec::partition_offline, subject() + " is recovering; repeat"};
-  case phase::leading:
-    return std::nullopt;
-  case phase::stopping:
-    return failure{ec::stopping,
-                   "the node of " + subject() + " is stopping; repeat elsewhere or later"};
-  case phase::ended:
-    break;
+  partition_leader_actor::behavior_type start() {
+    scope_.self->set_exit_handler([this](const caf::exit_msg& exit) {
+      lead().step_down(exit.reason.category() == caf::atom("waybill")
+                           ? to_failure(exit.reason)
+                           : failure{ec::not_leader, "the leader was ended"});
+    });
+    scope_.self->set_down_handler([this](const caf::down_msg& down) { lose(down); });
+    lead().start(now());
+    return messages();
   }
-  return failure{ec::not_leader, "this leader of " + subject() + " has ended; repeat"};
-}
 
-std::optional<failure> partition_leader_state::no_group(const std::string& group) const {
-  if (state->groups().has_group(group))
-    return std::nullopt;
-  return failure{ec::unknown_group, "there is no group \"" + group + "\" in " +
-                                        partition_text(args.topic, args.partition.number)};
-}
+private:
+  using text = const std::string&;
+  using offsets = const std::vector<message_offset>&;
 
-std::optional<failure> partition_leader_state::refusal_of_change(const std::string& group) const {
-  if (auto why = refusal())
-    return why;
-  if (auto why = no_room())
-    return why;
-  return no_group(group);
-}
+  partition_leader_actor::behavior_type messages();
 
-double partition_leader_state::draw() { return std::uniform_real_distribution{0.0, 1.0}(random); }
+  [[nodiscard]] leader& lead() { return served_.lead(); }
+  [[nodiscard]] moment now() const { return scope_.now(); }
 
-caf::result<done> partition_leader_state::stop() {
-  if (now_is == phase::recovering || now_is == phase::ended) {
-    step_down({ec::stopping, "the node is stopping"});
+  /// Answers the message at hand by a desk's call, whose last argument gets the answer.
+  template <class T, class Desk, class Call, class... With>
+  caf::result<answer_message<T>> by(Desk& desk, Call call, const With&... with) {
+    return answer_surely<T>(scope_.self,
+                            [&](answer_to<T> answer) { (desk.*call)(with..., std::move(answer)); });
+  }
+
+  void leads() override {
+    scope_.self->send(scope_.parent, atom::stored_v, scope_.partition, lead().leading());
+  }
+
+  /// While the leader recovers, its supervisor has to say why nobody leads.
+  void held_up(const std::string& why) override {
+    if (!why.empty() && lead().is_recovering())
+      scope_.self->send(scope_.parent, atom::announce_v, scope_.partition, what_holds_up(lead()));
+  }
+
+  caf::result<milliseconds> join(const receiver_actor& session, const join_request& request) {
+    if (!session) // a handle arrives empty if the connection to its node broke meanwhile
+      return to_error({ec::timed_out, "the consumer's node cannot be reached; repeat"});
+    return answer_surely<milliseconds>(scope_.self, [&](answer_to<milliseconds> answer) {
+      served_.consumers(now()).join(request, [this, session, who = request.consumer,
+                                              answer](const result<milliseconds>& lease) {
+        if (lease)
+          clients_.add(who, session);
+        answer(lease);
+      });
+    });
+  }
+
+  caf::result<done> leave(consumer_id who, leaving how) {
+    policies_.settle_unjudged(who);
+    served_.consumers(now()).leave(who, how);
     return done{};
   }
-  now_is = phase::stopping;
-  stopper = self->make_response_promise<done>();
-  if (!followers.empty())
-    look_at_followers_soon();
-  turn();
-  return stopper;
-}
 
-/// What is in flight has its answer; then one last checkpoint, so that the next start has less to
-/// read.
-void partition_leader_state::stop_if_idle() {
-  if (now_is != phase::stopping || log->uncommitted() > 0 || checkpointing)
-    return;
-  if (!followers.empty() && !handed_over) {
-    if (!std::exchange(handing_over, true))
-      hand_over();
-    return;
+  caf::result<done> credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
+    served_.consumers(now()).set_credit(who, messages, bytes);
+    return done{};
   }
-  if (state->next_checkpoint())
-    return checkpoint();
-  now_is = phase::ended;
-  end_transfers(
-      {ec::stopping, "the node is stopping; what has begun goes on when it starts again"});
-  stopper.deliver(done{});
-  self->quit();
-}
 
-/// Everyone who waits is told: one that dies with its actor is never answered.
-void partition_leader_state::step_down(const failure& why) {
-  if (now_is == phase::ended)
-    return;
-  now_is = phase::ended;
-  const failure told{why.code == ec::storage_failed || why.code == ec::stopping ||
-                             why.code == ec::disk_full || why.code == ec::unknown_topic
-                         ? why.code
-                         : ec::not_leader,
-                     why.detail};
-  for (auto& [index, who] : waits) {
-    for (const auto& [publisher, question] : who.publishers)
-      answer(publisher, {question, told, {}, {}, false});
-    if (who.then)
-      who.then(&told);
+  /// The session of an unknown consumer is gone, or joins again and has answered the call itself.
+  void settle(const settle_request& request) {
+    auto& consumers = served_.consumers(now());
+    if (consumers.has_joined(request.consumer) && !policies_.takes(request))
+      consumers.settle(request, clients_.settlements_for(request.consumer));
   }
-  waits.clear();
-  end_transfers(told);
-  send_answers();
-  for (auto& [number, who] : settles) {
-    who.outcome.why = told;
-    settled[who.receiver].push_back(std::move(who.outcome));
-  }
-  for (const auto& [number, what] : judging)
-    if (const auto receiver = consumers.find(what.said.consumer); receiver != consumers.end())
-      settled[receiver->second].push_back({what.said.question, told, {}});
-  judging.clear();
-  for (auto& [receiver, outcomes] : settled)
-    self->send(receiver, atom::settled_v, std::move(outcomes));
-  for (const auto& [id, receiver] : consumers)
-    if (told.code == ec::unknown_topic)
-      self->send(receiver, atom::ended_v, args.partition.number, to_error(told));
-  if (stopper.pending())
-    stopper.deliver(done{});
-  self->quit(to_error(why));
-}
 
-static partition_leader_actor::behavior_type
-partition_leader(partition_leader_actor::stateful_pointer<partition_leader_state> self,
-                 partition_leader_args args) {
-  auto& state = self->state;
-  state.self = self;
-  state.args = std::move(args);
-  self->set_exit_handler([&state](const caf::exit_msg& m) {
-    state.step_down(m.reason.category() == caf::atom("waybill")
-                        ? to_failure(m.reason)
-                        : failure{ec::not_leader, "the leader was ended"});
-  });
-  self->set_down_handler([&state](const caf::down_msg& down) {
-    state.follower_down(down.source);
-    state.carrier_down(down);
-    if (const auto found = state.consumer_of.find(down.source); found != state.consumer_of.end())
-      state.leave(found->second, leaving::vanished);
-    else
-      state.courier_down(down);
-  });
-  state.start();
+  transfers_ptr transfers_of(text group) {
+    return std::make_shared<const letter_transfers>(served_.transfers(now()).transfers_of(group));
+  }
+
+  void hear(const peer_news& news) {
+    replicas_.hear(news);
+    lead().hear({news.node, news.process, news.now}, now());
+  }
+
+  void lose(const caf::down_msg& down) {
+    replicas_.down(down, lead());
+    if (const auto consumer = clients_.consumer_of(down.source))
+      (void)leave(*consumer, leaving::vanished);
+    else if (const auto defect = transfers_.defect_in(down))
+      lead().step_down(*defect);
+  }
+
+  caf::result<log_index> tell_committed() {
+    return answer_surely<log_index>(scope_.self, [this](answer_to<log_index> answer) {
+      lead().tell_committed(std::move(answer), now());
+    });
+  }
+
+  void set_topic(const retention_settings& settings, std::uint32_t replicas) {
+    served_.retention(now()).set(settings);
+    lead().set_replicas(replicas, now());
+  }
+
+  caf::result<done> stop() {
+    return answer_later<void>(scope_.self, [this](answer_to<void> answer) {
+      replicas_.answer_at_end(std::move(answer));
+      lead().stop(now());
+    });
+  }
+
+  leader_scope scope_;
+  // The hosts of the rules.
+  actor_disk<leader_pointer> disk_;
+  actor_record<leader_pointer> record_;
+  replica_lines replicas_;
+  client_lines clients_{scope_};
+  message_feed feed_{scope_, clients_, figures_};
+  transfer_lines transfers_{scope_, served_};
+  // The rules.
+  served_partition served_;
+  // The parts that only a node has.
+  replica_alarms alarms_{scope_, served_.lead()};
+  partition_gauges gauges_{scope_, served_.lead()};
+  figures_teller figures_{scope_, served_.lead(), alarms_};
+  letter_herald herald_{scope_, served_.lead()};
+  policy_desk policies_{scope_, served_, clients_};
+  replica_books books_{scope_, served_.lead(), replicas_};
+  lookup_desk lookups_{scope_, served_, gauges_};
+};
+
+partition_leader_actor::behavior_type partition_leader_state::messages() {
   return {
-      [&state](atom::publish, const publisher_actor& from, const publish_request& what) {
-        state.publish(from, what);
+      // Producers and consumers.
+      [this](atom::publish, const publisher_actor& from, const publish_request& request) {
+        served_.producers(now()).publish(request, clients_.receipts_for(from));
       },
-      [&state](atom::open, const std::string& producer, std::uint64_t instance, bool take_over,
-               naming named, const std::string& user) {
-        return state.open(producer, instance, take_over, named, user);
+      [this](atom::open, text producer, std::uint64_t instance, bool take_over, naming named,
+             text user) {
+        return by<opened_here>(served_.producers(now()), &publish_desk::open,
+                               opening_request{producer, instance, take_over, named, user});
       },
-      [&state](atom::join, const receiver_actor& who, const join_request& what) {
-        return state.join(who, what);
+      [this](atom::join, const receiver_actor& who, const join_request& request) {
+        return join(who, request);
       },
-      [&state](atom::leave, consumer_id who, leaving how) { return state.leave(who, how); },
-      [&state](atom::credit, consumer_id who, std::uint32_t messages,
-               std::uint64_t bytes) -> caf::result<done> {
-        if (state.now_is == partition_leader_state::phase::leading) {
-          state.state->groups().set_credit(who, messages, bytes);
-          state.turn();
-        }
-        return done{};
+      [this](atom::leave, consumer_id who, leaving how) { return leave(who, how); },
+      [this](atom::credit, consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
+        return credit(who, messages, bytes);
       },
-      [&state](atom::settle, const settle_request& what) { state.settle(what); },
-      [&state](atom::group, const std::string& group, const policy_update& change) {
-        return state.set_group(group, change);
+      [this](atom::settle, const settle_request& request) { settle(request); },
+      // Groups.
+      [this](atom::group, text group, const policy_update& change) {
+        return by<void>(served_.groups(now()), &group_desk::set, group, change);
       },
-      [&state](atom::remove, const std::string& group) { return state.remove_group(group); },
-      [&state](atom::seek, const std::string& group, const seek_target& target) {
-        return state.seek(group, target);
+      [this](atom::remove, text group) {
+        return by<void>(served_.groups(now()), &group_desk::remove, group);
       },
-      [&state](atom::explain, const std::string& group) { return state.explain(group); },
-      [&state](atom::purge, const purge_wish& wish) { return state.purge(wish); },
-      [&state](atom::alarm, const std::string& group) { return state.saw_dropped(group); },
-      [&state](atom::looked, const std::string& group) { state.looked_at_letters(group); },
-      [&state](atom::describe) { return state.describe(); },
-      [&state](atom::redrive, const std::string& group,
-               const std::vector<message_offset>& offsets) {
-        return state.redrive(group, offsets);
+      [this](atom::seek, text group, const seek_target& target) {
+        return by<seek_result>(served_.groups(now()), &group_desk::seek, group, target);
       },
-      [&state](atom::purge, const std::string& group, const std::vector<message_offset>& offsets) {
-        return state.purge(group, offsets);
+      [this](atom::purge, const purge_wish& wish) {
+        return by<purge_result>(served_.groups(now()), &group_desk::purge, wish);
       },
-      [&state](atom::transfer, const std::string& group, const std::vector<message_offset>& offsets,
-               const transfer_wish& wish) { return state.transfer(group, offsets, wish); },
-      [&state](atom::release, const std::string& group,
-               const std::vector<message_offset>& offsets) {
-        return state.release(group, offsets);
+      [this](atom::alarm, text group) {
+        return by<void>(served_.groups(now()), &group_desk::saw_dropped, group);
       },
-      [&state](atom::transfers, const std::string& group) { return state.transfers(group); },
-      [&state](atom::carried, log_index begun, const carried& what) {
-        state.carried_out(begun, what);
+      // Dead letters.
+      [this](atom::redrive, text group, offsets letters) {
+        return by<redrive_result>(served_.letters(now()), &letter_desk::redrive, group, letters);
       },
-      [&state](atom::audit, const std::string& on, std::uint64_t number) {
-        return state.audit(on, number);
+      [this](atom::purge, text group, offsets letters) {
+        return by<redrive_result>(served_.letters(now()), &letter_desk::purge, group, letters);
       },
-      [&state](atom::letters, const std::string& group, message_offset from, std::uint32_t most) {
-        return state.letters(group, from, most);
+      [this](atom::transfer, text group, offsets letters, const transfer_wish& wish) {
+        return by<redrive_result>(served_.transfers(now()), &transfer_desk::transfer, group,
+                                  letters, wish);
       },
-      [&state](atom::verify, message_offset offset, const log_position& at) {
-        return state.verify(offset, at);
+      [this](atom::release, text group, offsets letters) {
+        return by<redrive_result>(served_.transfers(now()), &transfer_desk::release, group,
+                                  letters);
       },
-      [&state](atom::trace, message_offset offset) { return state.trace(offset); },
-      [&state](atom::trace, const std::string& key, log_index before, std::uint32_t most) {
-        return state.trace(key, before, most);
+      [this](atom::transfers, text group) { return transfers_of(group); },
+      [this](atom::carried, log_index begun, const carried& outcome) {
+        served_.transfers(now()).carried_out(begun, outcome);
       },
-      [&state](atom::read, const browse_wish& wish) { return state.browse(wish); },
-      [&state](atom::basis) -> caf::result<basis_ptr> {
-        if (const auto why = state.refusal())
-          return to_error(*why);
-        return state.basis();
+      // People who look, and the books.
+      [this](atom::describe) { return lookups_.describe(); },
+      [this](atom::explain, text group) { return lookups_.explain(group); },
+      [this](atom::looked, text group) { gauges_.looked_at_letters(group); },
+      [this](atom::letters, text group, message_offset from, std::uint32_t most) {
+        return lookups_.letters(group, from, most);
       },
-      [&state](atom::stored, const replica_answer& answer) { state.stored(answer); },
-      [&state](atom::mark, const replica_mark& what) { state.marked(what); },
-      [&state](atom::peer, const peer_news& news) { state.peer(news); },
-      [&state](atom::changed) { state.read_record(); },
-      [&state](atom::session) { return state.coordinator_is_back(); },
-      [&state](atom::retain, const retention_settings& settings, std::uint32_t replicas) {
-        state.set_topic(settings, replicas);
+      [this](atom::read, const browse_wish& wish) { return lookups_.browse(wish); },
+      [this](atom::trace, message_offset offset) { return lookups_.trace(offset); },
+      [this](atom::trace, text key, log_index before, std::uint32_t most) {
+        return lookups_.trace(key, before, most);
       },
-      [&state](atom::tick) { state.tick(); },
-      [&state](atom::stop) { return state.stop(); },
+      [this](atom::basis) { return books_.basis(); },
+      [this](atom::audit, text on, std::uint64_t number) { return books_.audit(on, number); },
+      [this](atom::verify, message_offset offset, const log_position& at) {
+        return books_.verify(offset, at);
+      },
+      // Followers, and the supervisor.
+      [this](atom::stored, const replica_answer& answer) { lead().answered(answer, now()); },
+      [this](atom::mark, const replica_mark& theirs) { books_.marked(theirs); },
+      [this](atom::peer, const peer_news& news) { hear(news); },
+      [this](atom::changed) { lead().record_changed(now()); },
+      [this](atom::session) { return tell_committed(); },
+      [this](atom::retain, const retention_settings& settings, std::uint32_t replicas) {
+        set_topic(settings, replicas);
+      },
+      [this](atom::tick) { lead().tick(now()); },
+      [this](atom::stop) { return stop(); },
   };
+}
+
+static partition_leader_actor::behavior_type partition_leader(
+    partition_leader_actor::stateful_pointer<state_holder<partition_leader_state>> self,
+    const partition_leader_args& args) {
+  return self->state.held.emplace(self, args).start();
 }
 
 partition_leader_actor spawn_partition_leader(caf::actor_system& system,

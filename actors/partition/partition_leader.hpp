@@ -1,5 +1,5 @@
-// Leads one partition in one epoch, then ends: the shell around the rules of replication, delivery
-// and producers. Source: docs/design.md, sections 3, 4 and 6.
+// The actor that hosts a `served_partition`: it leads one partition in one epoch, and then ends.
+// Source: docs/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -9,8 +9,8 @@ namespace waybill {
 
 struct partition_leader_args {
   context_ptr node;
-  /// Told that it leads. Its own and no other: not looked up by role, for a leader may be there
-  /// before its supervisor has the role, and one that is about to end speaks to no successor.
+  /// The leader's own supervisor. It is not looked up by role: a leader may begin before its
+  /// supervisor has the role, and must not speak to that one's successor.
   partition_supervisor_actor parent;
   partition_id partition;
   std::string topic; ///< for people
@@ -24,8 +24,7 @@ struct partition_leader_args {
   durability confirms = durability::replicated;
   std::uint32_t replicas = 0;   ///< that were asked for; 0: as many as the record names
   std::vector<peer_news> peers; ///< other nodes as they are now
-  /// What the follower that was here has applied of the log; none: it is read from the checkpoint
-  /// on.
+  /// What the former follower has applied; null: the log is read from the checkpoint on.
   snapshot_ptr applied;
 };
 

@@ -1,305 +1,224 @@
-// A partition supervisor's beginning and end, what sessions ask of it, and its behaviour as a table
-// of contents.
+// The table of a partition supervisor's messages, and those that concern several of its parts.
 #include "actors/partition/partition_supervisor.hpp"
 
-#include "actors/partition/partition_supervisor_state.hpp"
-
-#include <algorithm>
+#include "actors/partition/receipt_survey.hpp"
+#include "actors/partition/supervising/supervisor_state.hpp"
 
 namespace waybill {
 
+void partition_supervisor_state::look_for_leaders(const std::string& node) {
+  topics.read_unread();
+  topics.for_each_copy(
+      [&node, now = scope.now()](own_copy& each) { each.keeper().look_for_leader(node, now); });
+}
+
 namespace {
 
-constexpr milliseconds look_again{50}; ///< for a coordinator that is being started
+using supervisor = partition_supervisor_state;
 
-template <class Handle>
-void end_child(const Handle& child) {
-  if (child)
-    caf::anon_send_exit(child, caf::exit_reason::user_shutdown);
+void hear_peer(supervisor& all, const peer_news& news) {
+  all.peers.hear(news);
+  all.topics.forget_views(); // they tell whether clients are to ask another node
+  all.topics.for_each_copy([&](const own_copy& each) {
+    if (each.leader())
+      all.scope.self->send(each.leader(), atom::peer_v, news);
+  });
+  all.leaders.hear(news);
+  // A node that is back may be the one that a claim has waited for.
+  all.look_for_leaders(news.now == peer_state::up ? std::string{} : news.node);
+}
+
+void lose_actor(supervisor& all, const caf::down_msg& down) {
+  if (all.coordinator.lose(down.source))
+    return;
+  const auto id = all.scope.forget(down.source);
+  if (auto* const copy = id ? all.topics.copy_of(*id) : nullptr) {
+    copy->child_ended(down);
+    all.topics.child_ended(*all.topics.find(id->topic));
+  }
+}
+
+/// News for a partition that this node does not know is dropped.
+template <class Visit>
+void with_copy(supervisor& all, partition_id id, Visit visit) {
+  if (auto* const copy = all.topics.copy_of(id))
+    visit(*copy);
+}
+
+void look_at_partition(supervisor& all, partition_id id) {
+  with_copy(all, id, [](own_copy& copy) { copy.look(); });
+  all.recall.recall(id.topic);
+}
+
+caf::result<following> follow_here(supervisor& all, const follow_request& call) {
+  if (auto* const copy = all.topics.copy_of(call.partition))
+    return copy->follow(call);
+  return to_error({ec::partition_offline, "this node has no copy of the partition; repeat"});
+}
+
+caf::result<done> claim_here(supervisor& all, partition_id id, epoch in) {
+  auto* const copy = all.topics.copy_of(id);
+  if (!copy)
+    return to_error({ec::not_leader, "this node cannot lead the partition now"});
+  return answer_later<void>(all.scope.self, [&](answer_to<void> answer) {
+    copy->keeper().claim(in, std::move(answer), all.scope.now());
+  });
+}
+
+caf::result<replica_end> end_of_log(supervisor& all, partition_id id) {
+  const auto* const copy = all.topics.copy_of(id);
+  if (!copy)
+    return to_error({ec::partition_offline, "this node has no copy of the partition yet; repeat"});
+  const auto end = copy->keeper().end_of_log();
+  if (!end)
+    return to_error(end.error());
+  return *end;
+}
+
+caf::result<verify_result> verify_here(supervisor& all, partition_id id, message_offset offset,
+                                       const log_position& at) {
+  const auto self = all.scope.self;
+  const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
+  return answer_surely<verify_result>(self, [&](answer_to<verify_result> answer) {
+    when_answered<verify_result>(
+        self->request(reader, all.scope.patience(), atom::verify_v, id, offset, at), answer);
+  });
+}
+
+/// While nobody leads, the stores of all nodes that answer are asked about a receipt.
+caf::result<verify_result> verify_everywhere(supervisor& all, const std::string& topic,
+                                             std::uint32_t number, message_offset offset,
+                                             const log_position& at) {
+  const auto t = all.topics.all().find(topic);
+  if (t == all.topics.all().end())
+    return to_error(all.topics.unknown(topic));
+  const auto self = all.scope.self;
+  auto stores = all.peers.reached();
+  stores.insert(stores.begin(),
+                {all.scope.node->node,
+                 {},
+                 peer_state::up,
+                 caf::actor_cast<peer_actor>(caf::actor_cast<caf::strong_actor_ptr>(self))});
+  const auto promise = self->make_response_promise<verify_result>();
+  const auto survey = std::make_shared<receipt_survey>(
+      receipt_survey{kept_promise<verify_result>{promise}, judge_leaderless, {}, stores.size()});
+  for (const auto& each : stores) {
+    when_answered<verify_result>(
+        self->request(each.partitions, all.scope.node->cluster.session_timeout, atom::verify_v,
+                      partition_id{t->second.record.id, number}, offset, at),
+        [survey, who = survey->all.size()](const result<verify_result>& found) {
+          survey->take(who, found);
+        });
+    survey->all.push_back({each.node, false, verify_finding::unknown, {}});
+  }
+  return promise;
+}
+
+caf::result<done> stop_leaders(supervisor& all) {
+  all.scope.stop();
+  std::vector<partition_leader_actor> leaders;
+  all.topics.for_each_copy([&](const own_copy& each) {
+    if (each.leader())
+      leaders.push_back(each.leader());
+  });
+  return answer_later<void>(all.scope.self, [&](answer_to<void> answer) {
+    // A leader that has failed to stop is gone all the same.
+    const auto one_stopped =
+        after_all(leaders.size() + 1, [answer](const result<void>&) { answer({}); });
+    for (const auto& each : leaders)
+      when_answered<void>(all.scope.self->request(each, all.scope.patience(), atom::stop_v),
+                          one_stopped);
+    one_stopped({});
+  });
+}
+
+/// Answers the message at hand by a desk's call, whose last argument gets the answer.
+template <class T, class Desk, class Call, class... With>
+caf::result<answer_message<T>> by_desk(supervisor& all, Desk& desk, Call call,
+                                       const With&... with) {
+  return answer_later<T>(all.scope.self,
+                         [&](answer_to<T> answer) { (desk.*call)(with..., std::move(answer)); });
+}
+
+partition_supervisor_actor::behavior_type messages_of(supervisor& all) {
+  using text = const std::string&;
+  return {
+      // Other nodes.
+      [&all](atom::leads, text from, const std::vector<led_partition>& partitions) {
+        all.leaders.hear(from, partitions);
+      },
+      [&all](atom::follow, const follow_request& call) { return follow_here(all, call); },
+      [&all](atom::claim, partition_id id, epoch in) { return claim_here(all, id, in); },
+      [&all](atom::log_end, partition_id id) { return end_of_log(all, id); },
+      [&all](atom::changed, partition_id id) {
+        with_copy(all, id, [&](own_copy& copy) { copy.keeper().record_changed(all.scope.now()); });
+      },
+      [&all](atom::force, partition_id id) {
+        return by_desk<forced_leader>(all, all.moves, &move_desk::force_here, id);
+      },
+      [&all](atom::adopt) { return all.adoptions.strays(); },
+      [&all](atom::verify, partition_id id, message_offset offset, const log_position& at) {
+        return verify_here(all, id, offset, at);
+      },
+      [&all](atom::peer, const peer_news& news) { hear_peer(all, news); },
+      // The coordinator.
+      [&all](atom::changed, text prefix, versioned_list& records) {
+        all.coordinator.changed(prefix, std::move(records));
+      },
+      [&all](atom::session, coordinator_session now) { all.coordinator.session(now); },
+      // Sessions.
+      [&all](atom::resolve, text name) { return all.topics.resolve(name); },
+      [&all](atom::list) { return all.topics.list(); },
+      [&all](atom::nodes) { return all.peers.list(); },
+      [&all](atom::create, text name, const topic_wish& wish) {
+        return by_desk<void>(all, all.desk, &topic_desk::create, name, wish);
+      },
+      [&all](atom::retain, text name, const topic_update& change) {
+        return by_desk<void>(all, all.desk, &topic_desk::set, name, change);
+      },
+      [&all](atom::remove, text name) {
+        return by_desk<void>(all, all.desk, &topic_desk::remove, name);
+      },
+      [&all](atom::move, const move_wish& wish) {
+        return by_desk<void>(all, all.moves, &move_desk::move, wish);
+      },
+      [&all](atom::force, text name, std::uint32_t number, text on) {
+        return by_desk<forced_leader>(all, all.moves, &move_desk::force, name, number, on);
+      },
+      [&all](atom::adopt, const adopt_wish& wish) {
+        return by_desk<adoption_ptr>(all, all.adoptions, &adoption_desk::adopt, wish);
+      },
+      [&all](atom::verify, text name, std::uint32_t number, message_offset offset,
+             const log_position& at) { return verify_everywhere(all, name, number, offset, at); },
+      // Leaders and followers of this node.
+      [&all](atom::stored, partition_id id, epoch since) {
+        with_copy(all, id, [&](own_copy& copy) { copy.leads(since); });
+      },
+      [&all](atom::stored, partition_id id, copy_id name, std::uint64_t session) {
+        with_copy(all, id, [&](own_copy& copy) { copy.keeper().has_caught_up(name, session); });
+      },
+      [&all](atom::announce, partition_id id, text why) {
+        with_copy(all, id, [&](own_copy& copy) { copy.leader_waits(why); });
+      },
+      // Timers, and the node supervisor.
+      [&all](atom::open, partition_id id) { look_at_partition(all, id); },
+      [&all](atom::tick) { all.coordinator.follow(); },
+      [&all](atom::audit) { all.audits.look(); },
+      [&all](atom::open) { return by_desk<void>(all, all.desk, &topic_desk::await_start); },
+      [&all](atom::stop) { return stop_leaders(all); },
+  };
+}
+
+partition_supervisor_actor::behavior_type
+partition_supervisor(partition_supervisor_actor::stateful_pointer<state_holder<supervisor>> self,
+                     context_ptr node) {
+  auto& all = self->state.held.emplace(self, std::move(node));
+  self->set_down_handler([&all](const caf::down_msg& down) { lose_actor(all, down); });
+  all.coordinator.follow();
+  return messages_of(all);
 }
 
 } // namespace
-
-/// Leaders and followers end with their supervisor, however it ends.
-partition_supervisor_state::~partition_supervisor_state() {
-  for (auto& [name_of, each] : topics)
-    for (auto& s : each.slots)
-      if (s.own) {
-        end_child(s.own->leader);
-        end_child(s.own->follower);
-      }
-}
-
-void partition_supervisor_state::start(context_ptr n) {
-  node = std::move(n);
-  began = now_of(*self).steady;
-  intensity.emplace(node->bounds.supervision);
-  rota.emplace(node->bounds.partitions.audit_interval);
-  writer = find_role<storage_writer_actor>(self->system(), role::storage_writer);
-  topics_gauge.emplace(alarms_of(*self), "partitions.topics-max", "",
-                       near_limit{node->bounds.partitions.topics_max});
-  partitions_gauge.emplace(alarms_of(*self), "partitions.partitions-total-max", "",
-                           near_limit{node->bounds.partitions.partitions_total_max});
-  follow_coordinator();
-}
-
-coordinator_actor partition_supervisor_state::coordinator() const {
-  return find_role<coordinator_actor>(self->system(), role::coordinator);
-}
-
-/// One that was started again knows nobody; what it tells first is everything.
-void partition_supervisor_state::follow_coordinator() {
-  const auto found = coordinator();
-  if (!found || found.address() == coordinator_followed)
-    return self->delayed_send(self, look_again, atom::tick_v);
-  coordinator_followed = found.address();
-  told_of.clear();
-  self->monitor(found);
-  const auto me = caf::actor_cast<record_follower_actor>(self);
-  self->send(found, atom::follow_v, me, std::string{topic_prefix});
-  if (is_clustered())
-    self->send(found, atom::follow_v, me, std::string{node_prefix});
-}
-
-void partition_supervisor_state::changed(const std::string& prefix, versioned_list records) {
-  const bool is_all = told_of.insert(prefix).second;
-  if (prefix == node_prefix)
-    nodes_changed(records, is_all);
-  else
-    topics_changed(std::move(records), is_all);
-}
-
-void partition_supervisor_state::session(coordinator_session now) {
-  node->coordinator_up = now == coordinator_session::up;
-  node->figures->coordinator_up = now == coordinator_session::up;
-  if (!node->coordinator_up)
-    return;
-  ++session_number;
-  look_for_leaders({});
-  for (auto& [topic_name, t] : topics) {
-    recall_topic(t.record.id);
-    for (std::uint32_t number = 0; number < t.slots.size(); ++number) {
-      if (auto& own = t.slots[number].own)
-        own->asking.reset(); // the answers may be as old as the session before
-      ask_what_is_committed({t.record.id, number});
-    }
-  }
-}
-
-// ---- What is asked
-// ------------------------------------------------------------------------------------
-
-caf::result<done> partition_supervisor_state::opened() {
-  auto answer = self->make_response_promise<done>();
-  openers.push_back(answer);
-  answer_openers();
-  return answer;
-}
-
-/// A node of a cluster does not wait for partitions: who leads them may be others, that start
-/// later.
-void partition_supervisor_state::answer_openers() {
-  if (!listed || openers.empty() || (!is_clustered() && !have_all_begun()))
-    return;
-  for (auto& each : openers)
-    each.deliver(done{});
-  openers.clear();
-}
-
-/// Whether each of its partitions has led, or is out of service. It is asked whenever one begins:
-/// those that had begun before are not looked at again.
-bool partition_supervisor_state::has_begun(topic& t) const {
-  while (t.begun < t.slots.size() &&
-         (t.slots[t.begun].settled || leading.contains({t.record.id, t.begun})))
-    ++t.begun;
-  return t.begun == t.slots.size();
-}
-
-/// Likewise for topics, but that one may have come meanwhile whose name is before the others'.
-bool partition_supervisor_state::have_all_begun() {
-  for (const auto& from : {std::exchange(openers_await, {}), std::string{}})
-    for (auto each = topics.lower_bound(from); each != topics.end(); ++each)
-      if (!has_begun(each->second)) {
-        openers_await = each->first;
-        return false;
-      }
-  return true;
-}
-
-caf::result<topic_ptr> partition_supervisor_state::resolve(const std::string& topic_name) {
-  const auto found = topics.find(topic_name);
-  if (found == topics.end() || found->second.record.deleted)
-    return to_error(unknown(topic_name));
-  return view_of(found->second);
-}
-
-failure partition_supervisor_state::unknown(const std::string& topic_name) const {
-  if (!listed)
-    return {ec::partition_offline, "the node is starting and does not know its topics yet; repeat"};
-  if (!strangers.empty())
-    return {
-        ec::unknown_topic,
-        "there is no topic \"" + topic_name +
-            "\", but this node has copies of topics that the cluster has no record of: `waybill "
-            "cluster adopt` takes them in again"};
-  return {ec::unknown_topic,
-          "there is no topic \"" + topic_name + "\"; `waybill topic create` makes one"};
-}
-
-/// Where a node has clients connect; empty: not known.
-std::string partition_supervisor_state::clients_of(const std::string& node_name) const {
-  if (!nodes || !nodes->contains(node_name))
-    return {};
-  return nodes->at(node_name).clients;
-}
-
-bool partition_supervisor_state::is_cut_off() const {
-  return nodes && nodes->size() > 1 && !peers.empty() &&
-         std::ranges::none_of(
-             peers, [](const auto& each) { return each.second.now == peer_news::state::up; });
-}
-
-topic_ptr partition_supervisor_state::view_of(topic& t) {
-  if (!t.view) {
-    auto view = std::make_shared<topic_view>();
-    view->name = t.name;
-    view->id = t.record.id;
-    view->created = t.record.created;
-    view->retention = t.record.retention;
-    view->min_in_sync = t.record.min_in_sync;
-    view->confirms = t.record.confirms;
-    view->replicas = t.record.replicas;
-    for (std::uint32_t number = 0; number < t.slots.size(); ++number) {
-      const auto& s = t.slots[number];
-      const auto found = leading.find({t.record.id, number});
-      if (found == leading.end()) {
-        const bool is_elsewhere = !s.out_of_service && is_cut_off();
-        view->partitions.push_back(
-            {partition_leader_actor{},
-             is_elsewhere ? failure{ec::unreachable, "node " + node->node +
-                                                         " reaches no other node of its cluster; "
-                                                         "repeat at another one"}
-                          : s.why,
-             s.out_of_service});
-        continue;
-      }
-      const auto& led_by = found->second;
-      view->partitions.push_back(
-          {led_by.leader, {ec::none, {}}, s.out_of_service, led_by.node, clients_of(led_by.node)});
-    }
-    t.view = std::move(view);
-  }
-  return t.view;
-}
-
-topic_list partition_supervisor_state::list() {
-  topic_list result;
-  for (auto& [topic_name, t] : topics)
-    if (!t.record.deleted && !t.slots.empty())
-      result.push_back(view_of(t));
-  return result;
-}
-
-// ---- The end
-// -----------------------------------------------------------------------------------------
-
-void partition_supervisor_state::down(const caf::down_msg& down) {
-  if (down.source == coordinator_followed) {
-    coordinator_followed = {};
-    return self->delayed_send(self, look_again, atom::tick_v);
-  }
-  const auto found = children.extract(down.source);
-  auto* own = found ? own_of(found.mapped()) : nullptr;
-  if (!own)
-    return;
-  if (own->leader.address() == down.source)
-    leader_down(found.mapped(), to_failure(down.reason));
-  else if (own->follower.address() == down.source)
-    follower_down(found.mapped(), down.reason ? to_failure(down.reason) : failure{ec::none, {}});
-}
-
-caf::result<done> partition_supervisor_state::stop() {
-  stopping = true;
-  auto answer = self->make_response_promise<done>();
-  const auto left = std::make_shared<std::size_t>(1);
-  auto one_less = [left, answer]() mutable {
-    if (--*left == 0)
-      answer.deliver(done{});
-  };
-  for (auto& [topic_name, t] : topics)
-    for (auto& s : t.slots)
-      if (s.own && s.own->leader) {
-        ++*left;
-        self->request(s.own->leader, patience(), atom::stop_v)
-            .then([one_less](done) mutable { one_less(); },
-                  [one_less](const caf::error&) mutable { one_less(); });
-      }
-  one_less();
-  return answer;
-}
-
-static partition_supervisor_actor::behavior_type
-partition_supervisor(partition_supervisor_actor::stateful_pointer<partition_supervisor_state> self,
-                     context_ptr node) {
-  auto& state = self->state;
-  state.self = self;
-  state.start(std::move(node));
-  self->set_down_handler([&state](const caf::down_msg& down) { state.down(down); });
-  return {
-      [&state](atom::leads, const std::string& from, const std::vector<led_partition>& what) {
-        state.leads(from, what);
-      },
-      [&state](atom::follow, const follow_request& what) { return state.follow(what); },
-      [&state](atom::claim, partition_id id, epoch now) { return state.claim_asked(id, now); },
-      [&state](atom::log_end, partition_id id) { return state.end_of_log(id); },
-      [&state](atom::changed, partition_id id) { state.record_changed(id); },
-      [&state](atom::force, partition_id id) { return state.force_here(id); },
-      [&state](atom::adopt) { return state.strays(); },
-      [&state](atom::changed, const std::string& prefix, versioned_list& records) {
-        state.changed(prefix, std::move(records));
-      },
-      [&state](atom::session, coordinator_session now) { state.session(now); },
-      [&state](atom::resolve, const std::string& name) { return state.resolve(name); },
-      [&state](atom::list) { return state.list(); },
-      [&state](atom::create, const std::string& name, const topic_wish& wish) {
-        return state.create(name, wish);
-      },
-      [&state](atom::retain, const std::string& name, const topic_update& change) {
-        return state.set_topic(name, change);
-      },
-      [&state](atom::remove, const std::string& name) { return state.remove(name); },
-      [&state](atom::nodes) { return state.list_nodes(); },
-      [&state](atom::move, const move_wish& wish) { return state.move(wish); },
-      [&state](atom::adopt, const adopt_wish& wish) { return state.adopt(wish); },
-      [&state](atom::force, const std::string& name, std::uint32_t number, const std::string& on) {
-        return state.force(name, number, on);
-      },
-      [&state](atom::verify, partition_id id, message_offset offset, const log_position& at) {
-        return state.verify_here(id, offset, at);
-      },
-      [&state](atom::verify, const std::string& name, std::uint32_t number, message_offset offset,
-               const log_position& at) { return state.verify(name, number, offset, at); },
-      [&state](atom::stored, partition_id id, epoch since) { state.leads_now(id, since); },
-      [&state](atom::stored, partition_id id, copy_id copy, std::uint64_t session) {
-        if (auto* own = state.own_of(id))
-          own->sure.has_caught_up(copy, session);
-      },
-      [&state](atom::announce, partition_id id, const std::string& why) {
-        state.leader_waits(id, why);
-      },
-      [&state](atom::peer, const peer_news& news) { state.peer(news); },
-      [&state](atom::open, partition_id id) {
-        state.look(id);
-        state.ask_what_is_committed(id);
-        state.look_at_leaderless(id);
-        state.recall_topic(id.topic);
-      },
-      [&state](atom::tick) { state.follow_coordinator(); },
-      [&state](atom::audit) { state.look_at_books(); },
-      [&state](atom::open) { return state.opened(); },
-      [&state](atom::stop) { return state.stop(); },
-  };
-}
 
 partition_supervisor_actor spawn_partition_supervisor(caf::actor_system& system, context_ptr node) {
   return system.spawn(partition_supervisor, std::move(node));

@@ -1,13 +1,13 @@
-// Topics, and the leaders of their partitions: creates, claims, starts, starts again, deletes.
-// Source: docs/design.md, sections 3 and 4.
+// The actor that keeps a node's topics, and hosts its copies of their partitions.
+// Source: docs/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"
 
 namespace waybill {
 
-/// Ends, for its parent to decide, when more leaders fail than `supervision.restarts-max` within
-/// `supervision.restarts-within`.
+/// The supervisor ends when more leaders fail than `supervision.restarts-max` within
+/// `supervision.restarts-within`. Its parent decides what follows.
 [[nodiscard]] partition_supervisor_actor spawn_partition_supervisor(caf::actor_system& system,
                                                                     context_ptr node);
 

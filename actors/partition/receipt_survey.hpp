@@ -1,12 +1,12 @@
-// A receipt that all replicas are asked about: gathers what they say, and answers.
+// Gathers what all replicas say of one receipt, and answers when the last one has.
 #pragma once
 
 #include "actors/pass_on.hpp"
 #include "actors/rules/books/receipts.hpp"
+#include "storage/model/assert.hpp"
 
 #include <cstddef>
 #include <functional>
-#include <string>
 #include <vector>
 
 namespace waybill {
@@ -17,24 +17,20 @@ struct receipt_survey {
   kept_promise<verify_result> answer;
   judgement judge;
   std::vector<replica_finding> all{};
-  std::size_t left = 0; ///< that have not answered yet
+  std::size_t left = 0; ///< replicas that were asked and have not answered
   std::function<void()> afterwards{};
 
-  void answered(std::size_t who, const verify_result& what) {
-    all[who].has_answered = true;
-    all[who].found = what.found;
-    all[who].detail = what.detail;
-    one_less();
-  }
-  void failed(std::size_t who, const caf::error& error) {
-    const auto why = to_failure(error);
-    all[who].has_answered = why.code == ec::damaged; // it has lost the entry: nobody else can tell
-    all[who].detail = why.detail;
-    if (why.code == ec::unknown_partition)
-      all[who].node.clear(); // it has no copy
-    one_less();
-  }
-  void one_less() {
+  /// @param who the replica's place in `all`
+  void take(std::size_t who, const result<verify_result>& found) {
+    WAYBILL_ASSERT(left > 0); // each replica answers once
+    auto& its = all.at(who);
+    // A replica that has lost the entry has answered: no other one can tell that.
+    its.has_answered = found || found.error().code == ec::damaged;
+    its.detail = found ? found->detail : found.error().detail;
+    if (found)
+      its.found = found->found;
+    else if (found.error().code == ec::unknown_partition)
+      its.node.clear(); // the node has no copy
     if (--left > 0)
       return;
     answer.deliver(judge(std::move(all)));

@@ -1,393 +1,228 @@
+// A follower's actor: its host, what only this node's store can tell, and the table of its
+// messages.
 #include "actors/partition/replica_follower.hpp"
 
-#include "actors/pass_on.hpp"
+#include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/books/damage.hpp"
-#include "actors/rules/replication/follower_log.hpp"
-#include "actors/rules/replication/replicated_state.hpp"
-#include "actors/rules/replication/stored_log.hpp"
-#include "actors/rules/replication/sure_copy.hpp"
+#include "actors/rules/replication/follower.hpp"
 #include "storage/checkpoint_codec.hpp"
 #include "storage/model/assert.hpp"
-#include "storage/model/entries_codec.hpp"
 
 namespace waybill {
 
 namespace {
 
-constexpr std::uint64_t piece_bytes = 4u << 20;
+/// Puts together a checkpoint that comes in parts. The first part says what was dropped before the
+/// checkpoint, and each says how many follow.
+class checkpoint_parts {
+public:
+  /// @returns the whole checkpoint after its last part, else none @errors `out_of_order`
+  result<std::optional<install_piece>> add(const install_piece& part) {
+    const bool is_first = part.dropped.size() > 0;
+    if (is_first && part.count == 0)
+      return std::optional{part};
+    if (is_first) {
+      first_ = part;
+      bytes_.clear();
+    } else if (!first_ || part.leading != first_->leading || part.count + 1 != first_->count) {
+      return failure{ec::out_of_order, {}};
+    }
+    bytes_ += part.bytes.view();
+    first_->count = part.count;
+    if (part.count > 0)
+      return std::optional<install_piece>{};
+    first_->bytes = shared_bytes{std::exchange(bytes_, {})};
+    return std::exchange(first_, std::nullopt);
+  }
+
+private:
+  std::optional<install_piece> first_; ///< its `count`: the parts that are missing
+  std::string bytes_;
+};
 
 } // namespace
 
-struct replica_follower_state {
+class replica_follower_state final : follower_host {
+public:
   static inline const char* name = "replica-follower";
+  using pointer = replica_follower_actor::pointer;
 
-  replica_follower_actor::stateful_pointer<replica_follower_state> self;
-  replica_follower_args args;
-  storage_writer_actor writer;
+  replica_follower_state(pointer self, replica_follower_args args)
+      : self_{self}, args_{std::move(args)}, writer_{find_role<storage_writer_actor>(
+                                                 self->system(), role::storage_writer)},
+        disk_{self, *args_.node, args_.partition, writer_}, rules_{{args_.partition, args_.topic,
+                                                                    args_.self, args_.confirms},
+                                                                   args_.node->bounds,
+                                                                   disk_,
+                                                                   *this} {}
 
-  epoch forced; ///< the newest one whose leader a person made
-  partition_leader_actor leader;
-  std::size_t promising = 0; ///< while an epoch is on its way to the disk nobody is followed
-  std::optional<replicated_state> state; ///< none: nobody was followed yet
-  follower_log log;
-  books_mark newest_mark; ///< no parts: there was none yet
-  bool reading = false;
-  bool checkpointing = false;
-  bool ticking = false;
-  bool installing = false;             ///< another copy takes the place of this one
-  std::string checkpoint_bytes;        ///< of the leader's checkpoint, as far as it is there
-  std::optional<install_piece> coming; ///< its first part; `count`: that are missing
-  stored_log stored;
-  log_index awaited;            ///< the parent is told once that is so
-  std::uint64_t awaited_as = 0; ///< 0: it waits for nothing
-
-  void start(replica_follower_args a) {
-    args = std::move(a);
-    writer = find_role<storage_writer_actor>(self->system(), role::storage_writer);
+  replica_follower_actor::behavior_type messages() {
+    return {
+        [this](atom::follow, const follow_request& call) { return follow(call); },
+        [this](atom::replicate, const replication& message) {
+          rules_.replicate(message, now_of(*self_));
+        },
+        [this](atom::install, const install_piece& piece) { return install(piece); },
+        [this](atom::basis) { return basis(); },
+        [this](atom::audit, std::uint64_t number) { return audit(number); },
+        [this](atom::verify, message_offset offset, const log_position& at) {
+          return verify(offset, at);
+        },
+        [this](atom::stored, log_index up_to, std::uint64_t number) {
+          rules_.await(up_to, number);
+        },
+        [this](atom::tick) { rules_.tick(now_of(*self_)); },
+        [this](atom::stop) { return stop(); },
+    };
   }
 
-  [[nodiscard]] std::string subject() const {
-    return partition_text(args.topic, args.partition.number);
+private:
+  // ---- As the host of the rules -----------------------------------------------------------------
+
+  void answer(const replica_answer& answer) override {
+    WAYBILL_ASSERT(answer.who == args_.self);
+    self_->send(leader_, atom::stored_v, answer);
   }
 
-  // ---- A leader
-  // -----------------------------------------------------------------------------------
-
-  caf::result<following> follow(const follow_request& what) {
-    if (what.leading < log.promised())
-      return to_error({ec::not_leader, "a higher epoch of " + subject() + " was promised"});
-    auto answer = self->make_response_promise<following>();
-    ++promising;
-    // Without a time-out, as every request to the writer: it answers, or ends and the node with it.
-    self->request(writer, caf::infinite, atom::promise_v, args.partition, what.leading)
-        .then(
-            [this, what, answer](const recovered_ptr& found) mutable {
-              --promising;
-              if (found->damage) {
-                answer.deliver(to_error(*found->damage));
-                return self->quit(to_error(*found->damage));
-              }
-              begin(what, *found);
-              answer.deliver(following{args.self, caf::actor_cast<caf::strong_actor_ptr>(self),
-                                       log.end(), state->at()});
-            },
-            [this, answer](const caf::error& why) mutable {
-              --promising;
-              answer.deliver(why);
-              if (to_failure(why).code == ec::unknown_partition)
-                self->quit(why); // half a checkpoint is none: another copy is begun
-            });
-    return answer;
-  }
-
-  void begin(const follow_request& what, const recovered_partition& found) {
-    if (!state)
-      state.emplace(args.node->bounds, found.checkpointed.value_or(partition_snapshot{}),
-                    now_of(*self).steady);
-    forced = what.forced;
-    leader = caf::actor_cast<partition_leader_actor>(what.leader);
-    log.begin(what.leading, found.last, state->at());
-  }
-
-  /// For the log's rules: what is not in memory.
-  [[nodiscard]] entry_reader disk() const {
-    return [this](log_index index) { return args.node->data->entry_at(args.partition, index); };
-  }
-
-  void answer(const replication& to, replica_answer::kind what, const log_position& at) {
-    self->send(
-        leader, atom::stored_v,
-        replica_answer{what, args.self, to.leading, to.stream, at, state->at(), log.promised()});
-  }
-
-  void replicate(const replication& what) {
-    if (!state || promising > 0 || installing)
-      return; // the leader asks again where the logs match
-    auto came = decode_entries(what.entries.view(), what.count);
-    if (!came)
-      return answer(what, replica_answer::kind::earlier, log.end()); // it is sent again
-    const auto verdict = log.judge({what.leading, what.previous, what.committed, *came}, disk());
-    if (verdict.unreadable)
-      return self->quit(to_error(*verdict.unreadable));
-    if (verdict.accepted)
-      take(what, *std::move(came), verdict);
-    else
-      answer(what, verdict.answer, verdict.at);
-  }
-
-  /// What is there already is answered as well only when a sync covers it: the writer says so.
-  void take(const replication& from, entries came, const follower_log::verdict& how) {
-    const auto drop_after = how.accepted->drop_after;
-    if (drop_after) {
-      const log_index first{drop_after->value + 1};
-      const auto there = log.position_at(first, disk());
-      if (may_be_confirmed(there ? there->written : epoch{}))
-        list_lost({args.partition, args.topic, first, {}});
-    }
-    came = log.take(*how.accepted, std::move(came), from.committed);
-    for (const auto& e : came)
-      args.node->pending_bytes += entry_header_bytes + e.body.size();
-    self->request(writer, caf::infinite, atom::replicate_v,
-                  follower_write{args.partition, from.leading, drop_after, std::move(came)})
-        .then(
-            [this, from = replication{from.leading, from.stream, {}, {}, 0, {}}, how](log_index) {
-              answer(from, how.answer, how.at);
-              stored.covers(from.leading, how.at);
-              tell_if_stored();
-            },
-            [this](const caf::error& error) {
-              if (const auto why = to_failure(error); why.code != ec::not_leader)
-                self->quit(error);
-            });
-    apply();
-  }
-
-  void tell_if_stored() {
-    if (awaited_as != 0 && has_all(stored.at(), log.promised(), awaited))
-      self->send(args.parent, atom::stored_v, args.partition, args.self.copy,
-                 std::exchange(awaited_as, 0));
-  }
-
-  /// What an epoch wrote that the partition's log lacks. A `local` topic's leader may have
-  /// confirmed what it had alone, and so may everybody before a leader by force; else what nobody
-  /// knows to be committed was not.
-  [[nodiscard]] bool may_be_confirmed(epoch written) const {
-    return args.confirms == durability::local || written < forced;
-  }
-
-  /// Before it is gone.
-  void list_lost(lost_tail what) { self->send(writer, atom::lost_v, std::move(what)); }
-
-  // ---- What is committed
-  // --------------------------------------------------------------------------
-
-  void apply() {
-    while (log.has_more_to_apply()) {
-      const auto next = log.next_to_apply();
-      if (!next)
-        return read(log_index{state->at().index.value + 1});
-      apply_one(*next);
-    }
-    checkpoint_if_due();
-  }
-
-  void apply_one(const entry& e) {
-    auto what = state->apply(e, {}, now_of(*self));
-    if (!what.letters.empty())
-      self->send(writer, atom::letters_v, std::move(what.letters));
-    if (what.mark)
-      newest_mark = *what.mark;
-    if (what.mark && leader)
-      self->send(leader, atom::mark_v,
-                 replica_mark{args.self, log.promised(), *std::move(what.mark)});
-  }
-
-  /// What lay in the log when this actor began.
-  void read(log_index next) {
-    if (std::exchange(reading, true))
+  void applied(const entry&, const applied_entry& changes) override {
+    if (!changes.mark)
       return;
-    const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
-    self->request(reader, args.node->bounds.storage.request_timeout, atom::replay_v, args.partition,
-                  next, piece_bytes)
-        .then(
-            [this](const entry_list& piece) {
-              reading = false;
-              const auto found = log.to_apply_of(*piece);
-              if (found.empty())
-                return self->quit(
-                    to_error({ec::damaged, subject() + " has no entry at index " +
-                                               std::to_string(state->at().index.value + 1)}));
-              for (const auto& e : found)
-                apply_one(e);
-              apply();
-            },
-            [this](const caf::error& why) {
-              reading = false;
-              if (to_failure(why).code == ec::damaged)
-                self->quit(why);
-              arm_tick(); // the reader is being started again
-            });
+    newest_mark_ = *changes.mark;
+    if (leader_)
+      self_->send(leader_, atom::mark_v,
+                  replica_mark{args_.self, rules_.log().promised(), newest_mark_});
   }
 
-  // ---- Checkpoints
-  // --------------------------------------------------------------------------------
-
-  void checkpoint_if_due() {
-    const auto now = now_of(*self).steady;
-    const auto due = state->next_checkpoint();
-    if (checkpointing || !due)
-      return;
-    if (promising > 0) // the answer may say that what was applied found no room on the disk
-      return arm_tick();
-    if (*due > now)
-      return arm_tick();
-    checkpointing = true;
-    self->request(writer, caf::infinite, atom::checkpoint_v, args.partition,
-                  std::make_shared<const checkpoint>(state->make_checkpoint(now)))
-        .then([this](done) { checkpointing = false; },
-              [this](const caf::error& why) {
-                checkpointing = false;
-                if (to_failure(why).code != ec::disk_full) // the old one stands: that is all
-                  self->quit(why);
-              });
+  void has_caught_up(std::uint64_t number) override {
+    self_->send(args_.parent, atom::stored_v, args_.partition, args_.self.copy, number);
   }
 
-  void arm_tick() {
-    if (!std::exchange(ticking, true))
-      self->delayed_send(self, args.node->bounds.partitions.checkpoint_interval, atom::tick_v);
-  }
+  void wake_after(milliseconds span) override { self_->delayed_send(self_, span, atom::tick_v); }
 
-  void tick() {
-    ticking = false;
-    if (state && !installing)
-      apply();
-  }
+  void end(const failure& why) override { self_->quit(to_error(why)); }
 
-  // ---- What only this node's store can tell
-  // ------------------------------------------------------------------------------
+  // ---- A leader, and the supervisor -------------------------------------------------------------
 
-  caf::result<basis_ptr> basis() const {
-    if (!state || installing)
-      return to_error({ec::partition_offline,
-                       "this replica of " + subject() + " does not follow a leader yet; repeat"});
-    auto result = std::make_shared<audit_basis>();
-    result->topic = args.topic;
-    result->partition = args.partition;
-    result->state = state->snapshot(); // nothing is out here: consumers are the leader's
-    return basis_ptr{std::move(result)};
-  }
-
-  caf::result<audit_answer> audit(std::uint64_t number) {
-    const auto auditor = find_role<storage_reader_actor>(self->system(), role::auditor);
-    const auto promise = self->make_response_promise<audit_answer>();
-    const kept_promise<audit_answer> answer{promise};
-    self->request(auditor, args.node->bounds.storage.request_timeout, atom::audit_v, args.partition,
-                  caf::actor_cast<caf::strong_actor_ptr>(self), number)
-        .then(
-            [this, answer](audit_answer found) {
-              if (found.books) {
-                auto told = *found.books;
-                told.mark = newest_mark;
-                found.books = std::make_shared<const audited_partition>(std::move(told));
-              }
-              answer.deliver(found);
-              if (found.books)
-                end_if_damaged(damage_in(*found.books));
-            },
-            [answer](const caf::error& why) { answer.deliver(why); });
-    return promise;
-  }
-
-  caf::result<verify_result> verify(message_offset offset, const log_position& at) {
-    const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
-    const auto promise = self->make_response_promise<verify_result>();
-    const kept_promise<verify_result> answer{promise};
-    self->request(reader, args.node->bounds.storage.request_timeout, atom::verify_v, args.partition,
-                  offset, at)
-        .then(
-            [this, answer](const verify_result& found) {
-              answer.deliver(found);
-              end_if_damaged(damage_in(found));
-            },
-            [answer](const caf::error& why) { answer.deliver(why); });
-    return promise;
-  }
-
-  /// What others know of this copy is true no more: it is begun anew. Who asked was answered.
-  void end_if_damaged(const std::optional<failure>& how) {
-    if (how)
-      self->quit(to_error(*how));
-  }
-
-  // ---- A checkpoint of the leader's
-  // ----------------------------------------------------------------------
-
-  /// A checkpoint comes in parts: the first says what is missing before it, each how many follow.
-  caf::result<done> install(const install_piece& piece) {
-    if (piece.what != install_piece::kind::begin)
-      return install_whole(piece);
-    const bool is_first = piece.dropped.size() > 0;
-    if (is_first && piece.count == 0)
-      return install_whole(piece);
-    if (is_first) {
-      coming = piece;
-      checkpoint_bytes = piece.bytes.view();
-      return done{};
-    }
-    if (!coming || piece.leading != coming->leading || piece.count + 1 != coming->count)
-      return to_error({ec::out_of_order, "a part of the checkpoint of " + subject() +
-                                             " is missing; it is sent from its beginning"});
-    checkpoint_bytes += piece.bytes.view();
-    coming->count = piece.count;
-    if (piece.count > 0)
-      return done{};
-    coming->bytes = shared_bytes{std::exchange(checkpoint_bytes, {})};
-    return install_whole(*std::exchange(coming, std::nullopt));
-  }
-
-  /// What was the copy until now is gone with the first piece; whoever follows begins again after
-  /// the last, or after a failure.
-  caf::result<done> install_whole(const install_piece& piece) {
-    if (piece.what == install_piece::kind::begin && state) {
-      const auto up_to = decode_checkpoint(piece.bytes.view());
-      // However late it comes: this copy may be a member, whose log others rely on.
-      if (up_to && log.has(up_to->state.at, disk())) {
-        log.commit(up_to->state.at.index);
-        apply(); // so that the leader finds where the logs match
-        return to_error({ec::not_allowed, "this copy has all that the checkpoint stands for"});
-      }
-    }
-    installing = true;
-    if (piece.what == install_piece::kind::begin)
-      if (const auto up_to = decode_checkpoint(piece.bytes.view());
-          up_to && may_be_confirmed(log.end().written))
-        list_lost({args.partition, args.topic, log_index{1}, up_to->state.epochs});
-    auto answer = self->make_response_promise<done>();
-    self->request(writer, caf::infinite, atom::install_v, args.partition, piece)
-        .then(
-            [this, answer, is_last = piece.what == install_piece::kind::finish](done) mutable {
-              answer.deliver(done{});
-              if (is_last)
-                self->quit();
-            },
-            [this, answer](const caf::error& why) mutable {
-              answer.deliver(why);
-              self->quit(why);
-            });
-    return answer;
+  caf::result<following> follow(const follow_request& call) {
+    WAYBILL_ASSERT(call.partition == args_.partition); // the supervisor has chosen this follower
+    return answer_later<following>(self_, [&](answer_to<following> answer) {
+      const auto promised = [this, leader = call.leader,
+                             answer](const result<replica_stand>& stand) {
+        if (!stand)
+          return answer(stand.error());
+        leader_ = caf::actor_cast<partition_leader_actor>(leader);
+        answer(following{stand->who, caf::actor_cast<caf::strong_actor_ptr>(self_), stand->last,
+                         stand->committed});
+      };
+      rules_.follow({call.leading, call.forced}, promised, now_of(*self_));
+    });
   }
 
   snapshot_ptr stop() {
-    self->quit();
-    if (!state || installing)
-      return nullptr;
-    return std::make_shared<const partition_snapshot>(state->snapshot());
+    self_->quit();
+    const auto* const state = rules_.state();
+    return state ? std::make_shared<const partition_snapshot>(state->snapshot()) : nullptr;
   }
+
+  // ---- A leader's checkpoint --------------------------------------------------------------------
+
+  caf::result<done> install(const install_piece& piece) {
+    if (piece.what != install_piece::kind::begin)
+      return write(piece, nullptr);
+    const auto whole = parts_.add(piece);
+    if (!whole)
+      return to_error({whole.error().code, "a part of the checkpoint of " + rules_.subject() +
+                                               " is missing; it is sent from its beginning"});
+    if (!*whole)
+      return done{};
+    const auto up_to = decode_checkpoint((*whole)->bytes.view());
+    return write(**whole, up_to ? &up_to->state : nullptr);
+  }
+
+  /// The former copy is gone with the first piece. Another follower begins after the last piece, or
+  /// after a failure.
+  caf::result<done> write(const install_piece& piece, const partition_snapshot* up_to) {
+    if (const auto made_way = rules_.make_way(up_to, now_of(*self_)); !made_way)
+      return to_error(made_way.error());
+    return answer_later<void>(self_, [&](answer_to<void> answer) {
+      const bool is_last = piece.what == install_piece::kind::finish;
+      when_answered<void>(
+          self_->request(writer_, caf::infinite, atom::install_v, args_.partition, piece),
+          [this, answer, is_last](const result<void>& written) {
+            answer(written);
+            if (!written)
+              end(written.error());
+            else if (is_last)
+              self_->quit();
+          });
+    });
+  }
+
+  // ---- What only this node's store can tell -----------------------------------------------------
+
+  caf::result<basis_ptr> basis() const {
+    if (!rules_.state())
+      return to_error({ec::partition_offline, "this replica of " + rules_.subject() +
+                                                  " does not follow a leader yet; repeat"});
+    auto made = std::make_shared<audit_basis>();
+    made->topic = args_.topic;
+    made->partition = args_.partition;
+    made->state = rules_.state()->snapshot(); // no message is out: consumers are the leader's
+    return basis_ptr{std::move(made)};
+  }
+
+  caf::result<audit_answer> audit(std::uint64_t number) {
+    return answer_surely<audit_answer>(self_, [&](answer_to<audit_answer> answer) {
+      const auto auditor = find_role<storage_reader_actor>(self_->system(), role::auditor);
+      when_answered<audit_answer>(
+          self_->request(auditor, patience(), atom::audit_v, args_.partition,
+                         caf::actor_cast<caf::strong_actor_ptr>(self_), number),
+          [this, answer](const result<audit_answer>& found) {
+            if (!found || !found->books)
+              return answer(found);
+            auto books = std::make_shared<audited_partition>(*found->books);
+            books->mark = newest_mark_;
+            answer(audit_answer{found->number, found->next, found->last, books});
+            end_if(damage_in(*books));
+          });
+    });
+  }
+
+  caf::result<verify_result> verify(message_offset offset, const log_position& at) {
+    return answer_surely<verify_result>(self_, [&](answer_to<verify_result> answer) {
+      const auto reader = find_role<storage_reader_actor>(self_->system(), role::storage_reader);
+      when_answered<verify_result>(
+          self_->request(reader, patience(), atom::verify_v, args_.partition, offset, at),
+          [this, answer](const result<verify_result>& found) {
+            answer(found);
+            if (found)
+              end_if(damage_in(*found));
+          });
+    });
+  }
+
+  /// A damaged copy is not what its leader believes it to be, so it is begun anew.
+  void end_if(const std::optional<failure>& damage) {
+    if (damage)
+      end(*damage);
+  }
+
+  [[nodiscard]] milliseconds patience() const { return args_.node->bounds.storage.request_timeout; }
+
+  pointer self_;
+  replica_follower_args args_;
+  storage_writer_actor writer_;
+  actor_disk<pointer> disk_;
+  follower rules_;
+  partition_leader_actor leader_;
+  books_mark newest_mark_; ///< without parts: there was none yet
+  checkpoint_parts parts_;
 };
 
-static replica_follower_actor::behavior_type
-replica_follower(replica_follower_actor::stateful_pointer<replica_follower_state> self,
-                 replica_follower_args args) {
-  auto& state = self->state;
-  state.self = self;
-  state.start(std::move(args));
-  return {
-      [&state](atom::follow, const follow_request& what) { return state.follow(what); },
-      [&state](atom::replicate, const replication& what) { state.replicate(what); },
-      [&state](atom::install, const install_piece& piece) { return state.install(piece); },
-      [&state](atom::basis) { return state.basis(); },
-      [&state](atom::audit, std::uint64_t number) { return state.audit(number); },
-      [&state](atom::verify, message_offset offset, const log_position& at) {
-        return state.verify(offset, at);
-      },
-      [&state](atom::stored, log_index up_to, std::uint64_t number) {
-        state.awaited = up_to;
-        state.awaited_as = number;
-        state.tell_if_stored();
-      },
-      [&state](atom::tick) { state.tick(); },
-      [&state](atom::stop) { return state.stop(); },
-  };
+static replica_follower_actor::behavior_type replica_follower(
+    replica_follower_actor::stateful_pointer<state_holder<replica_follower_state>> self,
+    replica_follower_args args) {
+  return self->state.held.emplace(self, std::move(args)).messages();
 }
 
 replica_follower_actor spawn_replica_follower(caf::actor_system& system,

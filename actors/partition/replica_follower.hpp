@@ -1,6 +1,5 @@
-// Keeps this node's copy of a partition equal to its leader's log, and what the log amounts to at
-// hand: the shell around log matching and the replicated state. Source: docs/design.md, section 4
-// ("Follower").
+// The actor that hosts a `follower`: it keeps this node's copy of a partition equal to its leader's
+// log. Source: docs/replication.md ("Follower").
 #pragma once
 
 #include "actors/context.hpp"

@@ -53,6 +53,7 @@ struct consumer_session_state {
   std::set<std::uint32_t> lapsed;
   std::optional<credit_shares> shares;
   std::map<std::uint64_t, asked> unanswered; ///< by question
+  std::vector<chunks> waiting; ///< deliveries that came before every leader was joined
   std::uint64_t next_question = 1;
   bool opening = true;
   bool ending = false;
@@ -135,6 +136,7 @@ struct consumer_session_state {
   }
 
   void join(std::uint32_t number, const partition_leader_actor& leader) {
+    WAYBILL_ASSERT(!places[number].leader && !places[number].joined); // one leader at a time
     places[number].leader = leader;
     numbers[leader.address()] = number;
     self->monitor(leader);
@@ -185,8 +187,6 @@ struct consumer_session_state {
 
   // ---- Deliveries and their settlement ----------------------------------------------------------
 
-  std::vector<chunks> waiting; ///< deliveries that came before every leader was joined
-
   void deliver(chunks& what_came) {
     for (auto& c : what_came) {
       if (!what().accepts_compressed)
@@ -235,6 +235,7 @@ struct consumer_session_state {
     auto& p = places[partition];
     if (!p.joined || ending || request.ranges.empty()) // a leader that was left does not answer
       return args.port->answer(call, settle_outcome{0, {ec::none, {}}, request.ranges});
+    WAYBILL_ASSERT(p.leader); // a joined partition has a leader to answer the call
     request.question = next_question++;
     request.consumer = args.consumer;
     const bool releases = request.kind != settle_kind::extend;
@@ -385,12 +386,11 @@ struct consumer_session_state {
   // ---- Leaders that end -------------------------------------------------------------------------
 
   void leader_down(const caf::down_msg& down) {
-    const auto found = numbers.find(down.source);
-    if (found == numbers.end())
-      return;
-    look_up_pause = look_up_again; // the next leader begins soon
-    looks_at.reset();
-    lost(found->second);
+    if (const auto found = numbers.find(down.source); found != numbers.end()) {
+      look_up_pause = look_up_again; // the next leader begins soon
+      looks_at.reset();
+      lost(found->second);
+    }
   }
 
   /// The new leader redelivers the messages that were out here, so none can be settled any more.

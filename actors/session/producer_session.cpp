@@ -314,6 +314,7 @@ struct producer_session_state {
   }
 
   void pass_on(const place& to, publish_request request) {
+    WAYBILL_ASSERT(to.leader && unanswered.contains(request.question)); // a call awaits the answer
     self->send(to.leader, atom::publish_v, caf::actor_cast<publisher_actor>(self),
                std::move(request));
   }
@@ -399,7 +400,7 @@ struct producer_session_state {
     auto& queue = offers[partition];
     const auto found = std::ranges::find_if(
         queue, [question](const offered& each) { return each.request.question == question; });
-    WAYBILL_ASSERT(found != queue.end());
+    WAYBILL_ASSERT(found != queue.end() && !found->answer); // each offer is judged once
     if constexpr (std::is_same_v<Answer, failure>) {
       found->answer = interception::accept();
       found->request.refused = std::move(answer);
@@ -409,6 +410,7 @@ struct producer_session_state {
     while (!queue.empty() && queue.front().answer) {
       auto next = std::move(queue.front());
       queue.pop_front();
+      WAYBILL_ASSERT(offered_bytes >= next.plain.size()); // the offer was counted
       offered_bytes -= next.plain.size();
       go_on(partition, next);
     }
@@ -523,10 +525,8 @@ struct producer_session_state {
   }
 
   void look_up_later() {
-    if (!looking && !ending) {
-      looking = true;
+    if (!ending && !std::exchange(looking, true))
       self->delayed_send(self, look_up_again, atom::tick_v);
-    }
   }
 
   /// The new leader has this producer's opening in its log: nothing is opened again.

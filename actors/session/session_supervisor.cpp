@@ -4,6 +4,7 @@
 #include "actors/session/admin_session.hpp"
 #include "actors/session/consumer_session.hpp"
 #include "actors/session/producer_session.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill {
 
@@ -45,6 +46,8 @@ struct session_supervisor_state {
   template <class Handle>
   child& watch(const Handle& session, const port_ptr& port, call_id opening,
                ec failed = ec::stopping) {
+    WAYBILL_ASSERT(!stopper); // a later session would never be told to end
+    WAYBILL_ASSERT(!children.contains(session.address())); // a session answers one opening
     self->monitor(session);
     return children
         .emplace(session.address(),

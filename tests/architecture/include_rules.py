@@ -40,8 +40,7 @@ PARTS = {
     "actors/rules/access/": rooms("delivery/"),
     "actors/rules/books/": rooms("alarms/", "delivery/"),
     "actors/rules/alarms/": rooms("delivery/"),
-    # These headers lie above delivery, and each closes a circle of rooms. Add none.
-    "actors/rules/delivery/": rooms("alarms/group_watch.hpp", "books/books_marks.hpp", "books/offset_ranges.hpp"),
+    "actors/rules/delivery/": rooms("books/books_marks.hpp"),  # a plain value that includes no other room
     "actors/rules/links/": RULES,
     "actors/rules/": RULES,
     "actors/access/": STORE | TLS | {"actors/"},

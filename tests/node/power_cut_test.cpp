@@ -64,7 +64,7 @@ private:
                            std::chrono::duration_cast<milliseconds>(steady_clock::now() - began));
   }
   /// What a careful disk leaves. (After zeros and garbage the store does not open, and says so:
-  /// docs/guarantees.md.)
+  /// docs/failures.md.)
   tail some_tail() { return static_cast<tail>(draw(2)); }
   std::uint64_t draw(std::uint64_t most) {
     return std::uniform_int_distribution<std::uint64_t>{0, most}(random_);

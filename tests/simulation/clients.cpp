@@ -35,8 +35,7 @@ std::string batch_of(const std::vector<std::string>& bodies) {
   return {bytes.begin(), bytes.size()};
 }
 
-// ---- A producer
-// ----------------------------------------------------------------------------------
+// ---- A producer ---------------------------------------------------------------------------------
 
 producer::producer(scene& s, std::string name, place at)
     : scene_{s}, name_{std::move(name)}, at_{at} {}
@@ -71,7 +70,7 @@ void producer::lose_session() {
 
 void producer::tick() {
   const auto now = scene_.time.now();
-  if (opened_ == producer_epoch{}) {
+  if (begins_anew() || opened_ == producer_epoch{}) {
     if (now - asked_at_ > patience)
       open();
     return;
@@ -93,68 +92,85 @@ void producer::open() {
   asked_at_ = scene_.time.now();
   node_ = believed_leader(scene_);
   const auto told = [this, question = ++asked_,
-                     took_over = takes_over_](const opening_answer& answer) {
-    if (question != asked_ || opened_ != producer_epoch{})
+                     took_over = takes_over_](const result<opened_here>& answer) {
+    if (begins_anew() || question != asked_ || opened_ != producer_epoch{})
       return;
-    if (answer.why == ec::fenced || answer.why == ec::unknown_producer)
-      takes_over_ = true;
-    if (answer.why != ec::none)
+    if (!answer) {
+      const auto why = answer.error().code;
+      takes_over_ = takes_over_ || why == ec::fenced || why == ec::unknown_producer;
       return;
+    }
     takes_over_ = false;
-    // Who still holds its name is answered at once, also by a leader that is deposed by now.
-    demand(!took_over || !answer.last.is_known || answer.last.number >= confirmed_,
+    // A producer that still holds its name is answered at once, also by a deposed leader.
+    demand(!took_over || !answer->last.is_known || answer->last.number >= confirmed_,
            "a producer is known up to a lower number than it holds receipts for");
-    opened_ = answer.opened;
+    opened_ = answer->opened;
   };
   scene_.send(at_, node_,
-              [&s = scene_, name = name_, instance = instance_, takes_over = takes_over_,
-               from = at_, to = node_, told] {
-                const auto reply = [&s, from, to, told](const opening_answer& answer) {
+              [&s = scene_, request = opening_request{name_, instance_, takes_over_}, from = at_,
+               to = node_, told] {
+                const auto reply = [&s, from, to, told](const result<opened_here>& answer) {
                   s.send(
                       to, from, [told, answer] { told(answer); }, wire::once);
                 };
                 if (auto* l = s.node(to).process->leads())
-                  l->open(name, instance, takes_over, reply);
+                  l->open(request, reply);
                 else
-                  reply({ec::not_leader, {}, {}});
+                  reply(failure{ec::not_leader, {}});
               });
 }
 
 void producer::send(batch& b) {
   b.sent = scene_.time.now();
-  const publish_body body{name_, opened_, b.number, b.previous, b.bytes, {}};
-  const publish_call call{{name_, opened_, b.number, b.previous, hash_of(b.bytes)},
-                          encode_publish_body(body),
-                          std::uint32_t(b.messages.size())};
-  const auto told = [this, question = asked_, number = b.number](const publish_answer& answer) {
-    if (question == asked_)
+  const publish_request request{
+      .producer = name_,
+      .opened = opened_,
+      .number = b.number,
+      .previous = b.previous,
+      .hash = hash_of(b.bytes),
+      .messages = std::uint32_t(b.messages.size()),
+      .body = encode_publish_body({name_, opened_, b.number, b.previous, b.bytes})};
+  const auto told = [this, question = asked_, number = b.number](const publish_outcome& answer) {
+    if (!begins_anew() && question == asked_)
       answered(number, answer);
   };
-  scene_.send(at_, node_, [&s = scene_, call, from = at_, to = node_, told] {
-    const auto reply = [&s, from, to, told](const publish_answer& answer) {
+  scene_.send(at_, node_, [&s = scene_, request, from = at_, to = node_, told] {
+    const auto reply = [&s, from, to, told](const publish_outcome& answer) {
       s.send(to, from, [told, answer] { told(answer); });
     };
     if (auto* l = s.node(to).process->leads())
-      l->publish(call, reply);
+      l->publish(request, reply);
     else
-      reply({ec::not_leader, {}, {}});
+      reply({0, {ec::not_leader, {}}, {}, {}});
   });
 }
 
-void producer::answered(batch_number number, const publish_answer& answer) {
+/// After a leader by force the producer's series may have a gap, so a person starts it under a new
+/// name. @returns whether that has happened just now
+bool producer::begins_anew() {
+  if (std::exchange(forced_, scene_.record.forced) == scene_.record.forced)
+    return false;
+  name_ += "-anew";
+  batches_.clear();
+  last_ = confirmed_ = {};
+  takes_over_ = true;
+  lose_session();
+  return true;
+}
+
+void producer::answered(batch_number number, const publish_outcome& answer) {
+  const auto why = answer.why.code;
   const auto found = std::ranges::find(batches_, number, &batch::number);
   if (found == batches_.end())
     return;
-  if (answer.why == ec::out_of_order || answer.why == ec::disk_full ||
-      answer.why == ec::partition_offline) {
+  if (why == ec::out_of_order || why == ec::disk_full || why == ec::partition_offline) {
     for (auto& each : batches_) // in their order, from there on
       if (each.number >= number)
         each.sent.reset();
     return;
   }
-  if (answer.why != ec::none) {
-    demand(answer.why != ec::number_reused && answer.why != ec::too_old_to_know,
-           "a repeat is not recognised");
+  if (why != ec::none) {
+    demand(why != ec::number_reused && why != ec::too_old_to_know, "a repeat is not recognised");
     return lose_session();
   }
   scene_.time.tell([&] {
@@ -172,8 +188,7 @@ void producer::answered(batch_number number, const publish_answer& answer) {
   batches_.erase(found);
 }
 
-// ---- A consumer
-// ----------------------------------------------------------------------------------
+// ---- A consumer ---------------------------------------------------------------------------------
 
 consumer::consumer(scene& s, std::string group, place at)
     : scene_{s}, group_{std::move(group)}, at_{at} {}
@@ -184,7 +199,7 @@ void consumer::tell_leader(F what, wire by) {
   scene_.send(
       at_, node_,
       [&other = scene_.node(node_), leading = leading_, what] {
-        if (auto* l = other.process->leads(); l && l->leading() == leading)
+        if (auto* l = other.process->leads(); l && l->rules().leading() == leading)
           what(*l);
       },
       by);
@@ -201,11 +216,12 @@ void consumer::join() {
         auto* l = scene_.node(to).process->leads();
         if (!l)
           return;
-        const auto joined = [this, id, to, leading = l->leading()](ec why) {
+        const auto joined = [this, id, to,
+                             leading = l->rules().leading()](const result<void>& outcome) {
           scene_.send(
               to, at_,
-              [this, id, leading, why] {
-                if (id == id_ && why == ec::none)
+              [this, id, leading, has_joined = bool{outcome}] {
+                if (id == id_ && has_joined)
                   leading_ = leading;
               },
               wire::once);
@@ -219,9 +235,8 @@ void consumer::join() {
               },
               wire::once);
         };
-        l->join(
-            group_, id, std::uint32_t(1 + scene_.time.below(8)), deliver,
-            [this, id] { return id == id_; }, joined);
+        l->join(id, std::uint32_t(1 + scene_.time.below(8)),
+                {group_, deliver, [this, id] { return id == id_; }}, joined);
       },
       wire::once);
 }
@@ -238,7 +253,7 @@ void consumer::take(const std::vector<delivered>& what) {
 void consumer::go(leaving how) {
   scene_.seen.saw(how == leaving::closed ? "consumer that left" : "consumer that vanished");
   if (how == leaving::closed)
-    tell_leader([id = id_](leader& l) { l.leave(id, leaving::closed); });
+    tell_leader([id = id_](hosted_leader& l) { l.leave(id, leaving::closed); });
   leading_ = {};
   id_ = {};
 }
@@ -252,8 +267,8 @@ void consumer::tick() {
   }
   // Its connection tells it when the leader has ended; or nothing does, and it asks again.
   const auto& other = scene_.node(node_);
-  const auto* l = other.process ? other.process->leads() : nullptr;
-  const bool is_gone = !l || l->leading() != leading_ || !l->knows(id_);
+  auto* l = other.process ? other.process->leads() : nullptr;
+  const bool is_gone = !l || l->rules().leading() != leading_ || !l->knows(id_);
   if ((is_gone && scene_.time.chance(300)) || scene_.record.current > leading_) {
     leading_ = {};
     id_ = {};
@@ -272,13 +287,13 @@ void consumer::tick() {
 /// The leader sends nothing to who let a lease run out, until it hears something.
 void consumer::say_that_it_lives() {
   said_at_ = scene_.time.now();
-  tell_leader([id = id_](leader& l) {
-    l.settle(id, leader::settling_kind::extend, {}, [](const settle_answer&) {});
+  tell_leader([id = id_](hosted_leader& l) {
+    l.settle(id, settle_kind::extend, {}, [](const settle_answer&) {});
   });
 }
 
 void consumer::finish(message_offset offset, message& m) {
-  using kind = leader::settling_kind;
+  using kind = settle_kind;
   m.is_answering = true;
   auto how = kind::ack;
   if (!scene_.is_calm && scene_.time.chance(scene_.how.failing)) {
@@ -300,7 +315,8 @@ void consumer::finish(message_offset offset, message& m) {
         },
         wire::once);
   };
-  tell_leader([id = id_, how, offset, told](leader& l) { l.settle(id, how, just(offset), told); });
+  tell_leader(
+      [id = id_, how, offset, told](hosted_leader& l) { l.settle(id, how, just(offset), told); });
 }
 
 } // namespace waybill::simulation

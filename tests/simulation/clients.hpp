@@ -2,7 +2,7 @@
 // broker's rules rest on it.
 #pragma once
 
-#include "leader.hpp"
+#include "hosted_leader.hpp"
 
 #include <deque>
 #include <map>
@@ -30,7 +30,8 @@ private:
   void make_batch();
   void open();
   void send(batch& b);
-  void answered(batch_number number, const publish_answer& answer);
+  void answered(batch_number number, const publish_outcome& answer);
+  [[nodiscard]] bool begins_anew();
   void lose_session();
 
   scene& scene_;
@@ -42,6 +43,7 @@ private:
   milliseconds asked_at_{-1'000};
   std::uint64_t node_ = 1; ///< that it believes to lead
   batch_number last_, confirmed_;
+  epoch forced_;              ///< the last leader by force that it knows of
   std::deque<batch> batches_; ///< without a receipt
 };
 

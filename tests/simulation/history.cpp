@@ -14,9 +14,36 @@ constexpr std::uint64_t dropped_per_mille = 30; ///< of a node's turns
 
 std::string group_name(std::uint64_t number) { return "group-" + std::to_string(number); }
 
+/// Whether the members are the nodes that shall have the replicas.
+bool is_placed(const facts& record) {
+  return std::ranges::is_permutation(record.in_sync, record.replicas, {}, &replica_name::node);
+}
+
+/// A target's leaders change, and its answers are lost or late.
+plan plan_of_target(const plan& of_source) {
+  auto p = of_source;
+  p.nodes = p.replicas = 2;
+  p.min_in_sync = 1;
+  p.between = 2 * p.between;
+  p.weights = {};
+  for (const auto each : {trouble::crash, trouble::pause, trouble::slow_disk, trouble::hand_over})
+    p.weights[static_cast<std::size_t>(each)] = 1;
+  return p;
+}
+
+/// What becomes of a person's call shows in the log.
+constexpr auto unheard = [](const auto&) {};
+
 } // namespace
 
-history::history(const plan& p, world::telling telling, sightings& seen) : s{p, telling, seen} {
+history::history(scene& source) : s{plan_of_target(source.how), source.time, source.seen, &source} {
+  source.target = &s;
+}
+
+history::history(const plan& p, world::telling telling, sightings& seen)
+    : time_{std::in_place, p.seed, telling}, s{p, *time_, seen} {
+  if (p.weights[static_cast<std::size_t>(trouble::transfer)] > 0)
+    target_ = std::make_unique<history>(s);
   for (std::uint32_t i = 0; i < p.producers; ++i)
     producers_.emplace_back(s, "p" + std::to_string(i), 101 + i);
   for (std::uint32_t group = 0; group < p.groups; ++group)
@@ -37,6 +64,8 @@ void history::use_journal() {
 void history::run() {
   begin();
   trouble_soon();
+  if (target_)
+    target_->trouble_soon();
   s.time.pass(s.how.troubled, [] { return false; });
   end_well();
 }
@@ -44,7 +73,10 @@ void history::run() {
 void history::begin() {
   for (auto& each : s.hosts)
     each.start();
-  tick_clients();
+  if (target_)
+    target_->begin();
+  if (!s.source)
+    tick_clients();
 }
 
 void history::tick_clients() {
@@ -79,41 +111,37 @@ void history::work_for(milliseconds span) {
   (void)work_until([] { return false; }, span);
 }
 
-leader* history::who_leads() const {
+hosted_leader* history::who_leads() const {
   for (const auto& each : s.hosts)
-    if (each.is_awake())
-      if (auto* l = each.process->leads(); l && l->is_ready() && l->leading() == s.record.current)
-        return l;
+    if (auto* l = each.is_awake() ? each.process->leads() : nullptr;
+        l && l->rules().is_leading() && l->rules().leading() == s.record.current)
+      return l;
   return nullptr;
 }
 
-// ---- Groups
-// --------------------------------------------------------------------------------------
+// ---- Groups -------------------------------------------------------------------------------------
 
-std::string history::some_group() { return group_name(s.time.below(s.how.groups)); }
-
-group_policy history::some_policy(std::uint32_t group) {
-  group_policy p;
-  p.lease = milliseconds{60 + s.time.below(60)};
+void history::set_group(hosted_leader& at, std::uint32_t group) {
+  policy_update p;
+  p.lease = milliseconds{100 + s.time.below(40)};
   p.attempts_max = static_cast<std::uint32_t>(1 + s.time.below(6));
   p.delay = milliseconds{s.time.below(30)};
-  p.delay_max = milliseconds{100};
   p.jitter = 0.2;
   p.ordered = s.how.ordered && group == 0;
-  return p;
+  at.served().groups(at.now()).set(group_name(group), p, unheard);
 }
 
+/// A consumer that joins first makes its group with the default policy.
 void history::make_groups() {
   auto* l = who_leads();
   if (!l)
     return;
   for (std::uint32_t i = 0; i < s.how.groups; ++i)
-    if (!l->state().groups().has_group(group_name(i)) && s.time.chance(300))
-      l->set_group(group_name(i), some_policy(i));
+    if (!l->rules().state().groups().has_group(group_name(i)) && s.time.chance(600))
+      set_group(*l, i);
 }
 
-// ---- Troubles
-// ------------------------------------------------------------------------------------
+// ---- Troubles -----------------------------------------------------------------------------------
 
 void history::trouble_soon() {
   const auto between = static_cast<std::uint64_t>(s.how.between.count());
@@ -147,7 +175,7 @@ bool history::can_lose(const host& some) const {
 }
 
 void history::tell(const host& at, const char* what) {
-  s.time.tell([&] { return "node " + std::to_string(at.number) + " " + what; });
+  s.time.tell([&] { return at.title() + " " + what; });
 }
 
 void history::suffer(trouble what) {
@@ -208,6 +236,8 @@ void history::suffer(trouble what) {
     return s.seen.saw("clock jump");
   case trouble::move:
     return move_replicas();
+  case trouble::force:
+    return force_leader(some);
   default:
     if (auto* l = who_leads())
       do_as_people(what, *l);
@@ -305,35 +335,118 @@ void history::move_replicas() {
       text += " " + std::to_string(each);
     return text;
   });
+  if (!std::exchange(is_moving_, true))
+    tell_of_move();
 }
 
-void history::do_as_people(trouble what, leader& at) {
-  const auto group = some_group();
+/// As the command does: it tells the nodes again and again, until the move is over.
+void history::tell_of_move() {
+  for (auto& each : s.hosts)
+    s.send(101, each.number, [&each] {
+      if (auto* l = each.process->leads())
+        l->rules().record_changed(each.now());
+      each.process->keeper().record_changed(each.now());
+    });
+  s.time.after(milliseconds{150}, [this] {
+    is_moving_ = !is_placed(s.record);
+    if (is_moving_)
+      tell_of_move();
+  });
+}
+
+/// The node falls behind, and then all others are down for so long that a person gives them up.
+/// They do come back, with what they had.
+void history::force_leader(host& some) {
+  if (std::exchange(has_forced_, true))
+    return;
+  const auto keep_others_down = [this, &some](milliseconds span) {
+    for (auto& each : s.hosts)
+      if (&each != &some) {
+        each.crash();
+        each.kept_down_until = s.time.now() + span;
+        each.start();
+      }
+  };
+  some.crash();
+  s.time.after(milliseconds{s.time.below(200)}, [this, &some, keep_others_down] {
+    some.start();
+    if (s.is_calm)
+      return;
+    keep_others_down(milliseconds{250});
+    s.time.after(milliseconds{100}, [this, &some] {
+      if (!s.is_calm && some.is_awake() && !some.process->keeper().is_given_up())
+        some.process->keeper().force(unheard, some.now());
+    });
+  });
+}
+
+void history::do_as_people(trouble what, hosted_leader& at) {
+  const auto number = static_cast<std::uint32_t>(s.time.below(s.how.groups));
+  const auto group = group_name(number);
+  auto& served = at.served();
   switch (what) {
   case trouble::hand_over:
-    return at.hand_over();
+    return s.node(s.record.leader.node).process->stop();
   case trouble::seek:
-    if (s.time.chance(200))
-      return at.purge(group);
-    return at.seek(group, message_offset{s.time.below(at.state().next_offset().value + 1)});
+    return seek(at, group);
   case trouble::group_churn:
-    return at.remove_group(group);
+    s.seen.saw("group deleted");
+    return served.groups(at.now()).remove(group, unheard);
   case trouble::redrive:
-    return at.redrive(group,
-                      s.time.chance(700) ? leader::letters_go::back : leader::letters_go::away);
+    if (s.time.chance(700))
+      return served.letters(at.now()).redrive(group, some_letters(group), unheard);
+    return served.letters(at.now()).purge(group, some_letters(group), unheard);
+  case trouble::transfer:
+    return transfer(at, group);
   case trouble::retention:
-    return at.retain(s.time.chance(500)
-                         ? retention_settings{}
-                         : retention_settings{.keep = milliseconds{s.time.below(400)},
-                                              .age = {},
-                                              .bytes = s.time.chance(300) ? 2'000u : 0u});
+    s.retention = {};
+    if (s.time.chance(500))
+      s.retention = {.keep = milliseconds{s.time.below(400)},
+                     .age = {},
+                     .bytes = s.time.chance(300) ? 2'000u : 0u};
+    return served.retention(at.now()).set(s.retention);
   case trouble::policy:
-    if (at.state().groups().has_group(group))
-      at.set_group(group, some_policy(group == group_name(0) ? 0 : 1));
-    return;
+    return set_group(at, number);
   default:
     return;
   }
+}
+
+void history::seek(hosted_leader& at, const std::string& group) {
+  auto& desk = at.served().groups(at.now());
+  const auto end = at.rules().state().next_offset();
+  if (s.time.chance(200)) {
+    s.seen.saw("purge");
+    return desk.purge({s.time.chance(500) ? group : std::string{}, end}, unheard);
+  }
+  s.seen.saw("seek");
+  desk.seek(group,
+            {.where = s.time.chance(200) ? seek_target::kind::time : seek_target::kind::offset,
+             .offset = message_offset{s.time.below(end.value + 1)},
+             .at = at.now().wall - milliseconds{s.time.below(500)},
+             .for_good = s.time.chance(4)},
+            unheard);
+}
+
+/// As a listing shows them. Some may be in another call's hand, or gone by now.
+std::vector<message_offset> history::some_letters(const std::string& group) {
+  const auto listed = s.node(s.record.leader.node)
+                          .disk->dead_letters(s.partition, group, {}, 1 + s.time.below(5), 1 << 20);
+  return listed ? offsets_of(*listed) : std::vector<message_offset>{};
+}
+
+void history::transfer(hosted_leader& at, const std::string& group) {
+  // An opening of a deposed leader may arrive at any time, and fences the transfer under way.
+  if (s.time.chance(300))
+    s.time.after(milliseconds{s.time.below(80)}, [this] {
+      if (auto* const there = target_->who_leads())
+        there->open({transfer_producer(s.partition), ++s.names, true, naming::chosen}, unheard);
+    });
+  auto& desk = at.served().transfers(at.now());
+  if (s.time.chance(200))
+    desk.release(group, some_letters(group), unheard);
+  else
+    desk.transfer(group, some_letters(group), {target_->s.topic, std::nullopt}, unheard);
 }
 
 /// In calm, nobody waits longer for a message than its group's policy says.
@@ -341,27 +454,27 @@ void history::look_at_deliveries() {
   auto* l = who_leads();
   if (!l)
     return;
-  if (led_since_.first != l->leading())
-    led_since_ = {l->leading(), s.time.now()};
-  for (const auto& each : l->state().groups().group_names())
-    s.eyes.waits(each, *l->state().groups().policy_of(each),
+  if (led_since_.first != l->rules().leading())
+    led_since_ = {l->rules().leading(), s.time.now()};
+  for (const auto& each : l->rules().state().groups().group_names())
+    s.eyes.waits(each, *l->rules().state().groups().policy_of(each),
                  std::max(calm_since_, led_since_.second));
 }
 
-// ---- The end
-// -------------------------------------------------------------------------------------
+// ---- The end ------------------------------------------------------------------------------------
 
 /// Everything that was sent is confirmed, every group is done, all replicas are in sync and alike.
 bool history::is_settled() {
   auto* l = who_leads();
   s.is_quiet = s.eyes.receipts() > receipts_when_calm_;
   const auto has_all = [](const producer& each) { return each.unconfirmed() == 0; };
-  if (!l || !s.is_quiet || !std::ranges::all_of(producers_, has_all) ||
-      s.record.in_sync.size() != s.how.replicas)
+  if (!l || !s.is_quiet || !std::ranges::all_of(producers_, has_all) || !is_placed(s.record))
     return false;
-  const auto views = l->state().groups().views();
-  return views.size() == s.how.groups && std::ranges::all_of(views, [](const group_view& each) {
-           return each.ready + each.leased + each.delayed == 0;
+  const auto views = l->rules().leases().views();
+  return views.size() == s.how.groups && std::ranges::all_of(views, [&](const group_view& each) {
+           const auto& transfers = *l->rules().state().groups().transfers_of(each.group);
+           return each.ready + each.leased + each.delayed == 0 &&
+                  !(target_ && is_on_its_way(transfers, target_->s.partition));
          });
 }
 
@@ -370,14 +483,14 @@ std::string history::what_is_left() const {
   for (const auto& each : producers_)
     text += std::to_string(each.unconfirmed()) + " batches without a receipt, ";
   if (auto* l = who_leads())
-    for (const auto& each : l->state().groups().views())
+    for (const auto& each : l->rules().leases().views())
       text += each.group + " has " + std::to_string(each.ready) + " ready, " +
               std::to_string(each.leased) + " out, " + std::to_string(each.delayed) +
               " waiting and " + std::to_string(each.consumers) + " consumers, ";
   return text + std::to_string(s.record.in_sync.size()) + " replicas are in sync";
 }
 
-void history::end_well() {
+void history::calm_down() {
   s.is_calm = true;
   calm_since_ = s.time.now();
   s.cuts.clear();
@@ -390,6 +503,12 @@ void history::end_well() {
       each.crash(); // its next process finds it
     each.start();
   }
+  if (target_)
+    target_->calm_down();
+}
+
+void history::end_well() {
+  calm_down();
   const bool is_well = work_until([this] { return is_settled(); }, recovery_max);
   s.time.tell(
       [&] { return is_well ? "all is settled" : "it does not come to rest: " + what_is_left(); });
@@ -403,11 +522,12 @@ void history::end_well() {
       return audit_replicas();
     // Who was not even when the last entry was committed hears of it with the next one.
     if (auto* l = who_leads())
-      l->set_group(group_name(0), some_policy(0));
+      set_group(*l, 0);
   }
   for (const auto& each : s.hosts)
-    if (const auto* f = each.process ? each.process->follows() : nullptr; f && f->state())
-      tell(each, ("has applied entry " + std::to_string(f->state()->at().index.value)).c_str());
+    if (const auto* f = each.process ? each.process->follows() : nullptr; f && f->rules().state())
+      tell(each,
+           ("has applied entry " + std::to_string(f->rules().state()->at().index.value)).c_str());
   throw broken{"the replicas do not come to rest at the same place"};
 }
 /// All members have applied what the leader has, and all of it is on their disks.
@@ -417,18 +537,20 @@ bool history::is_at_rest() const {
            const auto& at = s.hosts.at(member.node - 1);
            const auto* f = at.process ? at.process->follows() : nullptr;
            const bool leads = at.process && at.process->leads() == l;
-           return !at.is_writing() && (leads || (f && f->name() == member && f->state() &&
-                                                 f->state()->at() == l->state().at()));
+           return !at.is_writing() &&
+                  (leads ||
+                   (f && f->rules().terms().self.copy == member.copy && f->rules().state() &&
+                    f->rules().state()->at() == l->rules().state().at()));
          });
 }
 
 void history::audit_replicas() {
-  const auto state = who_leads()->state().snapshot();
+  const auto state = who_leads()->rules().state().snapshot();
   s.eyes.judge(state);
   for (const auto& member : s.record.in_sync) {
     const auto& at = s.node(member.node);
     const auto* f = at.process->follows();
-    const auto books = audit(at, f ? f->state()->snapshot() : state);
+    const auto books = audit(at, f ? f->rules().state()->snapshot() : state);
     if (const auto found = differences(state, books); !found.empty())
       throw broken{"the books of node " + std::to_string(member.node) +
                    " are not its leader's: " + found.front()};
@@ -440,7 +562,7 @@ audited_partition history::audit(const host& at, const partition_snapshot& state
   const auto dropped = at.disk->dropped(s.partition);
   const auto log = at.disk->read(s.partition, log_index{1}, SIZE_MAX / 2);
   demand(dropped && log, "a log cannot be read");
-  auditor books{{"orders", s.partition, state, {}}, *dropped};
+  auditor books{{s.topic, s.partition, state, {}}, *dropped};
   for (const auto& e : *log)
     books.entry(e);
   for (const auto& group : state.groups) {

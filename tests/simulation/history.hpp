@@ -16,6 +16,8 @@ namespace waybill::simulation {
 class history {
 public:
   history(const plan& p, world::telling telling, sightings& seen);
+  /// The second partition of `source`'s history, on nodes of its own and without clients.
+  explicit history(scene& source);
   /// Troubles, then none. @throws broken
   void run();
 
@@ -28,6 +30,11 @@ public:
   void work_for(milliseconds span);
   /// No more troubles: everybody gets through, and each promise is looked at. @throws broken
   void end_well();
+
+private:
+  std::optional<world> time_; ///< the second partition shares the first one's
+
+public:
   scene s;
 
 private:
@@ -41,13 +48,18 @@ private:
   void cut_log_short(host& some);
   void fill_disk(host& some, milliseconds while_it_lasts);
   void move_replicas();
-  void do_as_people(trouble what, leader& at);
+  void tell_of_move();
+  void force_leader(host& some);
+  void do_as_people(trouble what, hosted_leader& at);
+  void seek(hosted_leader& at, const std::string& group);
+  void transfer(hosted_leader& at, const std::string& group);
+  [[nodiscard]] std::vector<message_offset> some_letters(const std::string& group);
+  void set_group(hosted_leader& at, std::uint32_t group);
+  void calm_down();
   [[nodiscard]] bool can_lose(const host& some) const;
-  [[nodiscard]] std::string some_group();
-  [[nodiscard]] group_policy some_policy(std::uint32_t group);
   void make_groups();
   void drop_some();
-  [[nodiscard]] leader* who_leads() const;
+  [[nodiscard]] hosted_leader* who_leads() const;
   void look_at_deliveries();
   [[nodiscard]] bool is_settled();
   [[nodiscard]] bool is_at_rest() const;
@@ -57,6 +69,8 @@ private:
 
   std::deque<producer> producers_;
   std::deque<consumer> consumers_;
+  std::unique_ptr<history> target_; ///< of transfers
+  bool has_forced_ = false, is_moving_ = false;
   std::uint64_t receipts_when_calm_ = 0;
   milliseconds calm_since_{};
   std::pair<epoch, milliseconds> led_since_; ///< the leader's start, in calm

@@ -15,6 +15,10 @@ host::host(scene& s, std::uint64_t node_number)
     : number{node_number}, disk{std::make_unique<model_store>()}, scene_{s} {}
 host::~host() = default;
 
+std::string host::title() const {
+  return (scene_.source ? "the target's node " : "node ") + std::to_string(number);
+}
+
 moment host::now() const {
   const auto steady = scene_.time.now();
   return {steady, wall_time{year_2026 + steady + clock_ahead}};
@@ -30,10 +34,12 @@ bool host::is_listed(process_id which) const {
 void host::start() {
   if (process)
     return;
+  if (kept_down_until > scene_.time.now())
+    return scene_.time.after(kept_down_until - scene_.time.now(), [this] { start(); });
   id = process_id{++scene_.names};
   fence_ = {};
   process = std::make_unique<node>(scene_, *this);
-  soon(milliseconds{scene_.time.below(10)}, [this] { process->tick(); });
+  soon(milliseconds{scene_.time.below(10)}, [this] { process->start(); });
 }
 
 void host::crash() {
@@ -54,7 +60,7 @@ void host::crash() {
   waiting_.clear();
   syncing_ = 0;
   scene_.time.tell([&] {
-    return "node " + std::to_string(number) + " ends; " + std::to_string(kept) +
+    return title() + " ends; " + std::to_string(kept) +
            " writes that had no answer are on its disk for certain";
   });
 }
@@ -76,12 +82,10 @@ void host::wipe() {
 void host::pause(milliseconds span) {
   paused_until = scene_.time.now() + span;
   scene_.seen.saw("process that stood still");
-  scene_.time.tell([&] {
-    return "node " + std::to_string(number) + " stands still for " + std::to_string(span.count()) +
-           " ms";
-  });
+  scene_.time.tell(
+      [&] { return title() + " stands still for " + std::to_string(span.count()) + " ms"; });
   soon(span, [this] {
-    if (auto* l = process->leads(); l && l->leading() < scene_.record.current)
+    if (auto* l = process->leads(); l && l->rules().leading() < scene_.record.current)
       scene_.seen.saw("leader that woke up deposed");
   });
 }

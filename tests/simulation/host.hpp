@@ -1,7 +1,7 @@
 // A machine: its disk, which survives, and the process that runs on it, which does not.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 #include "model_store.hpp"
 
 #include <deque>
@@ -29,6 +29,9 @@ public:
   milliseconds slow_until{}, paused_until{}, clock_ahead{};
   milliseconds seen_gone_until{}, seen_alive_until{}; ///< the coordinator's list is wrong about it
 
+  milliseconds kept_down_until{}; ///< no process starts before
+
+  [[nodiscard]] std::string title() const; ///< for the trace
   [[nodiscard]] moment now() const;
   /// Its process runs, and does not stand still: it answers.
   [[nodiscard]] bool is_awake() const;

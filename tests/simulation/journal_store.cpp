@@ -196,8 +196,7 @@ result<void> journal_store::both(const result<void>& real, const result<void>& m
   return modelled;
 }
 
-// ---- Writing
-// -------------------------------------------------------------------------------------
+// ---- Writing ------------------------------------------------------------------------------------
 
 result<void> journal_store::begin_copy(partition_id partition, copy_id copy) {
   return both(real_->begin_copy(partition, copy), model_store::begin_copy(partition, copy));
@@ -243,8 +242,7 @@ result<void> journal_store::finish_filling(partition_id partition) {
   return both(real_->finish_filling(partition), model_store::finish_filling(partition));
 }
 
-// ---- Reading
-// -------------------------------------------------------------------------------------
+// ---- Reading ------------------------------------------------------------------------------------
 
 void journal_store::check_entry(partition_id partition, const std::optional<entry>& real,
                                 const std::optional<entry>& modelled) const {

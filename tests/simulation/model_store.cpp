@@ -15,8 +15,7 @@ const failure unknown{ec::unknown_partition, "there is no such copy here"};
 
 } // namespace
 
-// ---- Copies
-// --------------------------------------------------------------------------------------
+// ---- Copies -------------------------------------------------------------------------------------
 
 const model_store::copy* model_store::find(partition_id partition) const {
   const auto found = copies_.find(partition);
@@ -159,8 +158,7 @@ result<std::string> model_store::append_lost(const std::string& name, std::strin
   return "lost-receipts/" + name;
 }
 
-// ---- Filling
-// -------------------------------------------------------------------------------------
+// ---- Filling ------------------------------------------------------------------------------------
 
 result<void> model_store::begin_filling(partition_id partition, copy_id name, checkpoint up_to,
                                         dropped_books gone) {
@@ -240,8 +238,7 @@ result<void> model_store::abandon_filling(partition_id partition) {
   return {};
 }
 
-// ---- Reading
-// -------------------------------------------------------------------------------------
+// ---- Reading ------------------------------------------------------------------------------------
 
 result<std::vector<entry>> model_store::read(partition_id partition, log_index from,
                                              std::size_t bytes_max) const {

@@ -16,8 +16,7 @@ bool meets(std::span<const offset_range> needed, offset_range some) {
 
 } // namespace
 
-// ---- What the world does to it
-// -------------------------------------------------------------------
+// ---- What the world does to it ------------------------------------------------------------------
 
 void model_store::lose_power() {
   fillings_.clear();
@@ -171,8 +170,7 @@ void model_store::drop(copy& from, log_index index) {
     }
 }
 
-// ---- What a witness sees
-// -------------------------------------------------------------------------
+// ---- What a witness sees ------------------------------------------------------------------------
 
 bool model_store::holds(partition_id partition, copy_id copy, const log_position& what) const {
   const auto* const of = find(partition);

@@ -1,475 +1,278 @@
+// A copy's follower and leader in a simulated process, and the news that reaches it.
 #include "node.hpp"
 
-#include "actors/rules/replication/follow_call.hpp"
-
-#include <algorithm>
+#include <set>
 
 namespace waybill::simulation {
 
-namespace {
-
-constexpr milliseconds session_timeout{150}, again_later{40}, ask_members_again{20};
-
-bool is_same(const facts& a, const facts& b) {
-  return a.version == b.version && a.process == b.process && a.current == b.current;
-}
-
-} // namespace
-
-node::node(scene& s, host& at) : scene_{s}, at_{at} {
-  const auto& found = at_.disk->recovered();
-  if (const auto here = found.find(scene_.partition); here != found.end())
-    copy_ = here->second.copy;
+node::node(scene& s, host& at)
+    : record_line{s, at, *this}, scene_{s}, at_{at},
+      view_(node_name(at.number), at.id, true, small_pace(), s.time.now()),
+      keeper_({s.partition, s.topic, s.how.min_in_sync}, view_, {disk_, *this, *this}),
+      peers_(s.hosts.size() + 1), listed_(s.hosts.size() + 1, true) {
   at_.fence(at_.disk->promised(scene_.partition));
 }
 
 node::~node() = default;
 
-void node::tick() {
-  at_.soon(milliseconds{5 + scene_.time.below(15)}, if_alive([this] { tick(); }));
-  sweep();
-  ask_what_is_committed();
-  look_whether_sure();
-  if (scene_.time.chance(400))
-    look();
-  if (auto* l = leads())
-    l->tick();
-  else if (auto* f = follows())
-    f->tick();
+hosted_leader* node::leads() const {
+  return leader_ && !leader_->has_ended() ? leader_.get() : nullptr;
 }
 
-void node::sweep() {
-  old_followers_.clear();
-  old_leaders_.clear();
+hosted_follower* node::follows() const {
+  return follower_ && !follower_->has_ended() ? follower_.get() : nullptr;
 }
 
-void node::look() {
-  scene_.ask_coordinator(at_, std::nullopt, if_alive([this](const facts* found) {
-                           if (!found)
-                             return;
-                           take(*found);
-                           if (auto* l = leads())
-                             return l->saw_record(*found);
-                           if (scene_.makes(mistake::resumes_epoch) && found->leader == name() &&
-                               found->process != at_.id && found->current == at_.fenced())
-                             return lead(*found, {});
-                           judge();
-                         }));
+hosted_follower* node::follower_by(std::uint64_t id) const {
+  return follows() && follower_->id == id ? follower_.get() : nullptr;
 }
 
-void node::take(const facts& found) {
-  if (std::tie(found.life, found.version) > std::tie(view_.life, view_.version))
-    view_ = found;
+void node::start() {
+  watch();
+  begin_copy();
 }
-
-// ---- A copy
-// --------------------------------------------------------------------------------------
 
 void node::begin_copy() {
-  if (std::exchange(is_beginning_, true))
-    return;
-  const copy_id name{++scene_.names};
-  at_.write([partition = scene_.partition,
-             name](model_store& disk) { return disk.begin_copy(partition, name); },
-            if_alive([this, name](const result<void>&) { copy_begun(name); }));
-}
-
-void node::copy_begun(copy_id copy) {
-  is_beginning_ = false;
-  copy_ = copy;
-  scene_.time.tell([&] {
-    return "node " + std::to_string(at_.number) + " has copy " + std::to_string(copy.value);
+  read([this](const result<seen_record>& found, const moment& now) {
+    if (found)
+      keeper_.begin(*found, now);
+    else
+      begin_copy();
   });
 }
 
-/// A copy that has lost something is at its end, and so is its name. What it has may be nowhere
-/// else: a leader lets it go.
-void node::renew_copy() {
-  const auto is_other = [this](const replica_name& each) { return each.node != at_.number; };
-  if (std::ranges::none_of(view_.in_sync, is_other)) {
-    is_offline_ = true;
-    scene_.time.tell(
-        [&] { return "node " + std::to_string(at_.number) + " is the last one, and damaged"; });
-    return;
-  }
-  scene_.eyes.gives_up(at_, name());
-  scene_.seen.saw("copy given up");
-  scene_.time.tell([&] { return "node " + std::to_string(at_.number) + " gives its copy up"; });
-  copy_ = {};
-  is_given_up_ = true;
+void node::stop() {
+  is_stopping_ = true;
+  leads()->rules().stop(at_.now());
+  at_.soon(2 * small_pace().session_timeout, [this] { end_process(); });
 }
 
-void node::end_copy() {
-  copy_ = {};
-  is_given_up_ = false;
-  at_.write([partition = scene_.partition](model_store& disk) { return disk.end_copy(partition); },
-            [](const result<void>&) {});
-}
-
-void node::follower_ended(const failure& why) {
-  if (follower_)
-    old_followers_.push_back(std::move(follower_));
-  if (why.code == ec::damaged)
-    return renew_copy();
-  // Perhaps a leader's checkpoint has taken its place: until that is known nobody follows or
-  // claims.
-  copy_ = {};
-  if (std::exchange(is_beginning_, true))
-    return;
-  const auto look = if_alive([this] {
-    at_.write([](model_store&) { return result<void>{}; }, if_alive([this](const result<void>&) {
-                is_beginning_ = false;
-                if (const auto now = at_.disk->copy_of(scene_.partition))
-                  copy_begun(*now);
-              }));
+/// The process cannot end inside one of its own calls.
+void node::end_process() {
+  scene_.time.after({}, [&s = scene_, &at = at_, process = at_.id] {
+    if (at.id != process)
+      return;
+    at.crash();
+    s.time.after(milliseconds{s.time.below(100)}, [&at] { at.start(); });
   });
-  if (why.code != ec::disk_full)
-    return look();
-  scene_.seen.saw("entry of a follower without room");
-  at_.soon(again_later, look);
 }
 
-void node::leader_ended(const failure& why) {
-  scene_.time.tell(
-      [&] { return "node " + std::to_string(at_.number) + " leads no longer: " + why.detail; });
-  if (leader_)
-    old_leaders_.push_back(std::move(leader_));
-  claimed_.reset(); // the others see that it is not at it any more
-  if (why.code == ec::damaged) {
-    if (at_.disk->is_damaged(scene_.partition))
-      at_.disk->found_damaged(scene_.partition, why);
-    leader_damaged();
-  }
-  if (why.code == ec::disk_full) {
-    scene_.seen.saw("entry of a leader without room");
-    rests_until_ = scene_.time.now() + again_later;
-  }
+// ---- News ---------------------------------------------------------------------------------------
+
+void node::watch() {
+  at_.soon(milliseconds{5 + scene_.time.below(15)}, [this] { watch(); });
+  watch_session();
+  for (const auto& other : scene_.hosts)
+    if (other.number != at_.number)
+      watch_peer(other);
+  watch_leaders();
+  if (auto* const lead = leads())
+    lead->watch();
 }
 
-/// It may have changed the set since it was claimed: who is alone by now keeps its copy.
-void node::leader_damaged() {
-  is_claiming_ = true; // until the record is read nobody follows or claims
-  scene_.ask_coordinator(at_, std::nullopt, if_alive([this](const facts* found) {
-                           if (!found)
-                             return leader_damaged();
-                           is_claiming_ = false;
-                           take(*found);
-                           renew_copy();
-                         }));
-}
-
-// ---- From other nodes
-// ----------------------------------------------------------------------------
-
-void node::follow(epoch leading, bool begin_anew, std::function<void(const following&)> answer) {
-  switch (judge_call({.is_there = copy_ != copy_id{} && view_.version > 0,
-                      .is_given_up = is_given_up_,
-                      .leads = leads() != nullptr,
-                      .claims = is_claiming_,
-                      .current = view_.current},
-                     leading, begin_anew)) {
-  case follow_call::follows:
-    if (!follows())
-      follower_ = std::make_unique<follower>(scene_, at_, name());
-    return follower_->follow(leading, std::move(answer));
-  case follow_call::is_damaged:
-    return answer(
-        {.who = name(), .last = {}, .committed = {}, .promised = leading, .is_damaged = true});
-  case follow_call::begins_anew:
-    if (!is_given_up_)
-      return; // it was let go before
-    end_copy();
-    return begin_copy();
-  case follow_call::is_outdated:
-    return answer({.who = name(), .last = {}, .committed = {}, .promised = view_.current});
-  case follow_call::leads_itself:
-    return leads()->step_down({ec::not_leader, "another replica leads"});
-  case follow_call::is_absent:
-  case follow_call::claims_itself:
-    return;
-  }
-}
-
-void node::replicate(const replication& what, std::function<void(const replica_answer&)> answer) {
-  if (auto* f = follows())
-    f->replicate(what, std::move(answer));
-}
-
-void node::claim_soon(epoch in) {
-  asked_in_ = std::max(asked_in_.value_or(in), in);
-  look();
-}
-
-std::optional<replica_end> node::end_of_log() const {
-  const auto here = at_.disk->current(scene_.partition);
-  if ((copy_ == copy_id{} && !is_given_up_) || !here)
-    return std::nullopt;
-  return is_given_up_ || here->damage ? replica_end{{at_.number, {}}, {}}
-                                      : replica_end{name(), here->last};
-}
-
-// ---- Who leads
-// -----------------------------------------------------------------------------------
-
-bool node::is_at_it(epoch leading) const {
-  return claimed_ == leading || (leads() && leads()->leading() == leading);
-}
-
-/// As the nodes see each other: links that broke, processes that ended or stand still, and news
-/// that are wrong.
-std::pair<leader_sight, milliseconds> node::sight_of_leader() {
-  const auto& other = scene_.node(view_.leader.node);
-  const bool lives = other.process && other.id == view_.process;
-  if (!other.is_listed(view_.process)) {
-    silent_since_.reset();
-    scene_.seen.saw("leader wrongly taken for gone", lives ? 1 : 0);
-    return {leader_sight::gone, {}};
-  }
-  if (!other.is_awake() || !scene_.can_talk(at_.number, other.number)) {
-    silent_since_ = silent_since_.value_or(scene_.time.now());
-    return {leader_sight::silent, scene_.time.now() - *silent_since_};
-  }
-  silent_since_.reset();
-  return {other.process->is_at_it(view_.current) ? leader_sight::heard : leader_sight::gone, {}};
-}
-
-candidate node::question_of_claim() {
-  candidate c{.self = name(),
-              .current = view_.current,
-              .in_sync = view_.in_sync,
-              .leader = view_.leader,
-              .session_timeout = session_timeout,
-              .reachable = 0,
-              .min_in_sync = scene_.how.min_in_sync,
-              .was_asked = asked_in_ && view_.current <= *asked_in_,
-              .place_in_replicas = 0,
-              .is_sure =
-                  sure_.is_sure(copy_, session_) || scene_.makes(mistake::claims_without_asking),
-              .is_whole = sure_.is_whole(copy_),
-              .keepers = 0};
-  for (const auto& member : c.in_sync) {
-    if (const auto& other = scene_.node(member.node); !other.is_listed(other.id))
-      c.gone.push_back(member);
-  }
-  for (const auto& other : scene_.hosts) {
-    if (!view_.has(other.number))
-      continue;
-    ++c.keepers;
-    if (other.is_awake() &&
-        (other.number == at_.number || scene_.can_talk(at_.number, other.number)))
-      ++c.reachable;
-  }
-  for (const auto each : view_.replicas) {
-    if (each == at_.number)
-      break;
-    c.place_in_replicas += scene_.node(each).process ? 1 : 0;
-  }
-  if (c.current != epoch{})
-    std::tie(c.sight, c.silent_for) = sight_of_leader();
-  if (must_ask(c))
-    add_log_ends(c);
-  return c;
-}
-
-/// Whoever leads, this node too: once in each session with the coordinator.
-void node::ask_what_is_committed() {
-  const bool had_session = std::exchange(has_session_, scene_.is_coordinator_near(at_));
+void node::watch_session() {
+  const bool had_session = std::exchange(has_session_, is_up());
   if (!has_session_)
     return;
-  if (!had_session) {
-    ++session_;
-    asking_.reset(); // the answers may be as old as the session before
+  std::vector<std::uint64_t> gone;
+  bool has_changed = false;
+  for (const auto& each : scene_.hosts) {
+    const bool is_listed = each.is_listed(each.id);
+    has_changed = has_changed || listed_[each.number] != is_listed;
+    if (listed_[each.number] && !is_listed)
+      gone.push_back(each.number);
+    listed_[each.number] = is_listed;
   }
-  if (view_.current == epoch{} || !sure_.asks(copy_, session_))
+  if (has_changed) {
+    std::set<std::string> names;
+    for (const auto& each : scene_.hosts)
+      if (listed_[each.number])
+        names.insert(node_name(each.number));
+    view_.list(std::move(names));
+  }
+  for (const auto each : gone)
+    keeper_.look_for_leader(node_name(each), at_.now());
+  if (had_session)
     return;
-  at_.soon(again_later, if_alive([this, in = session_] { (void)sure_.knows_nothing(in); }));
-  const auto told = if_alive([this, in = session_](log_index committed) {
-    committed_ = {committed, in};
-  });
-  scene_.send(at_.number, view_.leader.node,
-              [&s = scene_, &other = scene_.node(view_.leader.node), own = at_.number, told] {
-                if (auto* l = other.process->leads())
-                  l->tell_committed([&s, from = other.number, own, told](log_index committed) {
-                    s.send(from, own, [told, committed] { told(committed); });
-                  });
-              });
+  view_.begin_session();
+  keeper_.session_begun(at_.now());
 }
 
-void node::look_whether_sure() {
-  const auto [committed, session] = committed_;
-  if (committed != log_index{} && (leads() || (follows() && follows()->has(committed))))
-    sure_.has_caught_up(copy_, session);
-}
-
-void node::add_log_ends(candidate& c) const {
-  if (const auto own = end_of_log())
-    c.last = own->last;
-  if (asking_ && asking_->current() == view_.current)
-    asking_->tell(c, scene_.time.now());
-}
-
-/// Each answer makes it judge again, and so does every look.
-void node::ask_for_ends() {
-  const auto now = scene_.time.now();
-  if (!asking_ || asking_->current() != view_.current)
-    asking_.emplace(view_.current, now, ask_members_again);
-  std::vector<std::uint64_t> reachable;
-  for (const auto& other : scene_.hosts) {
-    const bool is_asked = sure_.is_whole(copy_)
-                              ? view_.has(other.number)
-                              : std::ranges::find(view_.in_sync, other.number,
-                                                  &replica_name::node) != view_.in_sync.end();
-    if (is_asked && other.number != at_.number && other.is_awake() &&
-        scene_.can_talk(at_.number, other.number))
-      reachable.push_back(other.number);
-  }
-  const auto next = asking_->ask(now, reachable);
-  if (next.has_first)
-    turn_.reset();
-  for (const auto number : next.whom)
-    ask_for_end(scene_.node(number));
-}
-
-void node::ask_for_end(host& other) {
-  const auto told =
-      if_alive([this, number = other.number, in = view_.current](const replica_end& end) {
-        if (!asking_)
-          return;
-        asking_->hear(in, number, end);
-        judge();
-      });
-  scene_.send(at_.number, other.number, [&s = scene_, &other, own = at_.number, told] {
-    if (const auto end = other.process->end_of_log())
-      s.send(other.number, own, [told, end = *end] { told(end); });
-  });
-}
-
-void node::ask_to_claim(const replica_name& who) {
-  scene_.seen.saw("member with a longer log asked to claim");
-  scene_.send(at_.number, who.node, [&other = scene_.node(who.node), in = view_.current] {
-    other.process->claim_soon(in);
-  });
-}
-
-void node::judge() {
-  if (view_.version == 0 || is_claiming_ || is_beginning_ || is_offline_ || leads() ||
-      rests_until_ > scene_.time.now())
+/// The coordinator's list may be wrong, and so may the news.
+void node::watch_peer(const host& other) {
+  const bool is_reached = other.is_awake() && scene_.can_talk(at_.number, other.number);
+  const auto state = !other.is_listed(other.id) ? peer_state::gone
+                     : is_reached               ? peer_state::up
+                                                : peer_state::lost;
+  const std::pair news{other.id, state};
+  if (std::exchange(peers_[other.number], news) == news)
     return;
-  if (!view_.has(at_.number)) {
-    if ((copy_ != copy_id{} || is_given_up_) && !follows()) {
-      scene_.eyes.gives_up(at_, name());
-      scene_.seen.saw("copy ended by a move");
-      end_copy();
-    }
+  scene_.seen.saw("leader wrongly taken for gone",
+                  state == peer_state::gone && other.process && other.process->leads());
+  const peer_sight sight{node_name(other.number), other.id, state};
+  view_.hear(sight, scene_.time.now());
+  if (auto* const lead = leads())
+    lead->rules().hear(sight, at_.now());
+  keeper_.look_for_leader(state == peer_state::up ? std::string{} : sight.node, at_.now());
+}
+
+/// Each node tells those that reach it what it leads.
+void node::watch_leaders() {
+  std::pair<std::uint64_t, epoch> newest;
+  for (const auto& each : scene_.hosts) {
+    const bool is_heard =
+        each.number == at_.number || peers_[each.number]->second == peer_state::up;
+    auto* const lead = is_heard && each.process ? each.process->leads() : nullptr;
+    if (lead && lead->rules().is_serving() && lead->rules().leading() > newest.second)
+      newest = {each.number, lead->rules().leading()};
+  }
+  if (std::exchange(known_leader_, newest) == newest)
     return;
-  }
-  if (copy_ == copy_id{} && !is_given_up_)
-    return begin_copy();
-  auto c = question_of_claim();
-  if (c.sight == leader_sight::heard && !c.was_asked)
-    asking_.reset();
-  if (must_ask(c)) {
-    ask_for_ends();
-    c = question_of_claim(); // somebody may have been asked just now
-  }
-  if (const auto other = whom_to_ask(c))
-    ask_to_claim(*other);
-  const auto delay = claim_delay(c);
-  if (must_ask(c) && delay)
-    scene_.time.tell([&] {
-      return "node " + std::to_string(at_.number) + ", whose log ends at entry " +
-             std::to_string(c.last.index.value) + ", would claim in " +
-             std::to_string(delay->count()) + " ms; it has asked for " +
-             std::to_string(c.asking_for.count()) + " ms and has " + std::to_string(c.ends.size()) +
-             " answers";
-    });
-  if (!delay) {
-    asked_in_.reset();
-    return turn_.reset();
-  }
-  const auto now = scene_.time.now();
-  if (!turn_ || turn_->first != view_.current)
-    turn_ = {view_.current, now + *delay};
-  if (std::min(turn_->second, now + *delay) <= now)
-    claim();
-  else
-    at_.soon(*delay, if_alive([this] { look(); }));
+  if (!knows_leader())
+    return wake_after(2 * small_pace().session_timeout);
+  is_out_of_service_ = false;
+  keeper_.leader_known(at_.now());
 }
 
-// ---- A claim
-// -------------------------------------------------------------------------------------
-
-void node::claim() {
-  const auto here = at_.disk->current(scene_.partition);
-  if (!here)
-    return;
-  if (here->damage || here->last.index < view_.committed.index) {
-    if (follower_)
-      old_followers_.push_back(std::move(follower_));
-    return renew_copy();
-  }
-  auto next = view_;
-  ++next.version;
-  ++next.current.value;
-  next.leader = name();
-  next.process = at_.id;
-  next.in_sync = claimed_set(question_of_claim());
-  if (here->checkpointed)
-    next.committed = std::max(next.committed, here->checkpointed->at);
-  is_claiming_ = true;
-  claimed_ = next.current;
-  asked_in_.reset();
-  write_claim(next);
+void node::wake_after(milliseconds span) {
+  at_.soon(span, [this] { keeper_.look(at_.now()); });
 }
 
-void node::write_claim(const facts& next) {
-  scene_.ask_coordinator(at_, next, if_alive([this, next](const facts* found) {
-                           if (found)
-                             return claim_answered(next, found);
-                           // The write may have arrived, or still will: only the record tells.
-                           scene_.ask_coordinator(at_, std::nullopt,
-                                                  if_alive([this, next](const facts* now) {
-                                                    claim_answered(next, now);
-                                                  }));
-                         }));
-}
-
-void node::claim_answered(const facts& next, const facts* found) {
-  if (found && is_same(*found, next)) {
-    const auto lacking = view_.committed;
-    view_ = next;
-    turn_.reset();
-    return lead(next, lacking);
-  }
-  if (found && found->version + 1 == next.version)
-    return write_claim(next); // the same version again settles nothing
-  is_claiming_ = false;
-  claimed_.reset();
-  if (found) {
-    take(*found);
-    judge();
+void node::tell(copy_trouble trouble, const failure& why) {
+  scene_.time.tell([&] { return at_.title() + " tells: " + why.detail; });
+  if (trouble == copy_trouble::out_of_service)
+    is_out_of_service_ = true;
+  if (trouble == copy_trouble::failed)
+    wake_after(small_pace().try_again);
+  if (trouble == copy_trouble::given_up) {
+    scene_.seen.saw("copy given up");
+    scene_.eyes.gives_up(at_);
   }
 }
 
-/// From here on nothing is answered for earlier epochs: the follower ends first.
-void node::lead(const facts& won, const log_position& lacking) {
-  is_claiming_ = false;
-  std::optional<partition_snapshot> applied;
-  if (auto* f = follows()) {
-    applied = f->applied();
-    f->end();
-  }
-  if (follower_)
-    old_followers_.push_back(std::move(follower_));
-  if (copy_ != won.leader.copy)
-    return claimed_.reset(); // its copy is another by now
-  scene_.seen.saw("leader elected");
+void node::forced(const forced_leader& how) {
   scene_.time.tell([&] {
-    return "node " + std::to_string(at_.number) + " has won epoch " +
-           std::to_string(won.current.value);
+    return at_.title() + " claims by force, with its log up to entry " +
+           std::to_string(how.last.value);
   });
-  leader_ = std::make_unique<leader>(scene_, at_, won, lacking, std::move(applied));
-  leader_->start();
+}
+
+// ---- The follower -------------------------------------------------------------------------------
+
+void node::begin_follower(const replica_name& self) {
+  follower_ = std::make_unique<hosted_follower>(scene_, at_, self);
+}
+
+void node::follow(const follow_wish& wish, std::uint64_t leader, const way_to_leader& back,
+                  const answer_to<std::pair<replica_stand, std::uint64_t>>& answer) {
+  if (const auto accepted = keeper_.called(wish, at_.now()); !accepted)
+    return answer(accepted.error());
+  if (!follows())
+    return answer(failure{ec::timed_out, "the follower has just ended"});
+  const auto promised = [this, leader, leading = wish.leading, id = follower_->id,
+                         answer](const result<replica_stand>& stand) {
+    if (!stand)
+      return answer(stand.error());
+    keeper_.follows(node_name(leader), leading);
+    answer(std::pair{*stand, id});
+  };
+  follower_->follow(wish, back, promised);
+}
+
+void node::await(log_index committed, std::uint64_t session) {
+  if (follows())
+    follower_->rules().await(committed, session);
+}
+
+void node::end_follower() { follower_->end({ec::none, "it was ended"}); }
+
+void node::stop_follower(host_answer<snapshot_ptr> then) {
+  const auto* const state = follows() ? follower_->rules().state() : nullptr;
+  const snapshot_ptr applied =
+      state ? std::make_shared<const partition_snapshot>(state->snapshot()) : nullptr;
+  follower_.reset();
+  at_.soon({}, [this, then, applied] { then(applied, at_.now()); });
+}
+
+void node::follower_ended(std::uint64_t id, const failure& why) {
+  if (!follower_ || follower_->id != id)
+    return; // it was stopped meanwhile
+  follower_.reset();
+  keeper_.follower_ended(why, at_.now());
+}
+
+// ---- The leader ---------------------------------------------------------------------------------
+
+void node::write(std::uint64_t version, const partition_record& next,
+                 host_answer<seen_record> then) {
+  const auto* const before = keeper_.record();
+  const bool resumes = scene_.makes(mistake::resumes_epoch) && before &&
+                       before->leader.copy == keeper_.name() && before->leader.process != at_.id &&
+                       before->current == at_.fenced() && before->current < next.current;
+  if (!resumes)
+    return record_line::write(version, next, std::move(then));
+  resumed_ = {version, *before};
+  at_.soon({}, [this, then, found = seen_record{version + 1, next}] { then(found, at_.now()); });
+}
+
+void node::begin_leader(won_claim won) {
+  if (const auto old = std::exchange(resumed_, std::nullopt)) {
+    won.record = old->value;
+    won.version = old->version;
+  }
+  scene_.seen.saw("leader elected");
+  scene_.time.tell(
+      [&] { return at_.title() + " has won epoch " + std::to_string(won.record.current.value); });
+  leader_ = std::make_unique<hosted_leader>(scene_, at_, std::move(won), view_.peers());
+  leader_->rules().start(at_.now());
+}
+
+void node::end_leader(const failure& why) { leader_->rules().step_down(why); }
+
+void node::leader_ended(const failure& why) {
+  scene_.time.tell([&] { return at_.title() + " leads no longer: " + why.detail; });
+  scene_.seen.saw("entry of a leader without room", why.code == ec::disk_full);
+  scene_.seen.saw("leader that stopped cleanly", why.code == ec::none);
+  leader_.reset();
+  if (why.code == ec::damaged && at_.disk->is_damaged(scene_.partition))
+    at_.disk->found_damaged(scene_.partition, why);
+  keeper_.leader_ended(why, at_.now());
+  if (is_stopping_)
+    end_process();
+}
+
+// ---- Other replicas -----------------------------------------------------------------------------
+
+void node::ask_committed(host_answer<log_index> then) {
+  const auto tell = [](node& there, const answer_to<log_index>& answer) {
+    if (auto* const lead = there.leads())
+      lead->rules().tell_committed(answer, lead->now());
+    else
+      answer(failure{ec::not_leader, "this node does not lead"});
+  };
+  simulation::ask<log_index>(scene_, at_, leader_ ? at_.number : known_leader_.first, tell,
+                             timed(*this, at_, std::move(then)));
+}
+
+void node::ask_log_end(const std::string& name, host_answer<replica_end> then) {
+  const auto tell = [is_skipped = scene_.makes(mistake::claims_without_asking)](
+                        node& there, const answer_to<replica_end>& answer) {
+    auto end = there.keeper().end_of_log();
+    if (end && is_skipped)
+      end->last = {};
+    answer(end);
+  };
+  simulation::ask<replica_end>(scene_, at_, number_of(name), tell,
+                               timed(*this, at_, std::move(then)));
+}
+
+void node::ask_to_claim(const std::string& name, epoch in) {
+  scene_.seen.saw("member with a longer log asked to claim");
+  auto& other = scene_.node(number_of(name));
+  scene_.send(at_.number, other.number, [&other, in] {
+    other.process->keeper().claim(
+        in, [](const result<void>&) {}, other.now());
+  });
 }
 
 } // namespace waybill::simulation

@@ -10,7 +10,8 @@ std::string_view to_string(trouble what) {
       "crash",       "power cut",    "pause",     "cut",       "wipe",
       "damage",      "failing sync", "slow disk", "full disk", "coordinator away",
       "wrong news",  "clock jump",   "move",      "hand-over", "seek",
-      "group churn", "redrive",      "retention", "policy"};
+      "group churn", "redrive",      "retention", "policy",    "transfer",
+      "force"};
   return names.at(static_cast<std::size_t>(what));
 }
 
@@ -45,7 +46,7 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   plan p;
   p.seed = seed;
   p.planted = planted;
-  p.nodes = 2 + below(3);
+  p.nodes = 2 + below(nodes_max - 1);
   p.replicas = std::min(p.nodes, 2 + below(2));
   p.min_in_sync = 1 + below(p.replicas);
   p.producers = 1 + below(3);
@@ -59,6 +60,14 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   p.twice = rate(60);
   for (auto& each : p.weights)
     each = below(2) == 0 ? 0 : 1 + below(4);
+  // A history has at most one of these. A leader by force forgets transfers, and may repeat them.
+  const auto rare = below(4);
+  p.weights[static_cast<std::size_t>(trouble::transfer)] = rare == 0 ? 10 + below(20) : 0;
+  p.weights[static_cast<std::size_t>(trouble::force)] = rare == 1 ? 1 + below(4) : 0;
+  if (rare == 0) {
+    p.failing = 600; // for enough dead letters
+    p.between /= 2;
+  }
   return p;
 }
 

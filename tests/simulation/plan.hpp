@@ -13,6 +13,8 @@ namespace waybill::simulation {
 
 using std::chrono::milliseconds;
 
+inline constexpr std::size_t nodes_max = 4;
+
 /// What goes wrong, or is done by people, now and then.
 enum class trouble : std::uint8_t {
   crash,            ///< a node's process ends at any step, its machine's power with it
@@ -28,18 +30,20 @@ enum class trouble : std::uint8_t {
   wrong_news,       ///< a process that lives is taken for gone, or the other way round
   clock_jump,       ///< a node's wall clock
   move,             ///< other nodes shall have the replicas
-  hand_over,        ///< a leader gives its partition to a follower
+  hand_over,        ///< a leader's node stops, and a follower takes the partition
   seek,             ///< a group goes on from another place
   group_churn,      ///< a group is deleted, and comes again
   redrive,          ///< dead letters are sent back, or purged
   retention,        ///< the topic keeps messages, or drops them by size
   policy,           ///< a group redelivers otherwise
+  transfer,         ///< dead letters go to a second partition
+  force,            ///< a person makes a replica the leader while all other nodes are down
   count_
 };
 constexpr auto troubles = static_cast<std::size_t>(trouble::count_);
 [[nodiscard]] std::string_view to_string(trouble what);
 
-/// What the shells are told to do wrong, to show that it would be found.
+/// A mistake that is planted to show that the search would find it.
 enum class mistake : std::uint8_t {
   none,
   confirms_before_sync,      ///< a leader counts what its own disk has not got yet

@@ -13,6 +13,10 @@ limits small_limits() {
   limits l;
   l.partitions.checkpoint_interval = milliseconds{150};
   l.partitions.checkpoint_bytes = 64 << 10;
+  l.partitions.retention_interval = milliseconds{20};
+  l.delivery.lease = l.delivery.delay_max = milliseconds{100};
+  l.delivery.delay = milliseconds{10};
+  l.delivery.attempts_max = 3;
   l.delivery.skipped_kept = milliseconds{200};
   l.producers.age_max = milliseconds{std::int64_t{50} * 365 * 24 * 3'600'000};
   return l;
@@ -25,8 +29,17 @@ bool facts::has(std::uint64_t node) const {
          std::ranges::find(in_sync, node, &replica_name::node) != in_sync.end();
 }
 
-scene::scene(const plan& p, world::telling telling, sightings& s)
-    : time{p.seed, telling}, how{p}, seen{s}, bounds{small_limits()}, eyes{*this} {
+void sightings::saw(std::string_view what, std::uint64_t times) {
+  if (times == 0)
+    return;
+  if (const auto found = counts.find(what); found != counts.end())
+    found->second += times;
+  else
+    counts.emplace(what, times);
+}
+
+scene::scene(const plan& p, world& shared, sightings& s, scene* transfers_from)
+    : time{shared}, source{transfers_from}, how{p}, seen{s}, bounds{small_limits()}, eyes{*this} {
   record.version = 1;
   for (std::uint64_t number = 1; number <= how.nodes; ++number)
     hosts.emplace_back(*this, number);
@@ -34,8 +47,7 @@ scene::scene(const plan& p, world::telling telling, sightings& s)
     record.replicas.push_back(number);
 }
 
-// ---- The network
-// -----------------------------------------------------------------------------------
+// ---- The network --------------------------------------------------------------------------------
 
 bool scene::is_cut(place from, place to) const { return cuts.contains({from, to}); }
 
@@ -70,8 +82,7 @@ void scene::send(place from, place to, std::function<void()> arrives, wire by) {
   time.after(when - time.now(), deliver);
 }
 
-// ---- The coordinator
-// -------------------------------------------------------------------------------
+// ---- The coordinator ----------------------------------------------------------------------------
 
 bool scene::is_coordinator_near(const host& at) const {
   return coordinator_back <= time.now() && can_talk(at.number, coordinator);
@@ -138,6 +149,7 @@ void scene::put_back(const facts& old) {
 
 void scene::write_record(const facts& next) {
   const auto now = record.life;
+  const bool is_forced = next.forced > record.forced;
   record = next;
   record.life = now;
   time.tell([&] {
@@ -145,9 +157,12 @@ void scene::write_record(const facts& next) {
     for (const auto& each : next.in_sync)
       set += (set.empty() ? "" : ", ") + std::to_string(each.node) + " (copy " +
              std::to_string(each.copy.value) + ")";
-    return "the record: epoch " + std::to_string(next.current.value) + ", node " +
-           std::to_string(next.leader.node) + " leads, in sync: " + set;
+    return (source ? "the target's record: epoch " : "the record: epoch ") +
+           std::to_string(next.current.value) + ", node " + std::to_string(next.leader.node) +
+           " leads, in sync: " + set;
   });
+  if (is_forced)
+    eyes.forced(node(next.leader.node));
   eyes.record_changed();
 }
 

@@ -9,6 +9,7 @@
 #include "witness.hpp"
 #include "world.hpp"
 
+#include <array>
 #include <deque>
 #include <map>
 #include <memory>
@@ -27,7 +28,9 @@ struct facts {
   std::vector<replica_name> in_sync;
   std::vector<std::uint64_t> replicas; ///< nodes, the preferred leader first
   log_position committed;
-  [[nodiscard]] bool has(std::uint64_t node) const; ///< shall have a replica, or is a member still
+  epoch forced;
+  std::array<process_id, nodes_max + 1> processes{}; ///< of the members, by node
+  [[nodiscard]] bool has(std::uint64_t node) const;  ///< shall have a replica, or is a member still
 };
 
 /// Who sends and receives: nodes are numbered from 1, producers from 101, consumers from 201.
@@ -43,18 +46,22 @@ enum class wire : std::uint8_t {
 
 /// What happened in all histories: a search that never gets there proves nothing.
 struct sightings {
-  std::map<std::string, std::uint64_t> counts;
-  void saw(const char* what, std::uint64_t times = 1) { counts[what] += times; }
+  std::map<std::string, std::uint64_t, std::less<>> counts;
+  void saw(std::string_view what, std::uint64_t times = 1);
 };
 
 struct scene {
-  scene(const plan& p, world::telling telling, sightings& s);
+  /// @param transfers_from the scene whose dead letters come to this one; null: this is the first
+  scene(const plan& p, world& shared, sightings& s, scene* transfers_from = nullptr);
 
-  world time;
+  world& time;
+  scene* const source;
+  scene* target = nullptr; ///< of transfers; null: the history has none
   plan how;
   sightings& seen;
   limits bounds;
-  const partition_id partition{topic_id{7}, 0};
+  const partition_id partition{topic_id{source ? 8u : 7u}, 0};
+  const std::string topic = source ? "later" : "orders";
   bool is_calm = false;  ///< nothing goes wrong any more
   bool is_quiet = false; ///< and nobody sends anything new
   witness eyes;

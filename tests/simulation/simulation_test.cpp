@@ -88,7 +88,10 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "group damaged",
                         "group deleted",
                         "hand-over",
+                        "hand-over to a better leader",
                         "history damaged",
+                        "leader by force that lacks what was committed",
+                        "leader that stopped cleanly",
                         "leader that woke up deposed",
                         "leader wrongly taken for gone",
                         "link cut",
@@ -119,6 +122,11 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "skipped messages come back",
                         "skipped messages let go",
                         "sync that failed",
+                        "transfer abandoned",
+                        "transfer done",
+                        "transfer given up by hand",
+                        "transfer in doubt",
+                        "transfer taken over by another leader",
                         "uncommitted tail dropped",
                         "write that arrived late"});
 }

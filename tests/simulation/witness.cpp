@@ -1,5 +1,7 @@
 #include "witness.hpp"
 
+#include "actors/rules/delivery/transfers.hpp"
+#include "actors/rules/replication/entry_reader.hpp"
 #include "scene.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/records_codec.hpp"
@@ -19,8 +21,7 @@ constexpr milliseconds turn_of_another{30};
 
 } // namespace
 
-// ---- Replication
-// ---------------------------------------------------------------------------------
+// ---- Replication --------------------------------------------------------------------------------
 
 void witness::record_changed() { check_members(); }
 
@@ -56,9 +57,14 @@ void witness::leader_applies(const host& at, epoch leading, const entry& e) {
   if (e.index.value <= log_.size())
     return demand(log_[e.index.value - 1] == position_of(e), "a leader changes what is committed");
   demand(e.index.value == log_.size() + 1, "a leader commits behind a hole");
-  demand(led_by_.try_emplace(leading, at.id.value).first->second == at.id.value,
+  commit(e, leading, at.id);
+}
+
+void witness::commit(const entry& e, epoch leading, process_id by) {
+  demand(led_by_.try_emplace(leading, by.value).first->second == by.value,
          "two processes commit in one epoch");
   log_.push_back(position_of(e));
+  entries_.push_back(e);
   committed_in_.push_back(leading);
   check_members();
   const auto safe = std::ranges::count_if(
@@ -84,7 +90,8 @@ void witness::keeps_books(const replicated_state& state) {
   for (const auto& each : digests) {
     const auto c = *groups.counts_of(each.group);
     const auto settled = c.acked + c.dead + c.for_others + c.skipped + c.dropped_unread;
-    demand((c.arrived + c.reopened).count == settled.count + groups.fill_of(each.group)->unsettled,
+    demand((c.arrived + c.reopened).count ==
+               settled.count + groups.unread_below(each.group, state.next_offset()),
            "the books of a group do not balance");
   }
   const auto place = state.at().index.value - 1;
@@ -94,39 +101,91 @@ void witness::keeps_books(const replicated_state& state) {
     demand(books_.at(place) == digests, "two replicas keep different books of the same log");
 }
 
-void witness::follower_applies(const host&, const entry& e) const {
+void witness::commit_told(const host& at, epoch leading, log_index committed) {
+  const entry_reader read = [&](log_index each) {
+    return at.disk->entry_at(scene_.partition, each);
+  };
+  for (log_index next{log_.size() + 1}; next <= committed; ++next.value)
+    told_.try_emplace(next, told_commit{position_by(read, next), leading, at.id});
+}
+
+void witness::follower_applies(const entry& e) {
+  if (const auto told = told_.find(e.index); told != told_.end() && e.index > committed()) {
+    demand(told->second.at.value_or(position_of(e)) == position_of(e),
+           "a follower applies another log");
+    commit(e, told->second.leading, told->second.by);
+  }
   demand(e.index.value <= log_.size(), "a follower applies what is not committed");
   demand(log_[e.index.value - 1] == position_of(e), "a follower applies another log");
 }
 
-void witness::joins(const std::vector<replica_name>& added) const {
-  for (const auto& each : added) {
-    const auto& disk = *scene_.node(each.node).disk;
-    if (!log_.empty() && disk.has_whole(scene_.partition, each.copy))
-      demand(disk.holds(scene_.partition, each.copy, log_.back()),
-             "a replica is to join that lacks what is committed");
-  }
+void witness::joins(const replica_name& added) const {
+  const auto& disk = *scene_.node(added.node).disk;
+  if (!log_.empty() && disk.has_whole(scene_.partition, added.copy))
+    demand(disk.holds(scene_.partition, added.copy, log_.back()),
+           "a replica is to join that lacks what is committed");
 }
 
-void witness::gives_up(const host& at, const replica_name& who) const {
-  const auto& members = scene_.record.in_sync;
-  demand(log_.empty() || std::ranges::find(members, who) == members.end() ||
-             !at.disk->holds(scene_.partition, who.copy, log_.back()) ||
+void witness::gives_up(const host& at) const {
+  const auto copy = at.disk->copy_of(scene_.partition);
+  demand(log_.empty() || !copy || !contains(scene_.record.in_sync, {at.number, *copy}) ||
+             !at.disk->holds(scene_.partition, *copy, log_.back()) ||
              at.disk->is_damaged(scene_.partition),
          "a member gives up a copy that is whole");
 }
 
-/// A stranger may drop what others have committed: it does not count.
-void witness::drops(const host& at, const replica_name& who, log_index after) const {
-  const auto& members = scene_.record.in_sync;
-  const bool is_member = std::ranges::find(members, who) != members.end();
-  demand(!is_member || after.value >= log_.size() ||
-             !at.disk->holds(scene_.partition, who.copy, log_[after.value]),
+/// A replica that is no member may drop what others have committed: it does not count.
+void witness::drops(const host& at, log_index after, bool has_listed) const {
+  const auto copy = at.disk->copy_of(scene_.partition);
+  const auto holds = [&](const log_position& each) {
+    return copy && each.index > after && at.disk->holds(scene_.partition, *copy, each);
+  };
+  const bool is_member = copy && contains(scene_.record.in_sync, {at.number, *copy});
+  demand(!is_member || after.value >= log_.size() || !holds(log_[after.value]),
          "a member drops what is committed");
+  demand(has_listed || given_up_.empty() || given_up_.front().index <= after ||
+             !at.disk->entry_at(scene_.partition, given_up_.front().index) ||
+             !*at.disk->entry_at(scene_.partition, given_up_.front().index) ||
+             !holds(given_up_.front()),
+         "what a leader by force has given up is dropped, and not listed as lost");
 }
 
-// ---- The log
-// -------------------------------------------------------------------------------------
+void witness::forced(const host& at) {
+  const auto copy = at.disk->copy_of(scene_.partition);
+  auto kept = log_.size();
+  while (kept > 0 && !(copy && at.disk->holds(scene_.partition, *copy, log_[kept - 1])))
+    --kept;
+  scene_.seen.saw("leader by force");
+  scene_.seen.saw("leader by force that lacks what was committed", kept < log_.size());
+  given_up_.assign(log_.begin() + static_cast<std::ptrdiff_t>(kept), log_.end());
+  log_.resize(kept);
+  entries_.resize(kept);
+  committed_in_.resize(kept);
+  books_.resize(kept);
+  told_.clear();
+  read_again();
+}
+
+/// What is known of messages and groups is made anew from the entries that are left.
+void witness::read_again() {
+  messages_.clear();
+  texts_.clear();
+  groups_.clear();
+  last_change_ = {};
+  replicated_state state{scene_.bounds, {}, {}};
+  for (const auto& e : entries_) {
+    read(e);
+    const auto changes = state.apply(e, {}, nullptr);
+    const auto* const record = std::get_if<group_record>(&changes.record);
+    if (!record)
+      continue;
+    group_changed(*record, state, e.index);
+    if (const auto found = groups_.find(record->group); found != groups_.end())
+      found->second.may_be_settled.unite(ever_acked_[record->group]);
+  }
+}
+
+// ---- The log ------------------------------------------------------------------------------------
 
 void witness::read(const entry& e) {
   switch (e.kind) {
@@ -136,6 +195,8 @@ void witness::read(const entry& e) {
     return read_delivery(e);
   case entry_kind::redrive:
     return read_redrive(e);
+  case entry_kind::transfer:
+    return read_transfer(e);
   case entry_kind::retention: {
     const auto record = decode_retention_record(e.body.view());
     for (auto& [name, each] : groups_) {
@@ -154,6 +215,12 @@ void witness::read(const entry& e) {
 void witness::read_messages(const entry& e) {
   const auto body = decode_publish_body(e.body.view());
   const auto batch = read_batch(body->batch);
+  if (is_transfer_producer(body->producer)) {
+    std::vector<std::string> texts;
+    for (const auto& each : *batch)
+      texts.emplace_back(each.body);
+    return scene_.source->eyes.arrives(e, body->opened, texts);
+  }
   auto offset = e.first_offset;
   for (const auto& each : *batch) {
     const std::string text{each.body};
@@ -219,8 +286,49 @@ void witness::read_redrive(const entry& e) {
   }
 }
 
-// ---- Producers
-// -----------------------------------------------------------------------------------
+// ---- Transfers ----------------------------------------------------------------------------------
+
+void witness::read_transfer(const entry& e) {
+  const auto record = decode_transfer_record(e.body.view());
+  if (record->action == transfer_action::begin) {
+    transfer begun{e.index, {}};
+    for (const auto letter : record->what.dead_letters)
+      begun.texts.push_back(texts_.at(letter));
+    return demand(transfers_.emplace(record->what.opened, std::move(begun)).second,
+                  "two transfers have the same opening");
+  }
+  const auto found = std::ranges::find(transfers_, record->begun,
+                                       [](const auto& each) { return each.second.begun; });
+  demand(found != transfers_.end(), "a transfer ends that never began");
+  auto& ended = found->second;
+  if (record->action == transfer_action::done) {
+    scene_.seen.saw("transfer done");
+    demand(ended.arrived == std::pair{record->entry, record->first},
+           "dead letters leave that the target has not committed");
+  } else if (record->action == transfer_action::doubt) {
+    scene_.seen.saw("transfer in doubt");
+  } else if (record->reason == "given up by hand") {
+    scene_.seen.saw("transfer given up by hand");
+  } else {
+    scene_.seen.saw("transfer abandoned");
+    demand(!ended.arrived, "dead letters stay although the target has them");
+    ended.is_abandoned = true;
+  }
+}
+
+/// The target has committed this batch.
+void witness::arrives(const entry& e, producer_epoch opened,
+                      const std::vector<std::string>& texts) {
+  const auto found = transfers_.find(opened);
+  demand(found != transfers_.end(), "a batch arrives before the log tells of its transfer");
+  auto& sent = found->second;
+  demand(!sent.arrived, "a transfer arrives twice");
+  demand(!sent.is_abandoned, "a transfer arrives whose dead letters have stayed");
+  demand(sent.texts == texts, "a dead letter arrives as another message");
+  sent.arrived = {position_of(e), e.first_offset};
+}
+
+// ---- Producers ----------------------------------------------------------------------------------
 
 void witness::confirmed(const std::string& message, message_offset at, const log_position& entry) {
   const auto found = messages_.find(message);
@@ -230,10 +338,10 @@ void witness::confirmed(const std::string& message, message_offset at, const log
   receipts_.insert(message);
 }
 
-// ---- Groups
-// --------------------------------------------------------------------------------------
+// ---- Groups -------------------------------------------------------------------------------------
 
 void witness::consumer_acks(const std::string& group, offset_range what) {
+  ever_acked_[group].add(what);
   if (const auto found = groups_.find(group); found != groups_.end())
     found->second.may_be_settled.add(what);
 }
@@ -252,7 +360,7 @@ log_index witness::group_since(const std::string& group) const {
 
 void witness::ack_answered(const std::string& group, log_index since, message_offset what,
                            epoch leading, log_index by) {
-  if (since == log_index{} || since != group_since(group))
+  if (since == log_index{} || since != group_since(group) || leading < scene_.record.forced)
     return;
   auto& g = groups_.at(group);
   const bool is_open_again = std::ranges::any_of(
@@ -281,8 +389,7 @@ void witness::sought(const group_record& what, const group_snapshot& now, group&
       g.comes_back[what.kept_until].add(unread);
 }
 
-void witness::group_changed(const group_record& what, const partition_snapshot& state,
-                            log_index at) {
+void witness::group_changed(const group_record& what, const replicated_state& after, log_index at) {
   if (at <= last_change_)
     return; // a new leader reads it again
   last_change_ = at;
@@ -293,6 +400,7 @@ void witness::group_changed(const group_record& what, const partition_snapshot& 
   if (what.action != group_action::create && !groups_.contains(what.group))
     return;
   auto& g = groups_[what.group];
+  const auto state = after.snapshot();
   const auto now = std::ranges::find(state.groups, what.group, &group_snapshot::group);
   if (what.action == group_action::let_go)
     g.comes_back.erase(g.comes_back.begin(), g.comes_back.upper_bound(what.kept_until));
@@ -381,8 +489,7 @@ std::uint64_t witness::key_of(message_offset offset) const {
   return found == texts_.end() ? 0 : 1 + hash_of(found->second).low % 5;
 }
 
-// ---- The end
-// -------------------------------------------------------------------------------------
+// ---- The end ------------------------------------------------------------------------------------
 
 void witness::judge(const partition_snapshot& end) const {
   demand(end.at == log_.back(), "the log does not end where it was committed");

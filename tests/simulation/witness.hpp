@@ -2,7 +2,7 @@
 // committed it knows from the first leader that applied it, and from then on nobody may differ.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/replication/replicated_state.hpp"
 #include "actors/rules/replication/replication.hpp"
@@ -27,13 +27,18 @@ public:
   void record_changed();
   void leader_begins(const host& at, epoch leading) const;
   void leader_applies(const host& at, epoch leading, const entry& e);
-  void follower_applies(const host& at, const entry& e) const;
-  /// A leader wants to add these to the set.
-  void joins(const std::vector<replica_name>& added) const;
-  /// A replica's copy ends, for another one takes its place.
-  void gives_up(const host& at, const replica_name& who) const;
-  /// A replica drops its log behind this index.
-  void drops(const host& at, const replica_name& who, log_index after) const;
+  /// A leader that is still replaying its log tells a follower the commit index.
+  void commit_told(const host& at, epoch leading, log_index committed);
+  void follower_applies(const entry& e);
+  /// A leader wants to add this replica to the set.
+  void joins(const replica_name& added) const;
+  /// The node's copy ends, or another one takes its place.
+  void gives_up(const host& at) const;
+  /// The node's copy drops its log behind this index.
+  /// @param has_listed it has listed the messages there as lost
+  void drops(const host& at, log_index after, bool has_listed) const;
+  /// A person has made this node the leader. Entries that its log lacks are given up.
+  void forced(const host& at);
   /// A replica has applied an entry: its books balance, and are those of all who were there.
   void keeps_books(const replicated_state& state);
   [[nodiscard]] log_index committed() const { return log_index{log_.size()}; }
@@ -55,7 +60,7 @@ public:
                     log_index by);
   /// The entry that began the group; 0: there is none.
   [[nodiscard]] log_index group_since(const std::string& group) const;
-  void group_changed(const group_record& what, const partition_snapshot& after, log_index at);
+  void group_changed(const group_record& what, const replicated_state& after, log_index at);
   void delivers(epoch leading, const group_policy& policy, const std::string& group,
                 const delivery_order& what);
   /// What a consumer has had since then and not settled has gone out again in time.
@@ -95,7 +100,15 @@ private:
     log_index created;
     message_offset open_again; ///< a seek may have opened what lies before
   };
+  /// By the opening at the target under which alone its batch is sent.
+  struct transfer {
+    log_index begun;
+    std::vector<std::string> texts;
+    std::optional<std::pair<log_position, message_offset>> arrived{}; ///< in the target's log
+    bool is_abandoned = false; ///< on the target's word that the batch is not there
+  };
   void sought(const group_record& what, const group_snapshot& now, group& g);
+  void commit(const entry& e, epoch leading, process_id by);
   void check_members() const;
   [[nodiscard]] bool is_safe_at(const host& at, const log_position& what) const;
   void read(const entry& e);
@@ -103,9 +116,22 @@ private:
   void read_delivery(const entry& e);
   void read_changes(const group_changes& changes, group& g, epoch written);
   void read_redrive(const entry& e);
+  void read_transfer(const entry& e);
+  void arrives(const entry& e, producer_epoch opened, const std::vector<std::string>& texts);
+  void read_again();
 
   scene& scene_;
-  std::vector<log_position> log_;                    ///< committed, index 1 first
+  std::vector<log_position> log_;      ///< committed, index 1 first
+  std::vector<entry> entries_;         ///< likewise
+  std::vector<log_position> given_up_; ///< by a leader by force
+  struct told_commit {
+    std::optional<log_position> at; ///< none: the leader's disk cannot show the entry
+    epoch leading;
+    process_id by;
+  };
+  std::map<log_index, told_commit> told_; ///< committed, and not yet applied by their leader
+  std::map<producer_epoch, transfer> transfers_;
+  std::map<std::string, offset_set> ever_acked_;     ///< by the group's name
   std::vector<epoch> committed_in_;                  ///< by whose leader first
   std::vector<std::vector<books_mark::part>> books_; ///< after each entry
   std::map<epoch, std::uint64_t> led_by_;            ///< process that committed in it

@@ -4,7 +4,7 @@
 
 #include "actors/rules/alarms/alarms.hpp"
 #include "actors/rules/alarms/restart_watch.hpp"
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 
 #include <deque>
 #include <map>

@@ -121,6 +121,11 @@ constexpr std::array kinds{
     alarm_kind{"group-held-back", "A group gets no new messages, until less of it is stuck.",
                "Find out why its messages fail (`waybill group why`), or go past them with "
                "`waybill group seek`."},
+    alarm_kind{"redrive-in-doubt",
+               "Dead letters were sent to another partition, and nobody knows whether they "
+               "arrived, until a person has decided.",
+               "Look for them in the target (`waybill dlq list` names it), then decide with "
+               "`waybill dlq redrive` and --again or --give-up."},
     alarm_kind{"group-stuck",
                "Nothing of a group was settled for delivery.stuck-after although messages are "
                "ready or with consumers, until something is.",

@@ -2,7 +2,7 @@
 // Source: docs/alarms.md.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 
 #include <algorithm>
 #include <chrono>

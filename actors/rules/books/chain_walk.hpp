@@ -2,7 +2,7 @@
 // walk sorts entries into present, dropped and missing. Pure. Source: docs/books.md.
 #pragma once
 
-#include "actors/rules/books/offset_ranges.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/records.hpp"
 #include "storage/model/tally.hpp"

@@ -7,7 +7,7 @@
 // a bound are only counted. Pure. Source: docs/books.md.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/records.hpp"
 

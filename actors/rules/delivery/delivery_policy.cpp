@@ -1,5 +1,5 @@
 // What a group's policy may say: the ranges of the page of limits.
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/groups_state.hpp"
 
 #include "config/limits.hpp"
 #include "storage/model/assert.hpp"
@@ -22,7 +22,7 @@ std::optional<failure> outside(std::string_view field, std::string_view key,
 
 } // namespace
 
-result<void> delivery::check_policy(const group_policy& p, const delivery_limits& limits) {
+result<void> groups_state::check_policy(const group_policy& p, const delivery_limits& limits) {
   for (const auto& wrong :
        {outside("lease", "delivery.lease", p.lease),
         outside("attempts", "delivery.attempts-max", std::uint64_t{p.attempts_max}),

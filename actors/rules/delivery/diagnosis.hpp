@@ -2,8 +2,8 @@
 // messages, the time, the consumers, and a remedy. Pure. Source: docs/looking.md.
 #pragma once
 
-#include "actors/rules/alarms/group_watch.hpp"
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
+#include "actors/rules/delivery/group_watch.hpp"
 
 #include <cstdint>
 #include <optional>

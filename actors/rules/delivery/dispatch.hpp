@@ -1,15 +1,16 @@
 // The leader's half of one group in one partition: who consumes, who holds what until when, what is
 // ready again, what waits, and what is being settled. Gone with the leader. Pure.
-// Source: docs/design.md, section 6.
+// Source: docs/delivery.md.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/delivery/gathering.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/key_order.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/delivery/schedule.hpp"
 #include "config/limits.hpp"
+#include "storage/model/error.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -109,7 +110,7 @@ public:
   /// has expired, or has failed more often than a changed policy allows.
   void prepare(const group& g, gathering& out, const moment& now);
   /// Appends at most `most` orders, ascending. Messages that were not found go to `wanted`.
-  void deliver(const group& g, message_offset next, const moment& now, const delivery::lookup& look,
+  void deliver(const group& g, message_offset next, const moment& now, const message_lookup& look,
                std::size_t most, std::vector<delivery_order>& orders,
                std::set<message_offset>& wanted);
 
@@ -206,9 +207,9 @@ private:
   [[nodiscard]] offset_range next_fresh(const group& g, message_offset limit);
   [[nodiscard]] std::optional<message_offset> next_ready(offset_range fresh,
                                                          message_offset limit) const;
-  bool deliver_reserved(const delivery::lookup& look, std::size_t& room, run& making,
-                        const group& g, std::set<message_offset>& wanted);
-  void deliver_ready(const group& g, message_offset next, const delivery::lookup& look,
+  bool deliver_reserved(const message_lookup& look, std::size_t& room, run& making, const group& g,
+                        std::set<message_offset>& wanted);
+  void deliver_ready(const group& g, message_offset next, const message_lookup& look,
                      std::size_t room, run& making, std::set<message_offset>& wanted);
   [[nodiscard]] static std::uint32_t attempt_of(const group& g, message_offset offset);
 
@@ -223,7 +224,7 @@ private:
   [[nodiscard]] std::optional<message_offset> suspect_for(consumer_id who) const;
   void leave_keys(consumer_id who);
   void deliver_in_order(const group& g, message_offset next, const moment& now,
-                        const delivery::lookup& look, std::size_t room, run& making,
+                        const message_lookup& look, std::size_t room, run& making,
                         std::set<message_offset>& wanted);
   [[nodiscard]] std::optional<message_offset> next_in_order(const group& g, message_offset limit);
   [[nodiscard]] bool take_turn(const group& g, message_offset offset, key_number key,
@@ -246,8 +247,8 @@ private:
   consumer_id last_served_;                    ///< the next one is served first
   std::uint64_t held_ = 0;                     ///< messages in leases, all consumers
   std::set<std::tuple<milliseconds, consumer_id, message_offset>> deadlines_; ///< by lease's end
-  message_offset
-      cursor_;          ///< nothing at or above it was delivered by this leader for the first time
+  /// This leader has made no first delivery at or above it.
+  message_offset cursor_;
   offset_set returned_; ///< may go out as it is: a first delivery, or an attempt that is recorded
   offset_set come_;     ///< ready for a first delivery: its time has come, or a seek went back
   offset_set to_start_; ///< ready, once its next attempt is recorded

@@ -208,11 +208,11 @@ offset_range dispatch::next_fresh(const group& g, message_offset limit) {
 
 /// Attempts that are recorded by now, to those whom they were meant for; where one has no room any
 /// more, to anybody. @returns false: a size is missing, the group stops here
-bool dispatch::deliver_reserved(const delivery::lookup& look, std::size_t& room, run& making,
+bool dispatch::deliver_reserved(const message_lookup& look, std::size_t& room, run& making,
                                 const group& g, std::set<message_offset>& wanted) {
   while (!reserved_.empty() && room > 0) {
     const auto [offset, who] = *reserved_.begin();
-    const auto facts = look(offset, delivery::wants_key::no);
+    const auto facts = look(offset, wants_key::no);
     if (!facts) {
       wanted.insert(offset);
       return false;
@@ -252,7 +252,7 @@ std::optional<message_offset> dispatch::next_ready(offset_range fresh, message_o
 }
 
 /// What is ready, in order of offset: in turns of neighbours, an even share for each consumer.
-void dispatch::deliver_ready(const group& g, message_offset next, const delivery::lookup& look,
+void dispatch::deliver_ready(const group& g, message_offset next, const message_lookup& look,
                              std::size_t room, run& making, std::set<message_offset>& wanted) {
   const auto limit = fresh_limit(g, next);
   const auto waiting = g.unsettled(next) - out_count() - delayed_.size();
@@ -269,7 +269,7 @@ void dispatch::deliver_ready(const group& g, message_offset next, const delivery
     if (!ready)
       return;
     const auto offset = *ready;
-    const auto facts = look(offset, delivery::wants_key::no);
+    const auto facts = look(offset, wants_key::no);
     if (!facts) {
       wanted.insert(offset);
       return;
@@ -294,7 +294,7 @@ void dispatch::deliver_ready(const group& g, message_offset next, const delivery
 }
 
 void dispatch::deliver(const group& g, message_offset next, const moment& now,
-                       const delivery::lookup& look, std::size_t most,
+                       const message_lookup& look, std::size_t most,
                        std::vector<delivery_order>& orders, std::set<message_offset>& wanted) {
   if (!begun_ || pauses_ > 0 || most == 0)
     return;

@@ -212,7 +212,7 @@ dispatch::takes dispatch::choose_taker(message_offset offset, key_number key, st
 }
 
 void dispatch::deliver_in_order(const group& g, message_offset next, const moment& now,
-                                const delivery::lookup& look, std::size_t room, run& making,
+                                const message_lookup& look, std::size_t room, run& making,
                                 std::set<message_offset>& wanted) {
   for (auto& [who, some] : kept_) {
     const auto& c = consumers_.at(who);
@@ -228,7 +228,7 @@ void dispatch::deliver_in_order(const group& g, message_offset next, const momen
     const auto offset = next_in_order(g, limit);
     if (!offset)
       return;
-    const auto facts = look(*offset, delivery::wants_key::yes);
+    const auto facts = look(*offset, wants_key::yes);
     if (!facts) {
       wanted.insert(*offset);
       return;

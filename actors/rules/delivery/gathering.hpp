@@ -2,7 +2,7 @@
 // records of bounded size. Pure. Source: docs/delivery.md.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 
 #include <deque>

@@ -2,7 +2,7 @@
 // yet. Pure. Source: docs/replication.md.
 #pragma once
 
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/replication/entry_reader.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/store.hpp"

@@ -1,3 +1,4 @@
+// How each kind of entry changes the replicated state.
 #include "actors/rules/replication/replicated_state.hpp"
 
 #include "storage/model/assert.hpp"
@@ -17,7 +18,7 @@ T must(result<T> value) {
 }
 
 /// The dead letters of a record that the groups hold from now on: `buried` is what
-/// `delivery::apply` answered, in the order of the record.
+/// `groups_state::apply` answered, in the order of the record.
 letter_changes letters_buried(partition_id partition, const delivery_record& record,
                               const std::vector<std::pair<std::string, message_offset>>& buried) {
   letter_changes letters;
@@ -33,7 +34,7 @@ letter_changes letters_buried(partition_id partition, const delivery_record& rec
 }
 
 /// All that it holds.
-letter_changes letters_of_group(partition_id partition, const delivery& groups,
+letter_changes letters_of_group(partition_id partition, const groups_state& groups,
                                 const std::string& group) {
   partition_snapshot state;
   groups.snapshot(state);
@@ -85,9 +86,9 @@ std::optional<books_mark> replicated_state::mark_before(const entry& e) const {
   return mark;
 }
 
-applied_entry replicated_state::apply(const entry& e, const own_entry& known, const moment& told) {
+applied_entry replicated_state::apply(const entry& e, const own_entry& known,
+                                      groups_listener* listener) {
   WAYBILL_ASSERT(e.index.value == at_.index.value + 1 && e.previous == at_.hash);
-  const moment now{told.steady, std::max(told.wall, e.stamped)}; // the log's time never falls
   applied_entry result;
   result.mark = mark_before(e);
   note_epoch(e);
@@ -95,13 +96,13 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known, co
   case entry_kind::epoch_start:
     break;
   case entry_kind::messages:
-    apply_messages(e, known, now, result);
+    apply_messages(e, known, listener, result);
     break;
   case entry_kind::delivery:
-    apply_delivery(e, known.proposal, now, result);
+    apply_delivery(e, listener, result);
     break;
   case entry_kind::group:
-    apply_group(e, now, result);
+    apply_group(e, listener, result);
     break;
   case entry_kind::producer:
     senders_.apply(must(decode_producer_record(e.body.view())), e.stamped);
@@ -111,7 +112,8 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known, co
     break;
   case entry_kind::retention:
     groups_.apply(
-        result.record.emplace<retention_record>(must(decode_retention_record(e.body.view()))));
+        result.record.emplace<retention_record>(must(decode_retention_record(e.body.view()))),
+        listener);
     break;
   case entry_kind::transfer:
     apply_transfer(e, result);
@@ -129,8 +131,8 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known, co
   return result;
 }
 
-void replicated_state::apply_messages(const entry& e, const own_entry& known, const moment& now,
-                                      applied_entry& into) {
+void replicated_state::apply_messages(const entry& e, const own_entry& known,
+                                      groups_listener* listener, applied_entry& into) {
   const auto body = must(decode_publish_body(e.body.view()));
   const batch_claim claim{body.producer, body.opened, body.number, body.previous,
                           known.batch_hash ? *known.batch_hash : hash_as_sent(body)};
@@ -143,7 +145,7 @@ void replicated_state::apply_messages(const entry& e, const own_entry& known, co
   const auto times = must(times_of(plain.view(), e.first_offset, e.stamped));
   if (times.empty())
     return;
-  groups_.apply_times(times, now);
+  groups_.apply_times(times, listener);
   if (!waits_)
     return;
   for (const auto& [offset, each] : times)
@@ -162,15 +164,15 @@ milliseconds replicated_state::longest_wait() {
   return waits_->longest(groups_.timed());
 }
 
-void replicated_state::apply_delivery(const entry& e, proposal_number own, const moment& now,
+void replicated_state::apply_delivery(const entry& e, groups_listener* listener,
                                       applied_entry& into) {
   const auto& record =
       into.record.emplace<delivery_record>(must(decode_delivery_record(e.body.view())));
-  into.letters = letters_buried(e.partition, record, groups_.apply(record, own, now));
+  into.letters = letters_buried(e.partition, record, groups_.apply(record, listener));
 }
 
 /// A group that goes takes its dead letters along: one that comes later under its name has none.
-void replicated_state::apply_group(const entry& e, const moment& now, applied_entry& into) {
+void replicated_state::apply_group(const entry& e, groups_listener* listener, applied_entry& into) {
   const auto& record = into.record.emplace<group_record>(must(decode_group_record(e.body.view())));
   if (record.action == group_action::remove) {
     into.letters = letters_of_group(e.partition, groups_, record.group);
@@ -179,7 +181,7 @@ void replicated_state::apply_group(const entry& e, const moment& now, applied_en
   }
   if (record.action == group_action::seek || record.action == group_action::purge)
     into.before_seek = groups_.counts_of(record.group);
-  groups_.apply(record, now);
+  groups_.apply(record, listener);
 }
 
 void replicated_state::apply_redrive(const entry& e, applied_entry& into) {

@@ -1,14 +1,14 @@
-// What a partition's committed entries amount to: groups, producers, retention. The same on every
-// replica, and what its checkpoints hold. A leader and a follower keep one each, and apply entries
-// by the same call: a leader answers its clients by what that call says, a follower can lead at
-// once. Pure. Source: docs/design.md, section 4 ("Follower": applies only what is committed).
+// What a partition's committed entries amount to: groups, producers, retention. This state is the
+// same on every replica, and checkpoints hold it. Leader and follower apply entries by the same
+// call, so a follower can lead at once. Pure. Source: docs/replication.md ("Follower").
 #pragma once
 
 #include "actors/rules/books/books_marks.hpp"
-#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/producers.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "actors/rules/delivery/timed_waits.hpp"
+#include "actors/rules/replication/replica_calls.hpp"
 #include "config/limits.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/store.hpp"
@@ -21,8 +21,6 @@
 #include <vector>
 
 namespace waybill {
-
-using letter_changes = std::vector<letter_change>;
 
 /// What the leader that has appended an entry knows of it, so that nothing is read twice. Whoever
 /// does not know it comes to the same state.
@@ -53,7 +51,8 @@ public:
   replicated_state(const limits& bounds, const partition_snapshot& from, milliseconds now);
 
   /// The next committed entry. @pre it follows `at()`, and its hash was checked
-  applied_entry apply(const entry& e, const own_entry& known, const moment& now);
+  /// @param listener the leader's half of the delivery state; a follower has none
+  applied_entry apply(const entry& e, const own_entry& known, groups_listener* listener);
 
   /// The last entry applied.
   [[nodiscard]] const log_position& at() const noexcept { return at_; }
@@ -64,9 +63,10 @@ public:
   /// Messages committed since the partition began.
   [[nodiscard]] std::uint64_t confirmed() const noexcept { return confirmed_.count; }
 
-  /// For what a leader asks, and for its half of them: what is replicated changes by `apply` alone.
-  [[nodiscard]] delivery& groups() noexcept { return groups_; }
-  [[nodiscard]] const delivery& groups() const noexcept { return groups_; }
+  [[nodiscard]] wall_time last_stamp() const noexcept { return last_stamp_; }
+
+  /// Read-only: `apply` alone changes the groups.
+  [[nodiscard]] const groups_state& groups() const noexcept { return groups_; }
   [[nodiscard]] producers& senders() noexcept { return senders_; }
   [[nodiscard]] retention& keeper() noexcept { return keeper_; }
 
@@ -83,15 +83,15 @@ public:
 private:
   void note_epoch(const entry& e);
   [[nodiscard]] std::optional<books_mark> mark_before(const entry& e) const;
-  void apply_messages(const entry& e, const own_entry& known, const moment& now,
+  void apply_messages(const entry& e, const own_entry& known, groups_listener* listener,
                       applied_entry& into);
-  void apply_delivery(const entry& e, proposal_number own, const moment& now, applied_entry& into);
-  void apply_group(const entry& e, const moment& now, applied_entry& into);
+  void apply_delivery(const entry& e, groups_listener* listener, applied_entry& into);
+  void apply_group(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_redrive(const entry& e, applied_entry& into);
   void apply_transfer(const entry& e, applied_entry& into);
 
   partition_limits bounds_;
-  delivery groups_;
+  groups_state groups_;
   producers senders_;
   retention keeper_;
   std::optional<timed_waits> waits_; ///< none: nobody has asked yet

@@ -3,7 +3,7 @@
 #include "actors/partition/partition_leader.hpp"
 
 #include "actors/links/far_actors.hpp"
-#include "actors/partition/follower_place.hpp"
+#include "actors/rules/replication/partition_record.hpp"
 #include "actors/rules/replication/replicated_state.hpp"
 #include "replica_scene.hpp"
 #include "storage/model/entries_codec.hpp"

@@ -7,9 +7,9 @@
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/storage_reader.hpp"
 #include "actors/node/storage_writer.hpp"
-#include "actors/partition/follower_place.hpp"
 #include "actors/partition/led_partitions.hpp"
 #include "actors/rules/replication/leader_log.hpp"
+#include "actors/rules/replication/partition_record.hpp"
 #include "storage/model/entries_codec.hpp"
 #include "tests/support/fault_env.hpp"
 

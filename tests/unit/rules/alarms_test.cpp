@@ -1,6 +1,6 @@
 // What people are told, and when it is over.
 #include "actors/rules/alarms/alarm_book.hpp"
-#include "actors/rules/alarms/group_watch.hpp"
+#include "actors/rules/delivery/group_watch.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,6 @@
 // What committed entries amount to, on a leader that has appended them and knows them, and on a
 // follower that reads them. `--rng-seed N` begins with that seed.
+#include "actors/rules/delivery/deliveries.hpp"
 #include "actors/rules/replication/replicated_state.hpp"
 #include "storage/format.capnp.h"
 #include "storage/model/compression.hpp"
@@ -72,8 +73,8 @@ private:
     e.previous = leader_.at().hash;
     e.body = std::move(body);
     e.hash = chain_hash(e);
-    const auto here = leader_.apply(e, known, now_);
-    const auto there = follower_.apply(e, {}, {now_.steady + 7h, now_.wall + 40ms});
+    const auto here = leader_.apply(e, known, leases_.listener(now_, known.proposal));
+    const auto there = follower_.apply(e, {}, nullptr);
     REQUIRE(told(here.letters) == told(there.letters));
     CHECK(here.batch == there.batch);
     REQUIRE(here.mark.has_value() == there.mark.has_value());
@@ -165,10 +166,10 @@ private:
 
   /// Whatever goes out is acknowledged, fails or stays out; what that comes to is proposed.
   void consume() {
-    auto& groups = leader_.groups();
+    auto& groups = leases_;
     propose();
-    const auto look = [](message_offset, delivery::wants_key) {
-      return std::optional{delivery::message_facts{100, 0}};
+    const auto look = [](message_offset, wants_key) {
+      return std::optional{message_facts{100, 0}};
     };
     for (const auto& each : groups.deliver(now_, look, 20)) {
       const offset_range one{each.offset, message_offset{each.offset.value + 1}};
@@ -183,7 +184,7 @@ private:
   }
 
   void propose() {
-    while (auto next = leader_.groups().propose(now_, 0.5)) {
+    while (auto next = leases_.propose(now_, 0.5)) {
       for (auto& changes : next->record.groups)
         for (auto& dead : changes.dead)
           dead.message = "what it was";
@@ -202,11 +203,11 @@ private:
                                   : group_action::update;
     if (record.action == group_action::seek) {
       record.start = some_offset();
-      leader_.groups().appended(record);
+      leases_.appended(record);
     }
     append_record(entry_kind::group, record);
     if (record.action == group_action::create)
-      REQUIRE(leader_.groups().join(group, consumer_id{++last_consumer_}, "ann", 10, 10'000));
+      REQUIRE(leases_.join(group, consumer_id{++last_consumer_}, "ann", 10, 10'000));
   }
 
   void move_letters() {
@@ -237,10 +238,11 @@ private:
   /// The follower leads from here on, with what it has applied.
   void change_leader() {
     leader_ = replicated_state{bounds_, follower_.snapshot(), now_.steady};
+    leases_ = deliveries{leader_.groups(), leader_.last_stamp()};
     written_.value += 1 + below(2);
     append(entry_kind::epoch_start, 0, {});
     for (const auto& group : leader_.groups().group_names())
-      REQUIRE(leader_.groups().join(group, consumer_id{++last_consumer_}, "bob", 10, 10'000));
+      REQUIRE(leases_.join(group, consumer_id{++last_consumer_}, "bob", 10, 10'000));
     ++seen_.leaders;
   }
 
@@ -249,6 +251,7 @@ private:
   limits bounds_;
   moment now_{1s, wall_time{1'700'000'000s}};
   replicated_state leader_{bounds_, {}, now_.steady};
+  deliveries leases_{leader_.groups(), {}};
   replicated_state follower_{bounds_, {}, now_.steady};
   std::map<std::string, producer_epoch> opened_;
   std::uint64_t last_consumer_ = 0;

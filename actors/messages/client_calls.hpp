@@ -1,0 +1,260 @@
+// What crosses between a client's connection and its sessions: calls, answers, and the interfaces
+// of the sessions.
+#pragma once
+
+#include "actors/messages/topics.hpp"
+#include "actors/process_figures.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace waybill {
+
+using call_id = tagged<struct call_tag>; ///< one call on one connection; its maker's number
+using subscription_id = tagged<struct subscription_tag>; ///< one subscription on one connection
+
+/// PRODUCER SESSION: one open producer of one client.
+using producer_session_actor = publisher_actor::extend<
+    // From the connection. `call`, partition, number, previous, the batch.
+    caf::reacts_to<atom::publish, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
+    caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
+    caf::reacts_to<atom::tick>>;
+
+/// CONSUMER SESSION: one subscription of one client.
+using consumer_session_actor = receiver_actor::extend<
+    // From the connection: partition, and what to do; `question` is unused here.
+    caf::reacts_to<atom::settle, call_id, std::uint32_t, settle_request>,
+    caf::reacts_to<atom::credit, call_id, std::uint32_t, std::uint64_t>,
+    caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
+    caf::reacts_to<atom::tick>>;
+
+struct create_topic_call {
+  std::string name;
+  topic_wish wish;
+};
+struct set_topic_call {
+  std::string name;
+  topic_update change;
+};
+struct list_topics_call {};
+struct describe_topic_call {
+  std::string name;
+};
+struct delete_topic_call {
+  std::string name;
+};
+struct find_leaders_call {
+  std::string topic;
+};
+struct list_groups_call {
+  std::string topic;
+};
+struct set_group_call {
+  std::string topic, group;
+  policy_update change;
+};
+struct delete_group_call {
+  std::string topic, group;
+};
+struct seek_group_call {
+  std::string topic, group;
+  std::uint32_t partition = 0;
+  seek_target target;
+};
+struct explain_group_call {
+  std::string topic, group;
+};
+struct purge_topic_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  purge_wish wish;
+};
+/// A person knows what retention has dropped unread.
+struct saw_dropped_call {
+  std::string topic, group;
+};
+struct list_letters_call {
+  std::string topic, group;
+  std::uint32_t partition = 0;
+  message_offset from;
+  std::uint32_t most = 0;
+};
+enum class letters_action : std::uint8_t { redrive, purge, transfer, release };
+struct redrive_call {
+  std::string topic, group;
+  std::uint32_t partition = 0;
+  std::vector<message_offset> offsets;
+  letters_action what = letters_action::redrive;
+  transfer_wish to{}; ///< for a transfer
+};
+struct audit_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  std::string node{};       ///< whose replica; empty: the leader's
+  std::uint64_t number = 0; ///< of an audit that was begun; 0: begin one
+};
+struct verify_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  message_offset offset;
+  log_position entry;
+};
+struct list_alarms_call {
+  wall_time started{};     ///< of the process that `after` is a number of
+  std::uint64_t after = 0; ///< known already
+  milliseconds patience{}; ///< for news; none: all at once
+};
+struct node_stats_call {
+  bool reset_memory_peak = false; ///< once the answer is made
+};
+struct list_nodes_call {};
+struct move_partition_call {
+  move_wish wish;
+};
+struct force_leader_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  std::string node;
+};
+struct adopt_call {
+  adopt_wish wish;
+};
+struct trace_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  message_offset offset;
+};
+struct find_messages_call {
+  std::string topic, key;
+  std::uint32_t partition = 0;
+  std::uint32_t most = 0;
+  log_index before; ///< 0: from the newest on
+};
+struct browse_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  browse_wish wish;
+};
+using admin_call =
+    std::variant<create_topic_call, set_topic_call, list_topics_call, describe_topic_call,
+                 delete_topic_call, find_leaders_call, list_groups_call, set_group_call,
+                 delete_group_call, seek_group_call, purge_topic_call, explain_group_call,
+                 saw_dropped_call, list_letters_call, redrive_call, audit_call, verify_call,
+                 list_alarms_call, node_stats_call, list_nodes_call, move_partition_call,
+                 force_leader_call, adopt_call, trace_call, find_messages_call, browse_call>;
+
+/// ADMIN SESSION: what one connection asks beside publishing and consuming.
+using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
+                                             caf::reacts_to<atom::vanished>>;
+
+struct opened_producer {
+  producer_session_actor session;
+  struct place {
+    last_batch last;
+    failure why{ec::none, {}}; ///< else: out of service, and `last` is not known
+  };
+  std::vector<place> partitions;
+};
+struct subscribed {
+  consumer_session_actor session;
+  milliseconds lease{};
+  std::uint32_t partitions = 0;
+};
+struct logged_in {
+  admin_session_actor session;
+};
+struct topic_details {
+  std::string name;
+  topic_id id;
+  wall_time created{};
+  retention_settings retention;
+  durability confirms = durability::replicated;
+  std::vector<partition_view> partitions;
+  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+};
+struct group_details {
+  std::string name;
+  group_policy policy;
+  struct part {
+    std::uint32_t partition = 0;
+    group_view view;
+  };
+  std::vector<part> partitions;
+};
+struct letters_page {
+  letter_list letters;
+  message_offset next;
+  bool more = false;
+  transfers_ptr transfers{}; ///< none: not known, nobody leads the partition
+};
+using findings = std::vector<finding>; ///< by partition
+/// What the node's process has used since it started, and what its store has done.
+struct node_figures {
+  process_figures used;
+  wall_time started{};
+  std::uint64_t syncs = 0; ///< `fdatasync` and `fsync`, of all files and directories
+};
+struct alarms_answer {
+  wall_time started{}; ///< the node's process: numbers of news are its
+  alarm_news_ptr news;
+};
+using figures_ptr = std::shared_ptr<const node_figures>; ///< large, and rarely asked for
+using client_answer =
+    std::variant<failure, done, logged_in, opened_producer, publish_outcome, subscribed,
+                 settle_outcome, std::vector<topic_details>, std::vector<group_details>,
+                 letters_page, redrive_result, seek_result, purge_result, findings, audit_answer,
+                 verify_result, alarms_answer, figures_ptr, node_list, forced_leader, adoption_ptr,
+                 topic_ptr, story_ptr, found_messages, browsed_ptr>;
+
+/// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
+/// none blocks; after the connection is gone they do nothing.
+class client_port {
+public:
+  virtual ~client_port() = default;
+  /// Exactly one answer to each call.
+  virtual void answer(call_id call, client_answer what) = 0;
+  virtual void deliver(subscription_id to, chunks what) = 0;
+  /// The consumer is done with these, whatever is still on its way to it. Before the answer to the
+  /// call that said so: who has that never sees them again.
+  virtual void settled(subscription_id to, std::uint32_t partition,
+                       std::vector<offset_range> messages) = 0;
+  /// What was delivered of this partition, and not settled, is leased no longer.
+  virtual void leases_ended(subscription_id to, std::uint32_t partition) = 0;
+  /// The session behind a producer, a subscription or the login itself has failed or was ended: all
+  /// of its calls that wait are answered with this, and so are later ones.
+  virtual void session_ended(caf::actor_addr session, failure why) = 0;
+};
+using port_ptr = std::shared_ptr<client_port>;
+
+struct open_producer_call {
+  std::string topic, name;
+  std::uint64_t instance = 0;
+  bool take_over = false;
+  topic_id id{};                           ///< the topic must have it; 0: whichever has the name
+  std::vector<std::uint32_t> partitions{}; ///< of these alone; none: of all
+  naming named = naming::untold;
+  std::string user{}; ///< whose the name is to be; empty: an administrator asks
+};
+struct subscribe_call {
+  subscription_id subscription; ///< chosen by the connection
+  std::string topic, group, consumer;
+  std::uint32_t credit_messages = 0;
+  std::uint64_t credit_bytes = 0;
+  bool accepts_compressed = false; ///< else the node decompresses for it
+};
+
+/// SESSION SUPERVISOR: spawns and watches sessions; the way in for connections.
+using session_supervisor_actor = caf::typed_actor<
+    // Each answers the port: `logged_in`, `opened_producer`, `subscribed`, or a failure.
+    caf::reacts_to<atom::login, port_ptr, call_id>,
+    caf::reacts_to<atom::open, port_ptr, call_id, open_producer_call>,
+    caf::reacts_to<atom::subscribe, port_ptr, call_id, subscribe_call>,
+    // To itself: it has been stopping for long enough.
+    caf::reacts_to<atom::tick>,
+    // No new sessions; the open ones end: subscriptions give back, producers answer `stopping`.
+    caf::replies_to<atom::stop>::with<done>>;
+
+} // namespace waybill

@@ -1,0 +1,135 @@
+// The interfaces of a partition's leader, of its couriers, and of the sessions that it answers.
+#pragma once
+
+#include "actors/messages/replicas.hpp"
+#include "actors/rules/delivery/delivery.hpp"
+#include "actors/rules/delivery/diagnosis.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace waybill {
+
+using publish_outcomes = std::vector<publish_outcome>;
+
+/// Where a leader's answers to publishes go: a producer session.
+using publisher_actor = caf::typed_actor<caf::reacts_to<atom::published, publish_outcomes>>;
+
+using settle_outcomes = std::vector<settle_outcome>;
+
+/// Where a leader's deliveries go: a consumer session.
+using receiver_actor =
+    caf::typed_actor<caf::reacts_to<atom::deliver, chunks>,
+                     caf::reacts_to<atom::settled, settle_outcomes>,
+                     // The leader ended the subscription (its group was removed).
+                     caf::reacts_to<atom::ended, std::uint32_t, caf::error>>;
+
+struct partition_view {
+  std::uint32_t number = 0;
+  std::string state;  ///< "leading", "recovering", "offline"
+  std::string detail; ///< offline: why; leading: it confirms nothing now, and whom it waits for
+  epoch leading;
+  message_offset first, next;
+  log_position commit;
+  std::uint64_t held = 0; ///< messages still in the log
+  std::vector<group_view> groups;
+  std::string leader;               ///< its node
+  std::vector<std::string> in_sync; ///< nodes of the in-sync set
+  std::vector<std::string>
+      replicas; ///< nodes that should have a replica, the preferred leader first
+  std::uint32_t min_in_sync = 1;
+  /// So old a message will be when the time comes that it waits for: of those that wait, the most.
+  milliseconds longest_wait{};
+};
+using transfers_ptr = std::shared_ptr<const letter_transfers>;
+
+/// PARTITION LEADER: leads one partition in one epoch, then ends.
+using partition_leader_actor = audited_actor::extend<
+    // From a producer session; answered by `published` once committed, or refused.
+    caf::reacts_to<atom::publish, publisher_actor, publish_request>,
+    // From a producer session: open this producer (instance; 1: take over; for which user). Answers
+    // once committed.
+    caf::replies_to<atom::open, std::string, std::uint64_t, bool, naming,
+                    std::string>::with<opened_here>,
+    // From a consumer session; the group is created if it does not exist. Answers the group's
+    // lease.
+    caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,
+    // From a consumer session: answers once what it gave back is free (`closed`), or counted.
+    caf::replies_to<atom::leave, consumer_id, leaving>::with<done>,
+    // From a consumer session: its credit here. Answers once no more than that will be out.
+    caf::replies_to<atom::credit, consumer_id, std::uint32_t, std::uint64_t>::with<done>,
+    // From a consumer session; answered by `settled`.
+    caf::reacts_to<atom::settle, settle_request>,
+    // From an admin session: create or change a group. Answers once committed.
+    caf::replies_to<atom::group, std::string, policy_update>::with<done>,
+    caf::replies_to<atom::remove, std::string>::with<done>,
+    // From an admin session: from there on the group reads. Answers once committed.
+    caf::replies_to<atom::seek, std::string, seek_target>::with<seek_result>,
+    // From an admin session: why does the group not settle its messages here?
+    caf::replies_to<atom::explain, std::string>::with<finding>,
+    // From an admin session: what nobody has in hand of its messages goes.
+    caf::replies_to<atom::purge, purge_wish>::with<purge_result>,
+    // From an admin session: a person knows what retention has dropped unread of this group.
+    // Answers once committed.
+    caf::replies_to<atom::alarm, std::string>::with<done>,
+    caf::replies_to<atom::describe>::with<partition_view>,
+    // From an admin session: somebody has looked at the dead letters of this group.
+    caf::reacts_to<atom::looked, std::string>,
+    // Dead letters back to their group, or gone for good. Answers once committed.
+    caf::replies_to<atom::redrive, std::string, std::vector<message_offset>>::with<redrive_result>,
+    caf::replies_to<atom::purge, std::string, std::vector<message_offset>>::with<redrive_result>,
+    // Dead letters to another partition. Answers when it is known what became of each.
+    caf::replies_to<atom::transfer, std::string, std::vector<message_offset>,
+                    transfer_wish>::with<redrive_result>,
+    // The transfers that these are in are given up: all of their dead letters, the ones answered,
+    // are ordinary ones again, whether they arrived or not. Answers once committed.
+    caf::replies_to<atom::release, std::string, std::vector<message_offset>>::with<redrive_result>,
+    // From an admin session: the group's dead letters that are on their way.
+    caf::replies_to<atom::transfers, std::string>::with<transfers_ptr>,
+    // From its courier: what became of the transfer that this entry began.
+    caf::reacts_to<atom::carried, log_index, carried>,
+    // From an admin session: the books of the replica on that node (empty: the leader's own), or
+    // how far they are. The number of an audit that was begun; 0: begin one.
+    caf::replies_to<atom::audit, std::string, std::uint64_t>::with<audit_answer>,
+    // From an admin session: what only this node's store can tell.
+    caf::replies_to<atom::letters, std::string, message_offset, std::uint32_t>::with<letter_list>,
+    // From an admin session: asks every replica that can be reached.
+    caf::replies_to<atom::verify, message_offset, log_position>::with<verify_result>,
+    // Likewise: what happened to a message; the newest messages with a key, so many at the most, in
+    // entries before that one, or in all (0).
+    caf::replies_to<atom::trace, message_offset>::with<story_ptr>,
+    caf::replies_to<atom::trace, std::string, log_index, std::uint32_t>::with<found_messages>,
+    // Likewise: messages as they lie there, and what groups have settled of them.
+    caf::replies_to<atom::read, browse_wish>::with<browsed_ptr>,
+    // From a follower.
+    caf::reacts_to<atom::stored, replica_answer>,
+    // Likewise, now and then.
+    caf::reacts_to<atom::mark, replica_mark>,
+    // From the partition supervisor: a node with a replica can be reached, or cannot.
+    caf::reacts_to<atom::peer, peer_news>,
+    // From a partition supervisor: somebody has changed who shall have replicas, or wants it to be
+    // so soon. The record is read.
+    caf::reacts_to<atom::changed>,
+    // From a partition supervisor with a copy: the coordinator answers it anew, and may have lost
+    // the record. That is read; if it is none from before, answers the commit index. 0: this leader
+    // does not know it yet.
+    caf::replies_to<atom::session>::with<log_index>,
+    // From the partition supervisor: the topic's settings are others now; the last is how many
+    // replicas were asked for.
+    caf::reacts_to<atom::retain, retention_settings, std::uint32_t>,
+    // To itself: leases, delays, checkpoints.
+    caf::reacts_to<atom::tick>,
+    // From the partition supervisor: settle what is in flight, write a checkpoint, end.
+    caf::replies_to<atom::stop>::with<done>>;
+
+/// COURIER: sends one transfer's batch to its target until it is known what became of it, tells its
+/// leader, and ends; or ends with its leader.
+using courier_actor = publisher_actor::extend<
+    // To itself: go on where something was missing.
+    caf::reacts_to<atom::tick>>;
+
+} // namespace waybill

@@ -1,0 +1,53 @@
+// The interfaces of what a node has once: links, alarm desk, and node supervisor.
+#pragma once
+
+#include "actors/messages/coordinator.hpp"
+#include "actors/messages/replicas.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+/// What nodes say of themselves when they meet.
+struct node_greeting {
+  std::uint32_t protocol = 0;
+  std::string node;
+  process_id process;
+  peer_actor partitions;
+};
+
+/// LINK SUPERVISOR: a node's door to the others, and its links to them; known by
+/// `node.actor-listen`.
+using link_supervisor_actor = record_follower_actor::extend<
+    // From another node's link. Answers with its own greeting, or `version_unsupported`.
+    caf::replies_to<atom::hello, node_greeting>::with<node_greeting>,
+    // Likewise, now and then: a sign of life. Answers its clock.
+    caf::replies_to<atom::ping>::with<std::int64_t>,
+    // From a link: what has become of its node.
+    caf::reacts_to<atom::peer, peer_news>,
+    // To itself.
+    caf::reacts_to<atom::tick>>;
+
+/// ALARM DESK: collects alarms and hands them to sinks; the same alarm twice is told once.
+using alarm_desk_actor = caf::typed_actor<
+    caf::reacts_to<atom::alarm, alarm_report>,
+    // The alarms that are raised now.
+    caf::replies_to<atom::list>::with<std::vector<alarm_report>>,
+    // From an admin session: the news behind this number. Where there is none it is waited for, so
+    // long at the most. `overloaded`: too many wait.
+    caf::replies_to<atom::follow, std::uint64_t, milliseconds>::with<alarm_news_ptr>,
+    // To itself: what is over by time.
+    caf::reacts_to<atom::tick>>;
+
+/// NODE SUPERVISOR: the root. Starts everything in order, restarts what fails, stops in order.
+using node_supervisor_actor = caf::typed_actor<
+    // Answers when every topic's partitions have been started.
+    caf::replies_to<atom::open>::with<done>,
+    // To itself: start this child again, by its role.
+    caf::reacts_to<atom::create, caf::atom_value>,
+    // Answers when everything has ended cleanly.
+    caf::replies_to<atom::stop>::with<done>>;
+
+} // namespace waybill

@@ -1,0 +1,113 @@
+// The interface of the partition supervisor: topics, nodes, and moves.
+#pragma once
+
+#include "actors/messages/coordinator.hpp"
+#include "actors/messages/leader.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace waybill {
+
+/// What a topic's retention should become; absent: as it is, or off.
+struct retention_update {
+  std::optional<milliseconds> keep, age;
+  std::optional<std::uint64_t> bytes;
+};
+
+struct topic_view {
+  std::string name;
+  topic_id id;
+  wall_time created{};
+  retention_settings retention;
+  std::uint32_t min_in_sync = 1;
+  durability confirms = durability::replicated;
+  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+  struct place {
+    partition_leader_actor leader; ///< none: `why` says why
+    failure why{ec::none, {}};
+    /// Its copy cannot be served until somebody has acted and the node was started again.
+    bool out_of_service = false;
+    std::string node{};    ///< the leader's
+    std::string clients{}; ///< HOST:PORT: where that node has clients connect; empty: not known
+  };
+  std::vector<place> partitions;
+};
+using topic_ptr = std::shared_ptr<const topic_view>;
+using topic_list = std::vector<topic_ptr>;
+
+/// What a topic is made with.
+struct topic_wish {
+  std::uint32_t partitions = 1;
+  std::uint32_t replicas = 0;    ///< 0: as the cluster does
+  std::uint32_t min_in_sync = 0; ///< likewise
+  durability confirms = durability::replicated;
+  bool allow_single_replica = false; ///< in a cluster, one replica must be asked for by name
+  retention_update retention{};
+};
+
+/// What of a topic should become another; absent, or 0 replicas: it stays.
+struct topic_update {
+  retention_update retention{};
+  std::uint32_t replicas = 0;
+  bool allow_single_replica = false; ///< as in `topic_wish`
+};
+
+/// A node of the cluster, as this one sees it.
+struct node_view {
+  std::string name;
+  node_record record;     ///< empty: the coordinator does not know it now
+  bool reachable = false; ///< it answers this node
+};
+using node_list = std::vector<node_view>;
+
+/// Who shall have a partition's replicas.
+struct move_wish {
+  std::string topic;
+  std::uint32_t partition = 0;
+  std::vector<std::string> nodes; ///< the preferred leader first
+};
+
+/// PARTITION SUPERVISOR: topics, the leaders of their partitions, and this node's replicas.
+using partition_supervisor_actor = peer_actor::extend_with<record_follower_actor>::extend<
+    // From sessions: a topic and its leaders as they are now. `unknown_topic`.
+    caf::replies_to<atom::resolve, std::string>::with<topic_ptr>,
+    caf::replies_to<atom::list>::with<topic_list>,
+    // Answers when every partition leads.
+    caf::replies_to<atom::create, std::string, topic_wish>::with<done>,
+    caf::replies_to<atom::retain, std::string, topic_update>::with<done>,
+    caf::replies_to<atom::remove, std::string>::with<done>,
+    caf::replies_to<atom::nodes>::with<node_list>,
+    // Answers when it is recorded; replicas catch up and come and go after that.
+    caf::replies_to<atom::move, move_wish>::with<done>,
+    // Make the replica on that node the leader, whatever is lost.
+    caf::replies_to<atom::force, std::string, std::uint32_t, std::string>::with<forced_leader>,
+    // Take in the copies of all nodes that can be reached, and that nobody serves. Answers when the
+    // coordinator has their records.
+    caf::replies_to<atom::adopt, adopt_wish>::with<adoption_ptr>,
+    // From an admin session, while nobody leads: what all stores that can be reached say of a
+    // receipt.
+    caf::replies_to<atom::verify, std::string, std::uint32_t, message_offset,
+                    log_position>::with<verify_result>,
+    // From a leader: it leads now, in this epoch.
+    caf::reacts_to<atom::stored, partition_id, epoch>,
+    // From a follower: this copy has what was asked for under this number.
+    caf::reacts_to<atom::stored, partition_id, copy_id, std::uint64_t>,
+    // From a leader that has not begun yet: whom it waits for.
+    caf::reacts_to<atom::announce, partition_id, std::string>,
+    // From a node link.
+    caf::reacts_to<atom::peer, peer_news>,
+    // To itself: look who leads this partition, and claim it if it is this node's turn.
+    caf::reacts_to<atom::open, partition_id>,
+    // To itself: follow the coordinator again.
+    caf::reacts_to<atom::tick>,
+    // To itself: see whose books are to be checked.
+    caf::reacts_to<atom::audit>,
+    // From the node supervisor: answers when every partition leads or is offline for good.
+    caf::replies_to<atom::open>::with<done>, caf::replies_to<atom::stop>::with<done>>;
+
+} // namespace waybill

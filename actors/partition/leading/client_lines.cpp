@@ -1,0 +1,60 @@
+// A leader's messages to sessions.
+#include "actors/partition/leading/client_lines.hpp"
+
+namespace waybill {
+
+receipt_to client_lines::receipts_for(const publisher_actor& session) {
+  return [this, session](publish_outcome outcome) {
+    receipts_[session].push_back(std::move(outcome));
+  };
+}
+
+settlement_to client_lines::settlements_for(consumer_id who) {
+  return [this, session = sessions_.at(who)](settle_outcome outcome) {
+    settlements_[session].push_back(std::move(outcome));
+  };
+}
+
+void client_lines::send_receipts() {
+  for (auto& [session, outcomes] : receipts_)
+    scope_.self->send(session, atom::published_v, std::move(outcomes));
+  receipts_.clear();
+}
+
+void client_lines::send_settlements() {
+  for (auto& [session, outcomes] : settlements_)
+    scope_.self->send(session, atom::settled_v, std::move(outcomes));
+  settlements_.clear();
+}
+
+/// Question 0 answers no call.
+void client_lines::tell_lapsed(const lapsed_leases& leases) {
+  settlements_[sessions_.at(leases.consumer)].push_back({0, {ec::none, {}}, {leases.messages}});
+}
+
+void client_lines::deliver(consumer_id who, chunks messages) {
+  scope_.self->send(sessions_.at(who), atom::deliver_v, std::move(messages));
+}
+
+void client_lines::add(consumer_id who, const receiver_actor& session) {
+  sessions_[who] = session;
+  consumers_[session.address()] = who;
+  scope_.self->monitor(session);
+}
+
+std::optional<consumer_id> client_lines::consumer_of(const caf::actor_addr& session) const {
+  const auto found = consumers_.find(session);
+  return found == consumers_.end() ? std::nullopt : std::optional{found->second};
+}
+
+void client_lines::end_subscription(consumer_id who, const failure& why) {
+  scope_.self->send(sessions_.at(who), atom::ended_v, scope_.partition.number, to_error(why));
+}
+
+/// The session stays monitored. It ends soon, and taking one of thousands of monitors off is slow.
+void client_lines::left(consumer_id who) {
+  if (const auto found = sessions_.extract(who))
+    consumers_.erase(found.mapped().address());
+}
+
+} // namespace waybill

@@ -1,0 +1,39 @@
+// A leader's lines to the sessions of its clients. Answers of one turn leave together.
+#pragma once
+
+#include "actors/partition/leading/leader_scope.hpp"
+
+#include <map>
+#include <optional>
+
+namespace waybill {
+
+class client_lines final : public client_host, public partition_observer {
+public:
+  explicit client_lines(const leader_scope& scope) : scope_{scope} {}
+
+  [[nodiscard]] receipt_to receipts_for(const publisher_actor& session);
+  /// @pre the consumer has joined, for this and for `deliver`
+  [[nodiscard]] settlement_to settlements_for(consumer_id who);
+  void deliver(consumer_id who, chunks messages);
+  /// Watches the session of a consumer that has joined.
+  void add(consumer_id who, const receiver_actor& session);
+  /// None: the actor is no consumer's session.
+  [[nodiscard]] std::optional<consumer_id> consumer_of(const caf::actor_addr& session) const;
+
+  void send_receipts() override;
+  void send_settlements() override;
+
+private:
+  void tell_lapsed(const lapsed_leases& leases) override;
+  void end_subscription(consumer_id who, const failure& why) override;
+  void left(consumer_id who) override;
+
+  const leader_scope& scope_;
+  std::map<consumer_id, receiver_actor> sessions_;
+  std::map<caf::actor_addr, consumer_id> consumers_;
+  std::map<publisher_actor, publish_outcomes> receipts_;
+  std::map<receiver_actor, settle_outcomes> settlements_;
+};
+
+} // namespace waybill

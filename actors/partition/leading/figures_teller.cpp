@@ -1,0 +1,145 @@
+// What a leader counts, and the figures that it makes of its state.
+#include "actors/partition/leading/figures_teller.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+constexpr milliseconds tell_figures_every{1'000};
+
+/// When the log's messages were published, as far as retention's marks know.
+publish_times times_of(const retention& keeper) {
+  partition_snapshot marks;
+  keeper.snapshot(marks);
+  publish_times times{message_offset{}};
+  for (const auto& each : marks.marks)
+    times.published(each.offset, each.stamped_before);
+  times.published(marks.published.offset, marks.published.stamped_before);
+  return times;
+}
+
+} // namespace
+
+// ---- Counting -----------------------------------------------------------------------------------
+
+void figures_teller::leads() {
+  place_.emplace(scope_.node->figures, scope_.partition, scope_.topic);
+  tally_.emplace(log_index{leader_.log().last().index.value + 1},
+                 times_of(leader_.state().keeper()));
+  for (const auto& each : leader_.leases().views())
+    tally_->begins_with(each.group, each.counts);
+}
+
+void figures_teller::appended(const entry&) {
+  if (tally_)
+    tally_->appended(std::chrono::steady_clock::now());
+}
+
+void figures_teller::stored(log_index up_to) {
+  if (tally_)
+    tally_->stored(up_to, std::chrono::steady_clock::now());
+}
+
+void figures_teller::committed(log_index up_to) {
+  tally_->committed(up_to, std::chrono::steady_clock::now());
+}
+
+void figures_teller::applied(const entry& e, const applied_entry& changes, const own_entry&) {
+  if (!tally_)
+    return;
+  if (e.message_count > 0)
+    tally_->published(e, e.kind == entry_kind::messages);
+  if (const auto* const record = std::get_if<delivery_record>(&changes.record))
+    count_settled(*record);
+  for (const auto& each : changes.letters)
+    if (const auto* const put = std::get_if<dead_letter_put>(&each))
+      tally_->buried(put->group, put->letter.why);
+}
+
+void figures_teller::count_settled(const delivery_record& record) {
+  const auto now = leader_.time().wall();
+  for (const auto& changes : record.groups) {
+    tally_->settled(changes.acked, now);
+    if (!changes.acked.empty())
+      if (const auto oldest = changes.acked.front().first;
+          const auto published = tally_->times().of(oldest))
+        scope_.node->figures->example(stage::settle, scope_.topic, scope_.partition.number, oldest,
+                                      now - *published, now);
+    for (const auto& each : changes.failed)
+      tally_->failed(changes.group, each.why);
+  }
+}
+
+void figures_teller::count_delivered(consumer_id who, const chunks& messages) {
+  const auto now = leader_.time().wall();
+  for (const auto& each : messages) {
+    const auto first = static_cast<std::uint64_t>(
+        std::ranges::count(each.messages, std::uint32_t{1}, &chunk::message::attempt));
+    tally_->delivered(who, each.published, first, each.messages.size() - first, now);
+    if (first > 0 && each.messages.front().attempt == 1)
+      scope_.node->figures->example(stage::delivery, scope_.topic, each.partition,
+                                    each.messages.front().offset, now - each.published, now);
+  }
+}
+
+// ---- Telling ------------------------------------------------------------------------------------
+
+void figures_teller::turned() {
+  const auto now = leader_.time().steady();
+  if (now < next_)
+    return leader_.wake_at(next_);
+  next_ = now + tell_figures_every;
+  place_->put(figures());
+}
+
+partition_figures figures_teller::figures() const {
+  partition_figures made;
+  made.topic = scope_.topic;
+  made.counted = tally_->counted();
+  made.took = tally_->took();
+  made.is_under_replicated = alarms_.is_under_replicated();
+  made.is_at_minimum = alarms_.is_at_minimum();
+  made.is_waiting = !leader_.in_sync().held_up().empty();
+  const auto& commits = leader_.commits();
+  for (const auto& [node, f] : leader_.followers().all())
+    if (!f.is_let_go) { // a replica that has not answered lacks all of this epoch, at the least
+      const auto has = std::max(commits.on_disk(f.name).value, commits.start().value - 1);
+      made.behind.emplace_back(node, leader_.log().last().index.value - has);
+    }
+  const auto& groups = leader_.state().groups();
+  // The order is that of `leader_limits`.
+  made.fill = {leader_.log().uncommitted(), groups.group_count(),
+               leader_.state().senders().count_asked_for(), groups.timed_count()};
+  for (const auto& view : leader_.leases().views()) {
+    const auto fill = *leader_.leases().fill_of(view.group);
+    auto fullest = made.fill.end() - 4;
+    for (const auto each : {fill.settled_ranges, fill.waiting, fill.behind, fill.consumers}) {
+      *fullest = std::max(*fullest, each);
+      ++fullest;
+    }
+    made.groups.emplace_back(view.group, figures_of(view, fill));
+  }
+  return made;
+}
+
+group_figures figures_teller::figures_of(const group_view& view, const group_fill& fill) const {
+  const auto& groups = leader_.state().groups();
+  const auto now = leader_.time().wall();
+  group_figures made;
+  made.counted = tally_->of(view.group, view.counts);
+  made.ready = view.ready;
+  made.leased = view.leased;
+  made.delayed = view.delayed;
+  made.dead_held = view.dead_held;
+  made.in_doubt = fill.in_doubt;
+  made.on_their_way = groups.transfers_of(view.group)->size() - fill.in_doubt;
+  made.consumers = view.consumers;
+  made.held_back = view.held_back ? 1 : 0;
+  if (const auto oldest = groups.first_due(view.group, now))
+    made.oldest = tally_->times().of(*oldest).value_or(now);
+  return made;
+}
+
+} // namespace waybill

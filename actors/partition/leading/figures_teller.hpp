@@ -1,0 +1,45 @@
+// Puts a leader's figures on the node's board: at most once a second, and only after an event.
+// Source: docs/monitoring.md.
+#pragma once
+
+#include "actors/figures/figures_board.hpp"
+#include "actors/figures/leader_tally.hpp"
+#include "actors/partition/leading/replica_alarms.hpp"
+
+#include <optional>
+
+namespace waybill {
+
+class figures_teller final : public partition_observer {
+public:
+  figures_teller(const leader_scope& scope, leader& lead, const replica_alarms& alarms)
+      : scope_{scope}, leader_{lead}, alarms_{alarms} {}
+
+  /// These messages go to the consumer now. @pre the leader leads
+  void count_delivered(consumer_id who, const chunks& messages);
+
+private:
+  void leads() override;
+  void appended(const entry& e) override;
+  void stored(log_index up_to) override;
+  void committed(log_index up_to) override;
+  void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
+  void repeated() override { tally_->repeated(); }
+  void joined(const join_request& who) override { tally_->joined(who.consumer, who.group); }
+  void left(consumer_id who) override { tally_->left(who); }
+  void turned() override;
+
+  void count_settled(const delivery_record& record);
+  [[nodiscard]] partition_figures figures() const;
+  [[nodiscard]] group_figures figures_of(const group_view& view, const group_fill& fill) const;
+
+  const leader_scope& scope_;
+  leader& leader_;
+  const replica_alarms& alarms_;
+  // Both are there once the leader leads.
+  std::optional<leader_place> place_;
+  std::optional<leader_tally> tally_;
+  milliseconds next_{}; ///< no figures are told before
+};
+
+} // namespace waybill

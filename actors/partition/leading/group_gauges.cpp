@@ -1,0 +1,110 @@
+// When each of a group's alarms is raised, and its words.
+#include "actors/partition/leading/group_gauges.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+group_gauges::group_gauges(const alarm_way& to, const delivery_limits& limits,
+                           const std::string& whose)
+    : ranges(to, "delivery.settled-ranges-max", whose, near_limit{limits.settled_ranges_max}),
+      waiting(to, "delivery.waiting-max", whose, near_limit{limits.waiting_max}),
+      behind(to, "delivery.behind-max", whose, near_limit{limits.behind_max}),
+      consumers(to, "delivery.consumers-max", whose, near_limit{limits.consumers_max}),
+      held_back(to, "group-held-back", whose, alarm_level::critical),
+      unread(to, "unread-dropped", whose, alarm_level::critical),
+      in_doubt(to, "redrive-in-doubt", whose, alarm_level::warning),
+      stuck(to, "group-stuck", whose, alarm_level::warning),
+      growing(to, "dead-letters-growing", whose, alarm_level::warning),
+      silent(to, "consumer-silent", whose, alarm_level::warning), settling(limits.stuck_after),
+      letters(limits.dead_letters_alarm) {}
+
+void group_gauges::rose(const group_fill& now) {
+  ranges.rose(now.settled_ranges);
+  waiting.rose(now.waiting);
+  behind.rose(now.behind);
+  consumers.rose(now.consumers);
+  if (!letters.is_growing() && letters.look(now.dead_held))
+    tell_growing(now);
+  if (now.held_back && !held_back.is_raised())
+    held_back.raise(held_back.subject() +
+                    " gets no new messages: " + std::to_string(now.settled_ranges) +
+                    " ranges of settled messages, " + std::to_string(now.waiting) +
+                    " messages that have failed before or " + std::to_string(now.behind) +
+                    " messages behind another of their key are more than "
+                    "delivery.settled-ranges-max, delivery.waiting-max or delivery.behind-max "
+                    "allows");
+  if (now.in_doubt > 0 && !in_doubt.is_raised())
+    in_doubt.raise(in_doubt.subject() + " has " + std::to_string(now.in_doubt) +
+                   " redrives of which nobody knows whether they arrived: `waybill dlq list` shows "
+                   "the dead letters, `waybill dlq redrive` with --again or --give-up decides");
+}
+
+void group_gauges::look(const group_fill& now, milliseconds at) {
+  rose(now);
+  if (letters.look(now.dead_held))
+    tell_growing(now);
+  pace.look(now.settled, now.unsettled, at);
+  if (settling.look({now.settled, now.unsettled, now.due}, at))
+    tell_stuck(now, at);
+  if (answering.look(now.silent, at))
+    tell_silent(at);
+  ranges.look(now.settled_ranges);
+  waiting.look(now.waiting);
+  behind.look(now.behind);
+  consumers.look(now.consumers);
+  if (!now.held_back && held_back.is_raised())
+    held_back.take_back(held_back.subject() + " gets new messages again");
+  if (now.in_doubt == 0 && in_doubt.is_raised())
+    in_doubt.take_back(in_doubt.subject() + " has no redrive in doubt any more");
+}
+
+void group_gauges::looked(const group_fill& now) {
+  if (letters.looked(now.dead_held))
+    tell_growing(now);
+}
+
+void group_gauges::tell_stuck(const group_fill& now, milliseconds at) {
+  if (!settling.is_stuck())
+    return stuck.take_back(stuck.subject() + " settles messages again, or has none to settle");
+  const auto span = std::chrono::floor<std::chrono::seconds>(at - settling.since());
+  stuck.raise("nothing of " + stuck.subject() + " was settled for " + to_string(limit_value{span}) +
+              ", though of its " + std::to_string(now.unsettled) + " unsettled messages " +
+              std::to_string(now.due - now.leased) + " are ready and " +
+              std::to_string(now.leased) + " with consumers, of which there are " +
+              std::to_string(now.consumers));
+}
+
+void group_gauges::tell_silent(milliseconds at) {
+  constexpr std::size_t names_max = 10;
+  const auto& all = answering.told();
+  if (all.empty())
+    return silent.take_back("every consumer of " + silent.subject() + " answers again, or is gone");
+  std::string names;
+  for (std::size_t i = 0; i < std::min(all.size(), names_max); ++i) {
+    const auto span = std::chrono::floor<std::chrono::seconds>(at - all[i].since);
+    names += (i == 0 ? "" : ", ") + all[i].name + " (for " + to_string(limit_value{span}) + ")";
+  }
+  silent.raise("of " + silent.subject() + " there answer nothing since a lease ran out: " + names +
+               (all.size() > names_max ? " and others" : "") +
+               ". They get no messages, and their keys go to others");
+}
+
+std::optional<milliseconds> group_gauges::next() const {
+  auto next = settling.next();
+  if (const auto due = answering.next(); due && (!next || *due < *next))
+    next = due;
+  return next;
+}
+
+void group_gauges::tell_growing(const group_fill& now) {
+  if (letters.is_growing())
+    growing.raise(growing.subject() + " has " + std::to_string(letters.more()) +
+                  " more dead letters than when somebody looked last, and holds " +
+                  std::to_string(now.dead_held));
+  else
+    growing.take_back("somebody has looked at the dead letters of " + growing.subject() +
+                      ", or most of the new ones are gone");
+}
+
+} // namespace waybill

@@ -1,0 +1,161 @@
+// What a leader answers from its state, and what it adds to its readers' answers.
+#include "actors/partition/leading/lookup_desk.hpp"
+
+#include "actors/partition/leading/replica_alarms.hpp"
+#include "actors/rules/delivery/group.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace waybill {
+
+/// The asker hears of a failed read before the leader steps down for it.
+template <class T>
+answer_to<T> lookup_desk::minding_damage(answer_to<T> answer) const {
+  return [this, answer](const result<T>& found) {
+    answer(found);
+    if (!found)
+      leader_.cannot_read(found.error());
+  };
+}
+
+template <class T, class... Question>
+caf::result<T> lookup_desk::ask_auditor(Question... question) const {
+  return answer_surely<T>(scope_.self, [&](answer_to<T> answer) {
+    when_answered<T>(
+        scope_.self->request(scope_.reader(role::auditor), scope_.patience(), question...),
+        minding_damage(std::move(answer)));
+  });
+}
+
+// ---- The state ----------------------------------------------------------------------------------
+
+partition_view lookup_desk::describe() const {
+  const auto& record = leader_.in_sync().record();
+  partition_view view;
+  view.number = scope_.partition.number;
+  view.leading = leader_.leading();
+  view.state = leader_.is_recovering() ? "recovering" : "leading";
+  view.leader = scope_.node->node;
+  view.min_in_sync = leader_.terms().min_in_sync;
+  view.replicas = record.replicas;
+  for (const auto& each : record.in_sync)
+    view.in_sync.push_back(each.node);
+  view.detail = what_holds_up(leader_);
+  if (!leader_.has_begun())
+    return view;
+  auto& state = leader_.state();
+  const auto& data = *scope_.node->data;
+  view.commit = state.at();
+  view.next = state.next_offset();
+  view.groups = groups_at(scope_.now().wall);
+  const auto first = data.first_message(scope_.partition, message_offset{});
+  view.first = first && *first ? **first : view.next;
+  if (const auto dropped = data.dropped(scope_.partition))
+    view.held = state.confirmed() - std::min(state.confirmed(), dropped->messages);
+  view.longest_wait = state.longest_wait();
+  return view;
+}
+
+std::vector<group_view> lookup_desk::groups_at(wall_time now) const {
+  auto views = leader_.leases().views();
+  for (auto& each : views)
+    if (const auto due = leader_.state().groups().first_due(each.group, now))
+      each.oldest = now - leader_.state().keeper().age_at(now, *due);
+  return views;
+}
+
+caf::result<finding> lookup_desk::explain(const std::string& group) const {
+  if (const auto why = served_.context().refusal_for(group))
+    return to_error(*why);
+  const auto now = scope_.now();
+  const auto& groups = leader_.state().groups();
+  const auto& leases = leader_.leases();
+  auto views = groups_at(now.wall);
+  group_facts facts;
+  facts.topic = scope_.topic;
+  facts.partition = scope_.partition.number;
+  facts.state = std::move(*std::ranges::find(views, group, &group_view::group));
+  facts.now = now.wall;
+  facts.waits_for = leader_.in_sync().held_up();
+  facts.first = groups.first_due(group, now.wall);
+  facts.consumers = leases.consumers_of(group, now);
+  facts.failures = failures_by_reason(*groups.attempts_of(group));
+  if (const auto next = leases.next_delayed(group, now))
+    std::tie(facts.next_delayed, facts.delayed_until) = *next;
+  facts.passed = leases.passed_limits(group);
+  const auto fill = leases.fill_of(group);
+  facts.pace = gauges_.of(group).pace.at(fill->settled, fill->unsettled, now.steady);
+  return diagnose(facts);
+}
+
+// ---- The store ----------------------------------------------------------------------------------
+
+caf::result<letter_list> lookup_desk::letters(const std::string& group, message_offset from,
+                                              std::uint32_t most) const {
+  return answer_surely<letter_list>(scope_.self, [&](answer_to<letter_list> answer) {
+    read_letters_behind_writer(scope_.self, *scope_.node, minding_damage(std::move(answer)),
+                               atom::letters_v, scope_.partition, group, from, most);
+  });
+}
+
+caf::result<browsed_ptr> lookup_desk::browse(const browse_wish& wish) const {
+  if (const auto why = leader_.refusal())
+    return to_error(*why);
+  const auto end = leader_.state().next_offset();
+  // `browse --follow` asks this often.
+  if (wish.from == browse_wish::start::offset && wish.offset >= end)
+    return std::make_shared<const browsed_messages>(
+        browsed_messages{.first = wish.offset, .next = wish.offset, .end = end});
+  return answer_surely<browsed_ptr>(scope_.self, [&](answer_to<browsed_ptr> answer) {
+    when_answered<browsed_ptr>(
+        scope_.self->request(scope_.reader(role::onlooker), scope_.patience(), atom::read_v,
+                             scope_.partition, end, wish),
+        minding_damage<browsed_ptr>([this, wish, answer](const result<browsed_ptr>& found) {
+          answer(found ? with_groups(**found, wish) : found);
+        }));
+  });
+}
+
+/// Adds what only the leader knows of the messages.
+browsed_ptr lookup_desk::with_groups(browsed_messages found, const browse_wish& wish) const {
+  const auto& groups = leader_.state().groups();
+  found.settled = groups.settled_by_every_group({found.first, std::max(found.first, found.next)});
+  const auto names = groups.group_names();
+  found.may_be_unread = !served_.retention().settings().is_off() || names.empty() ||
+                        std::ranges::any_of(names, [&groups](const std::string& each) {
+                          return groups.counts_of(each)->dropped_unread.count > 0;
+                        });
+  if (wish.wants_groups && !found.found.empty())
+    found.groups = leader_.leases().standings_of(found.found.front().messages.front().offset);
+  if (!found.only_for.empty())
+    std::erase_if(found.groups, [&](const standing& each) { return each.group != found.only_for; });
+  return std::make_shared<const browsed_messages>(std::move(found));
+}
+
+caf::result<story_ptr> lookup_desk::trace(message_offset offset) const {
+  if (const auto why = leader_.refusal())
+    return to_error(*why);
+  const auto& state = leader_.state();
+  if (offset >= state.next_offset())
+    return to_error({ec::not_found, leader_.subject() + " has messages up to offset " +
+                                        std::to_string(state.next_offset().value) +
+                                        ": there is none yet with offset " +
+                                        std::to_string(offset.value)});
+  return ask_auditor<story_ptr>(
+      atom::trace_v, std::make_shared<const story_question>(story_question{
+                         scope_.partition, scope_.topic, offset, state.at().index,
+                         leader_.leases().standings_of(offset), served_.history().unwritten()}));
+}
+
+caf::result<found_messages> lookup_desk::trace(const std::string& key, log_index before,
+                                               std::uint32_t most) const {
+  if (const auto why = leader_.refusal())
+    return to_error(*why);
+  auto last = leader_.state().at().index;
+  if (before != log_index{})
+    last = std::min(last, log_index{before.value - 1});
+  return ask_auditor<found_messages>(atom::trace_v, scope_.partition, last, key, most);
+}
+
+} // namespace waybill

@@ -1,0 +1,74 @@
+// A leader's reads of messages and dead letters.
+#include "actors/partition/leading/message_feed.hpp"
+
+namespace waybill {
+
+namespace {
+
+constexpr std::uint64_t read_ahead_bytes = 1u << 20;
+constexpr std::uint64_t taken_bytes_max = 4u << 20; ///< of messages, for one call
+
+} // namespace
+
+std::optional<message_facts> message_feed::facts_of(message_offset offset, wants_key key) {
+  const auto bytes = pump_.size_of(offset);
+  if (!bytes)
+    return std::nullopt;
+  return message_facts{*bytes, key == wants_key::yes ? pump_.key_of(offset).value_or(0) : 0};
+}
+
+std::optional<whole_message> message_feed::message_at(message_offset offset) {
+  auto found = pump_.message_at(offset);
+  if (!found)
+    return std::nullopt;
+  return whole_message{std::move(found->bytes), found->published};
+}
+
+void message_feed::read(message_offset offset, host_answer<bool> then) {
+  const auto keep = [this](const entry_list& found) {
+    std::vector<cached_entry_ptr> read;
+    for (const auto& e : *found)
+      if (e.message_count > 0)
+        if (auto made = make_cached_entry(e))
+          read.push_back(*std::move(made));
+    pump_.keep_ahead(read);
+    return !found->empty();
+  };
+  when_answered<entry_list>(scope_.self->request(scope_.reader(role::storage_reader),
+                                                 scope_.patience(), atom::read_v, scope_.partition,
+                                                 offset, read_ahead_bytes),
+                            scope_.gate.converting<entry_list>(std::move(then), keep));
+}
+
+void message_feed::hand_out(const std::vector<delivery_order>& orders) {
+  for (auto& [consumer, messages] : pump_.pack(orders)) {
+    figures_.count_delivered(consumer, messages);
+    clients_.deliver(consumer, std::move(messages));
+  }
+  pump_.let_go();
+}
+
+void message_feed::find(wall_time stamp, host_answer<message_offset> then) {
+  when_answered<message_offset>(
+      scope_.self->request(scope_.reader(role::storage_reader), scope_.patience(), atom::find_v,
+                           scope_.partition, std::int64_t{stamp.time_since_epoch().count()}),
+      scope_.gate(std::move(then)));
+}
+
+void message_feed::read_letters(const std::string& group,
+                                const std::vector<message_offset>& offsets,
+                                host_answer<letter_list> then) {
+  read_letters_behind_writer(scope_.self, *scope_.node, scope_.gate(std::move(then)),
+                             atom::redrive_v, scope_.partition, group, offsets, taken_bytes_max);
+}
+
+void message_feed::applied(const entry& e, const applied_entry& changes, const own_entry&) {
+  if (e.message_count == 0)
+    return;
+  const auto cached = std::make_shared<cached_entry>();
+  cached->content = e;
+  cached->batch = changes.batch;
+  scope_.node->cache.put(cached);
+}
+
+} // namespace waybill

@@ -1,0 +1,35 @@
+// Feeds a leader's desks with messages: new ones from the node's cache, older ones from the disk.
+#pragma once
+
+#include "actors/partition/delivery_pump.hpp"
+#include "actors/partition/leading/client_lines.hpp"
+#include "actors/partition/leading/figures_teller.hpp"
+
+namespace waybill {
+
+class message_feed final : public message_host, public partition_observer {
+public:
+  message_feed(const leader_scope& scope, client_lines& clients, figures_teller& figures)
+      : scope_{scope}, clients_{clients}, figures_{figures}, pump_{scope.partition,
+                                                                   scope.node->cache,
+                                                                   scope.node->plain} {}
+
+private:
+  std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
+  std::optional<whole_message> message_at(message_offset offset) override;
+  void read(message_offset offset, host_answer<bool> then) override;
+  void hand_out(const std::vector<delivery_order>& orders) override;
+  void find(wall_time stamp, host_answer<message_offset> then) override;
+  void read_letters(const std::string& group, const std::vector<message_offset>& offsets,
+                    host_answer<letter_list> then) override;
+
+  void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
+  void turned() override { pump_.let_go(); }
+
+  const leader_scope& scope_;
+  client_lines& clients_;
+  figures_teller& figures_;
+  delivery_pump pump_;
+};
+
+} // namespace waybill

@@ -1,0 +1,180 @@
+// Which event makes a leader look at which gauge.
+#include "actors/partition/leading/partition_gauges.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+partition_gauges::partition_gauges(const leader_scope& scope, leader& lead)
+    : scope_{scope}, leader_{lead},
+      requests_(alarms_of(*scope.self), "partitions.waiting-max", scope.name(),
+                near_limit{scope.node->bounds.partitions.waiting_max}),
+      groups_(alarms_of(*scope.self), "delivery.groups-max", scope.name(),
+              near_limit{scope.node->bounds.delivery.groups_max}),
+      producers_(alarms_of(*scope.self), "producers.producers-max", scope.name(),
+                 near_limit{scope.node->bounds.producers.producers_max}),
+      timed_(alarms_of(*scope.self), "delivery.timed-max", scope.name(),
+             near_limit{scope.node->bounds.delivery.timed_max}),
+      unclaimed_(alarms_of(*scope.self), "unread-dropped", scope.name(), alarm_level::critical) {}
+
+group_gauges& partition_gauges::of(const std::string& group) {
+  if (const auto found = of_groups_.find(group); found != of_groups_.end())
+    return found->second;
+  return of_groups_
+      .try_emplace(group, alarms_of(*scope_.self), scope_.node->bounds.delivery,
+                   scope_.name() + ", group " + group)
+      .first->second;
+}
+
+void partition_gauges::looked_at_letters(const std::string& group) {
+  if (const auto fill = leader_.has_begun() ? leader_.leases().fill_of(group) : std::nullopt)
+    of(group).looked(*fill);
+}
+
+// ---- Events -------------------------------------------------------------------------------------
+
+/// Alarms that stood under an earlier leader are raised again.
+void partition_gauges::leads() {
+  for (const auto& group : groups().group_names()) {
+    warn(group, {});
+    rose(group);
+  }
+}
+
+void partition_gauges::appended(const entry&) { requests_.rose(leader_.log().uncommitted()); }
+
+void partition_gauges::applied(const entry& e, const applied_entry& changes, const own_entry&) {
+  if (e.message_count > 0)
+    timed_.rose(groups().timed_count());
+  switch (e.kind) {
+  case entry_kind::delivery:
+    for (const auto& each : std::get<delivery_record>(changes.record).groups)
+      rose(each.group);
+    break;
+  case entry_kind::group:
+    applied_group(std::get<group_record>(changes.record));
+    break;
+  case entry_kind::producer:
+    producers_.rose(leader_.state().senders().count_asked_for());
+    break;
+  case entry_kind::retention:
+    if (leader_.is_leading())
+      warn_all(leader_.state().keeper().warned_below());
+    break;
+  case entry_kind::transfer:
+    rose(std::get<transfer_record>(changes.record).group);
+    break;
+  default:
+    break;
+  }
+}
+
+/// A group that is new, or was sent back, is warned at once of what retention drops next.
+void partition_gauges::applied_group(const group_record& record) {
+  if (record.action == group_action::remove)
+    of_groups_.erase(record.group);
+  else if (record.action != group_action::update && record.action != group_action::let_go)
+    warn(record.group, leader_.state().keeper().warned_below());
+  groups_.look(groups().group_count());
+}
+
+/// The consumer has fallen silent, which is worth telling if it lasts.
+void partition_gauges::lapsed(const lapsed_leases&) {
+  look_by(leader_.time().steady() + silence_watch::told_after);
+}
+
+void partition_gauges::missing(message_offset offset) {
+  raise_alarm(*scope_.self,
+              {"message-missing", message_id(scope_.topic, scope_.partition.number, offset),
+               alarm_level::critical,
+               "a message that is not settled is not in the store: audit " + leader_.subject(),
+               true});
+}
+
+void partition_gauges::turned() {
+  if (due_ && *due_ <= leader_.time().steady())
+    look();
+  if (due_)
+    leader_.wake_at(*due_);
+}
+
+// ---- Looks --------------------------------------------------------------------------------------
+
+void partition_gauges::rose(const std::string& group) {
+  if (const auto fill = leader_.leases().fill_of(group))
+    of(group).rose(*fill);
+}
+
+void partition_gauges::look_by(milliseconds when) { due_ = std::min(due_.value_or(when), when); }
+
+/// This look also takes alarms back.
+void partition_gauges::look() {
+  requests_.look(leader_.log().uncommitted());
+  groups_.look(groups().group_count());
+  producers_.look(leader_.state().senders().count_asked_for());
+  timed_.look(groups().timed_count());
+  due_.reset();
+  for (const auto& group : groups().group_names()) {
+    auto& each = of(group);
+    each.look(*leader_.leases().fill_of(group), leader_.time().steady());
+    if (const auto next = each.next())
+      look_by(*next);
+  }
+  if (due_)
+    leader_.wake_at(*due_);
+}
+
+// ---- Retention ----------------------------------------------------------------------------------
+
+void partition_gauges::endangered(message_offset below) {
+  warn_of_unclaimed(below);
+  warn_all(below);
+}
+
+void partition_gauges::warn_all(message_offset endangered_below) {
+  for (const auto& group : groups().group_names())
+    warn(group, endangered_below);
+}
+
+/// The alarm for dropped messages stands until a person knows of them, whichever node leads: the
+/// replicated state counts both.
+void partition_gauges::warn(const std::string& group, message_offset endangered_below) {
+  const auto counts = groups().counts_of(group);
+  if (!counts)
+    return;
+  const auto unread = groups().unread_below(group, endangered_below);
+  const auto dropped = counts->dropped_unread.count - counts->dropped_seen;
+  auto& gauges = of(group);
+  auto& alarm = gauges.unread;
+  const auto news = gauges.dropped.look(dropped);
+  if (dropped > 0) {
+    const auto why = "the topic's retention has dropped " + std::to_string(dropped) +
+                     " messages that " + alarm.subject() + " had not read" +
+                     (unread > 0 ? ", and " + std::to_string(unread) + " more go soon" : "");
+    if (news == dropped_watch::news::none)
+      alarm.raise(why);
+    else
+      alarm.raise_anew(why);
+  } else if (unread > 0) {
+    alarm.raise(alarm.subject() + " has not read " + std::to_string(unread) +
+                " messages that the topic's retention drops soon");
+  } else if (alarm.is_raised()) {
+    alarm.take_back(
+        alarm.subject() + " has nothing unread that the topic's retention drops next" +
+        (counts->dropped_unread.count > 0 ? ", and a person knows what was dropped" : ""));
+  }
+}
+
+/// Retention drops the messages of a partition without a group as well.
+void partition_gauges::warn_of_unclaimed(message_offset endangered_below) {
+  const auto needed = groups().group_count() == 0 ? groups().needed() : std::vector<offset_range>{};
+  const bool is_endangered = !needed.empty() && needed.front().first < endangered_below;
+  if (is_endangered && !unclaimed_.is_raised())
+    unclaimed_.raise(unclaimed_.subject() +
+                     " has no group, and the topic's retention drops its messages before " +
+                     std::to_string(endangered_below.value) + " soon");
+  else if (!is_endangered && unclaimed_.is_raised())
+    unclaimed_.take_back(unclaimed_.subject() + " has nothing without a group that goes next");
+}
+
+} // namespace waybill

@@ -1,0 +1,44 @@
+// The other nodes of the cluster: their records at the coordinator, and the handles of those that
+// answer.
+#pragma once
+
+#include "actors/partition/supervising/supervisor_scope.hpp"
+#include "actors/rules/replication/cluster_view.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+class peer_table {
+public:
+  explicit peer_table(const supervisor_scope& scope);
+
+  void hear(const peer_news& news);
+  /// @param is_all these are all nodes that there are @returns the nodes whose record has gone
+  std::vector<std::string> take(const versioned_list& records, bool is_all);
+  void begin_session() { view_.begin_session(); }
+
+  [[nodiscard]] const cluster_view& view() const { return view_; }
+  /// The last news of each node that was ever heard of.
+  [[nodiscard]] const std::map<std::string, peer_news>& news() const { return news_; }
+  /// Nodes that have a session with the coordinator, this one included.
+  [[nodiscard]] const std::map<std::string, node_record>& listed() const { return listed_; }
+  /// Empty: the node does not answer.
+  [[nodiscard]] peer_actor reach(const std::string& node) const;
+  [[nodiscard]] std::vector<peer_news> reached() const;
+  /// Where a node has clients connect; empty: not known.
+  [[nodiscard]] std::string clients_of(const std::string& node) const;
+  /// Whether other nodes live, as far as is known, and this node reaches none of them.
+  [[nodiscard]] bool is_cut_off() const;
+  [[nodiscard]] node_list list() const;
+
+private:
+  const supervisor_scope& scope_;
+  cluster_view view_;
+  std::map<std::string, peer_news> news_;
+  std::map<std::string, node_record> listed_;
+};
+
+} // namespace waybill

@@ -1,0 +1,58 @@
+// A partition supervisor's requests to the coordinator, and the restarts of its leaders.
+#include "actors/partition/supervising/supervisor_scope.hpp"
+
+namespace waybill {
+
+supervisor_scope::supervisor_scope(supervisor_pointer actor, context_ptr of)
+    : self{actor}, node{std::move(of)}, writer{find_role<storage_writer_actor>(
+                                            actor->system(), role::storage_writer)},
+      intensity_{node->bounds.supervision} {}
+
+coordinator_actor supervisor_scope::coordinator() const {
+  return find_role<coordinator_actor>(self->system(), role::coordinator);
+}
+
+void supervisor_scope::get(const std::string& key, answer_to<versioned_record> then) const {
+  when_answered<versioned_record>(self->request(coordinator(), patience(), atom::get_v, key),
+                                  std::move(then));
+}
+
+void supervisor_scope::put(const std::string& key, std::uint64_t version, const std::string& value,
+                           answer_to<versioned_record> then) const {
+  when_answered<versioned_record>(
+      self->request(coordinator(), patience(), atom::put_v, key, version, value), std::move(then));
+}
+
+void supervisor_scope::list(const std::string& prefix, answer_to<versioned_list> then) const {
+  when_answered<versioned_list>(self->request(coordinator(), patience(), atom::list_v, prefix),
+                                std::move(then));
+}
+
+void supervisor_scope::end_copy(partition_id id, std::function<void()> then) const {
+  when_answered<void>(self->request(writer, caf::infinite, atom::end_copy_v, id),
+                      [then](const result<void>& ended) {
+                        if (ended)
+                          then();
+                      });
+}
+
+void supervisor_scope::watch(const caf::actor_addr& child, partition_id id) {
+  self->monitor(caf::actor_cast<caf::strong_actor_ptr>(child));
+  children_[child] = id;
+}
+
+std::optional<partition_id> supervisor_scope::forget(const caf::actor_addr& child) {
+  const auto found = children_.extract(child);
+  return found ? std::optional{found.mapped()} : std::nullopt;
+}
+
+void supervisor_scope::restart(partition_id id, const failure& why) {
+  if (intensity_.may_restart(now().steady))
+    self->delayed_send(self, intensity_.delay(), atom::open_v, id);
+  else
+    self->quit(
+        to_error({ec::internal,
+                  "leaders fail too often (supervision.restarts-max); the last: " + why.detail}));
+}
+
+} // namespace waybill

@@ -1,0 +1,54 @@
+// What every part of a partition supervisor may use: the actor, its node, and the coordinator.
+#pragma once
+
+#include "actors/partition/actor_hosts.hpp"
+#include "actors/restart_intensity.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+
+namespace waybill {
+
+using supervisor_pointer = partition_supervisor_actor::pointer;
+struct partition_supervisor_state;
+
+class supervisor_scope {
+public:
+  supervisor_scope(supervisor_pointer actor, context_ptr of);
+
+  const supervisor_pointer self;
+  const context_ptr node;
+  const storage_writer_actor writer;
+
+  [[nodiscard]] moment now() const { return now_of(*self); }
+  [[nodiscard]] milliseconds patience() const { return node->bounds.storage.request_timeout; }
+  [[nodiscard]] bool is_clustered() const { return node->cluster.is_clustered; }
+  [[nodiscard]] bool is_stopping() const { return is_stopping_; }
+  void stop() { is_stopping_ = true; }
+
+  // ---- The coordinator's records: see `coordinator_actor`
+  [[nodiscard]] coordinator_actor coordinator() const;
+  void get(const std::string& key, answer_to<versioned_record> then) const;
+  void put(const std::string& key, std::uint64_t version, const std::string& value,
+           answer_to<versioned_record> then) const;
+  void list(const std::string& prefix, answer_to<versioned_list> then) const;
+
+  /// Deletes a partition's copy from this node's disk. `then` is not called if the disk fails.
+  void end_copy(partition_id id, std::function<void()> then) const;
+
+  // ---- Leaders and followers
+  void watch(const caf::actor_addr& child, partition_id id);
+  /// The child's end is not reported. @returns its partition; none: it was not watched
+  std::optional<partition_id> forget(const caf::actor_addr& child);
+  /// Has the supervisor look at the partition again, later with each failure. Too many failures
+  /// end the supervisor.
+  void restart(partition_id id, const failure& why);
+
+private:
+  std::map<caf::actor_addr, partition_id> children_;
+  restart_intensity intensity_;
+  bool is_stopping_ = false;
+};
+
+} // namespace waybill

@@ -1,0 +1,326 @@
+// What is checked, written and awaited for a call about a topic.
+#include "actors/partition/supervising/topic_desk.hpp"
+
+#include "actors/partition/supervising/supervisor_state.hpp"
+#include "actors/rules/delivery/retention.hpp"
+#include "actors/rules/replication/spread.hpp"
+
+#include <algorithm>
+#include <random>
+#include <set>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::uint32_t replicas_default = 3;
+constexpr std::uint32_t min_in_sync_default = 2;
+
+topic_id draw_topic_id() {
+  std::random_device source;
+  return topic_id{(std::uint64_t{source()} << 32) | source()};
+}
+
+retention_settings changed_retention(retention_settings now, const retention_update& change) {
+  now.keep = change.keep.value_or(now.keep);
+  now.age = change.age.value_or(now.age);
+  now.bytes = change.bytes.value_or(now.bytes);
+  return now;
+}
+
+} // namespace
+
+// ---- The node's start ---------------------------------------------------------------------------
+
+void topic_desk::await_start(answer_to<void> answer) {
+  openers_.push_back(std::move(answer));
+  answer_openers();
+}
+
+/// A node of a cluster does not wait for partitions: their leaders may be on nodes that start
+/// later.
+void topic_desk::answer_openers() {
+  if (!all_.topics.is_listed() || openers_.empty() ||
+      (!all_.scope.is_clustered() && !have_all_begun()))
+    return;
+  for (const auto& each : std::exchange(openers_, {}))
+    each({});
+}
+
+/// This is asked whenever a partition begins, so earlier partitions are not looked at again.
+bool topic_desk::has_begun(known_topic_state& t) {
+  auto& begun = begun_[t.record.id];
+  while (begun < t.partitions.size() &&
+         (t.partitions[begun].has_begun() || all_.leaders.find({t.record.id, begun})))
+    ++begun;
+  return begun == t.partitions.size();
+}
+
+/// Likewise for topics. The second pass finds a topic that has come under an earlier name.
+bool topic_desk::have_all_begun() {
+  auto& topics = all_.topics.all();
+  for (const auto& from : {std::exchange(openers_await_, {}), std::string{}})
+    for (auto each = topics.lower_bound(from); each != topics.end(); ++each)
+      if (!has_begun(each->second)) {
+        openers_await_ = each->first;
+        return false;
+      }
+  return true;
+}
+
+// ---- Creating -----------------------------------------------------------------------------------
+
+std::optional<failure> topic_desk::check_create(const std::string& name,
+                                                const topic_wish& wish) const {
+  const auto& most = all_.scope.node->bounds.partitions;
+  const auto partitions = wish.partitions;
+  if (!is_valid_name(name))
+    return failure{ec::bad_name, "\"" + name +
+                                     "\" is no topic's name: 1 to 128 of a-z A-Z 0-9 . _ -, not "
+                                     "beginning with a dot"};
+  if (all_.scope.is_stopping() || !all_.topics.is_listed())
+    return failure{ec::partition_offline, "the node is starting or stopping; repeat"};
+  if (all_.topics.all().contains(name))
+    return failure{ec::topic_exists, "there is a topic \"" + name + "\" already"};
+  if (partitions < 1 || partitions > most.partitions_max)
+    return failure{partitions < 1 ? ec::bad_argument : ec::limit_reached,
+                   "a topic has 1 to " + std::to_string(most.partitions_max) +
+                       " partitions (partitions.partitions-max), not " +
+                       std::to_string(partitions)};
+  if (all_.topics.all().size() >= most.topics_max)
+    return failure{ec::limit_reached, "there are " + std::to_string(all_.topics.all().size()) +
+                                          " topics, as many as partitions.topics-max allows"};
+  const auto total = all_.topics.partitions_in_all() + partitions;
+  if (total > most.partitions_total_max)
+    return failure{ec::limit_reached, "the node would have " + std::to_string(total) +
+                                          " partitions, more than " +
+                                          "partitions.partitions-total-max (" +
+                                          std::to_string(most.partitions_total_max) + ") allows"};
+  return check_replicas(wish);
+}
+
+/// @pre numbers that were not given are filled in
+std::optional<failure> topic_desk::check_replicas(const topic_wish& wish) const {
+  const auto count = std::to_string(wish.replicas);
+  if (!all_.scope.is_clustered() && wish.replicas > 1)
+    return failure{ec::bad_argument, "a single node keeps one replica, not " + count +
+                                         ": more need a cluster (coordinator.servers)"};
+  if (wish.min_in_sync < 1 || wish.min_in_sync > wish.replicas)
+    return failure{ec::bad_argument, "of " + count + " replicas 1 to " + count +
+                                         " can be the least that are in sync, not " +
+                                         std::to_string(wish.min_in_sync)};
+  if (!all_.scope.is_clustered())
+    return std::nullopt;
+  if (wish.replicas == 1 && !wish.allow_single_replica)
+    return failure{ec::bad_argument, "one replica does not survive the loss of its node: ask for "
+                                     "more, or say --allow-single-replica"};
+  const auto live = all_.peers.listed().size();
+  const auto there = "the cluster has " + std::to_string(live) + " live nodes, too few for ";
+  if (wish.replicas > live && wish.replicas > live + awaited_nodes().size())
+    return failure{ec::limit_reached,
+                   there + count + " replicas: start more, or ask for fewer (--replicas)"};
+  if (wish.min_in_sync > live)
+    return failure{ec::limit_reached,
+                   there + "the " + std::to_string(wish.min_in_sync) +
+                       " replicas without which nothing is confirmed: start more"};
+  return std::nullopt;
+}
+
+/// Nodes that are away now, and are to have replicas. While no node has any, these are all nodes
+/// that this process has seen.
+std::vector<std::string> topic_desk::awaited_nodes() const {
+  std::set<std::string> nodes;
+  all_.topics.for_each_copy([&](const own_copy& each) {
+    if (const auto* const record = each.keeper().record())
+      nodes.insert(record->replicas.begin(), record->replicas.end());
+  });
+  if (nodes.empty())
+    for (const auto& [node, each] : all_.peers.news())
+      nodes.insert(node);
+  nodes.erase(all_.scope.node->node);
+  std::erase_if(nodes, [this](const auto& each) { return all_.peers.listed().contains(each); });
+  return {nodes.begin(), nodes.end()};
+}
+
+void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void> answer) {
+  const bool is_clustered = all_.scope.is_clustered();
+  if (wish.replicas == 0)
+    wish.replicas = is_clustered ? replicas_default : 1;
+  if (wish.min_in_sync == 0)
+    wish.min_in_sync = std::min(wish.replicas, min_in_sync_default);
+  if (const auto why = check_create(name, wish))
+    return answer(*why);
+  const topic_record record{.id = draw_topic_id(),
+                            .partitions = wish.partitions,
+                            .created = all_.scope.now().wall,
+                            .retention = changed_retention({}, wish.retention),
+                            .min_in_sync = wish.min_in_sync,
+                            .confirms = wish.confirms,
+                            .replicas = wish.replicas};
+  if (auto why = objection_to(record.retention))
+    return answer(failure{ec::bad_argument, *std::move(why)});
+  all_.topics.reserve(name, record);
+  creators_[name] = std::move(answer);
+  if (is_clustered)
+    write_partitions(name, record);
+  else
+    write_topic(name, record);
+}
+
+/// The partitions' records come first: the topic exists once its own record does.
+void topic_desk::write_partitions(const std::string& name, const topic_record& record) {
+  std::vector<roomy_node> roomy;
+  for (const auto& [node, each] : all_.peers.listed())
+    roomy.push_back({node, each.rack, all_.leaders.count_of(node)});
+  const auto live = std::min<std::size_t>(record.replicas, roomy.size());
+  auto places = spread_replicas(std::move(roomy), record.partitions, live);
+  // Nodes that are away fill their replicas when they are back. Finding them is slow.
+  auto awaited = live < record.replicas ? awaited_nodes() : std::vector<std::string>{};
+  awaited.resize(record.replicas - live);
+  const auto one_written = after_all(places.size(), [this, name, record](const result<void>& all) {
+    if (all)
+      write_topic(name, record);
+    else
+      answer_creator(name, all);
+  });
+  for (std::uint32_t number = 0; number < places.size(); ++number) {
+    partition_record first;
+    first.replicas = std::move(places[number]);
+    first.replicas.insert(first.replicas.end(), awaited.begin(), awaited.end());
+    all_.scope.put(partition_key({record.id, number}), 0, to_text(first),
+                   [one_written](const result<versioned_record>& after) {
+                     one_written(after ? result<void>{} : after.error());
+                   });
+  }
+}
+
+void topic_desk::write_topic(const std::string& name, const topic_record& record) {
+  all_.scope.put(topic_key(name), 0, to_text(record),
+                 [this, name, record](const result<versioned_record>& after) {
+                   if (!after)
+                     answer_creator(name, after.error());
+                   else if (after->value == to_text(record))
+                     all_.topics.take(name, record);
+                   else
+                     answer_creator(name, failure{ec::topic_exists,
+                                                  "there is a topic \"" + name + "\" already"});
+                 });
+}
+
+void topic_desk::partition_begun(known_topic_state& t) {
+  answer_openers();
+  if (!creators_.contains(t.name) || !has_begun(t))
+    return;
+  result<void> outcome;
+  for (const auto& each : t.partitions)
+    if (const auto place = each.place(); !place.leader)
+      outcome = place.why;
+  answer_creator(t.name, outcome);
+}
+
+void topic_desk::answer_creator(const std::string& name, const result<void>& outcome) {
+  if (const auto creator = creators_.extract(name))
+    creator.mapped()(outcome);
+  all_.topics.release(name);
+}
+
+// ---- Changing -----------------------------------------------------------------------------------
+
+void topic_desk::change_record(const std::string& name, topic_id id,
+                               std::function<void(topic_record&)> change, answer_to<void> then) {
+  all_.scope.get(topic_key(name),
+                 [this, name, id, change, then](const result<versioned_record>& before) {
+                   if (!before)
+                     return then(before.error());
+                   auto record = parse_topic_record(before->value);
+                   if (!record || record->id != id)
+                     return then(all_.topics.unknown(name));
+                   change(*record);
+                   all_.scope.put(topic_key(name), before->version, to_text(*record),
+                                  [this, name, change, then,
+                                   next = *record](const result<versioned_record>& after) {
+                                    if (!after)
+                                      return then(after.error());
+                                    if (after->value != to_text(next))
+                                      return change_record(name, next.id, change, then);
+                                    all_.topics.take(name, next);
+                                    then({});
+                                  });
+                 });
+}
+
+std::optional<failure> topic_desk::check_change(const known_topic_state& t,
+                                                const topic_update& change) const {
+  if (t.partitions.empty())
+    return failure{ec::overloaded, "the topic is being changed; repeat"};
+  if (auto why = objection_to(changed_retention(t.record.retention, change.retention)))
+    return failure{ec::bad_argument, *std::move(why)};
+  if (change.replicas == 0)
+    return std::nullopt;
+  if (all_.scope.is_clustered() && change.replicas < t.record.min_in_sync)
+    return failure{ec::bad_argument, "topic \"" + t.name + "\" was made to confirm what " +
+                                         std::to_string(t.record.min_in_sync) +
+                                         " replicas have stored (--min-in-sync): it needs as many "
+                                         "at least, not " +
+                                         std::to_string(change.replicas)};
+  return check_replicas({.partitions = t.record.partitions,
+                         .replicas = change.replicas,
+                         .min_in_sync = 1, // the topic goes on, however few nodes live
+                         .confirms = t.record.confirms,
+                         .allow_single_replica = change.allow_single_replica});
+}
+
+void topic_desk::set(const std::string& name, const topic_update& change, answer_to<void> answer) {
+  const auto* const t = all_.topics.find(name);
+  if (const auto why = t ? check_change(*t, change) : all_.topics.unknown(name))
+    return answer(*why);
+  change_record(
+      name, t->record.id,
+      [change](topic_record& r) {
+        r.retention = changed_retention(r.retention, change.retention);
+        r.replicas = change.replicas == 0 ? r.replicas : change.replicas;
+      },
+      [this, name, answer, change](const result<void>& written) {
+        if (written && change.replicas != 0 && all_.scope.is_clustered())
+          all_.moves.place_replicas(name, answer);
+        else
+          answer(written);
+      });
+}
+
+// ---- Deleting -----------------------------------------------------------------------------------
+
+void topic_desk::remove(const std::string& name, answer_to<void> answer) {
+  const auto found = all_.topics.all().find(name);
+  if (found == all_.topics.all().end() ||
+      (found->second.record.deleted && !removers_.contains(name)))
+    return answer(all_.topics.unknown(name));
+  auto& t = found->second;
+  if (t.partitions.empty())
+    return answer(failure{ec::overloaded, "the topic is being changed; repeat"});
+  removers_[name].push_back(std::move(answer));
+  if (std::exchange(t.is_ours_to_forget, true))
+    return;
+  change_record(
+      name, t.record.id, [](topic_record& r) { r.deleted = true; },
+      [this, name, id = t.record.id](const result<void>& written) {
+        auto* const kept = all_.topics.find(id);
+        if (written || !kept)
+          return;
+        kept->is_ours_to_forget = false;
+        if (const auto waiting = removers_.extract(name))
+          for (const auto& each : waiting.mapped())
+            each(written);
+      });
+}
+
+void topic_desk::forgotten(topic_id id, const std::string& name) {
+  begun_.erase(id);
+  if (const auto creator = creators_.extract(name))
+    creator.mapped()(all_.topics.unknown(name));
+  if (const auto waiting = removers_.extract(name))
+    for (const auto& each : waiting.mapped())
+      each({});
+}
+
+} // namespace waybill

@@ -1,0 +1,175 @@
+// Topics in the store's own records, strangers, and write-backs.
+#include "actors/partition/supervising/topic_recall.hpp"
+
+#include "actors/partition/supervising/supervisor_state.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+constexpr milliseconds recall_again{1'000}; ///< after the coordinator has not answered
+
+} // namespace
+
+// ---- What a node keeps beside its copies --------------------------------------------------------
+
+/// A single node needs none of this: its store holds the coordinator's own records.
+void topic_recall::remember(const known_topic_state& t, const std::vector<std::string>& replicas) {
+  auto& scope = all_.scope;
+  if (!scope.is_clustered())
+    return;
+  auto& known = memories_[t.record.id];
+  known.replicas = std::max(known.replicas, static_cast<std::uint32_t>(replicas.size()));
+  known.nodes.insert(replicas.begin(), replicas.end());
+  if (known.replicas == 0)
+    return;
+  const auto key = known_topic_key(t.record.id);
+  if (known.text.empty())
+    if (const auto there = scope.node->data->record(key); there && *there)
+      known.text = **there;
+  const auto text = to_text(known_topic{t.name, t.record, known.replicas, known.nodes});
+  if (std::exchange(known.text, text) != text)
+    when_answered<void>(
+        scope.self->request(scope.writer, caf::infinite, atom::record_v, record_list{{key, text}}),
+        [](const result<void>&) {}); // a writer that fails ends the node
+}
+
+void topic_recall::forget(topic_id id) {
+  memories_.erase(id);
+  recalled_.erase(id);
+}
+
+bool topic_recall::deletes_again(known_topic_state& t) {
+  const auto known = find_known_topic(*all_.scope.node->data, t.record.id);
+  if (!known || !known->record.deleted)
+    return false;
+  t.is_ours_to_forget = true;
+  all_.desk.change_record(
+      t.name, t.record.id, [](topic_record& r) { r.deleted = true; },
+      [this, id = t.record.id](const result<void>& written) {
+        if (auto* const kept = all_.topics.find(id); kept && !written)
+          kept->is_ours_to_forget = false;
+      });
+  return true;
+}
+
+// ---- Copies of topics that the coordinator does not know ----------------------------------------
+
+void topic_recall::tell_strangers() {
+  const auto& data = *all_.scope.node->data;
+  std::map<topic_id, std::vector<partition_id>> copies;
+  for (const auto& [id, found] : data.recovered())
+    if (!all_.topics.find(id.topic))
+      copies[id.topic].push_back(id);
+  const auto known = copies.empty() ? std::map<topic_id, known_topic>{} : known_topics(data);
+  for (const auto& [id, theirs] : copies) {
+    const auto here = known.find(id);
+    const auto name = here == known.end() ? std::string{} : here->second.name;
+    const auto end_all = [this, theirs = theirs] {
+      for (const auto& each : theirs)
+        all_.scope.end_copy(each, [] {});
+    };
+    if (!all_.scope.is_clustered())
+      tell_stranger(id, name);
+    else if (here != known.end() && here->second.record.deleted)
+      end_all();
+    else
+      all_.scope.get(deleted_key(id),
+                     [this, id = id, name, end_all](const result<versioned_record>& deleted) {
+                       if (deleted && deleted->version != 0)
+                         end_all();
+                       else
+                         tell_stranger(id, name);
+                     });
+  }
+}
+
+/// @param known_as empty: the topic's name is not known
+void topic_recall::tell_stranger(topic_id id, const std::string& known_as) {
+  if (all_.topics.find(id)) // its record has come back meanwhile
+    return;
+  strangers_.insert(id);
+  raise_alarm(
+      *all_.scope.self,
+      {"unknown-copy", std::to_string(id.value), alarm_level::critical,
+       "the store holds copies of " +
+           (known_as.empty() ? "a topic whose name nobody knows" : "topic \"" + known_as + "\"") +
+           " (id " + std::to_string(id.value) +
+           "), which the coordinator does not know; they are kept, and nothing of them is "
+           "served",
+       true});
+}
+
+void topic_recall::is_known(const known_topic_state& t) {
+  if (strangers_.erase(t.record.id) > 0)
+    raise_alarm(*all_.scope.self,
+                {"unknown-copy", std::to_string(t.record.id.value), alarm_level::critical,
+                 "the coordinator knows topic \"" + t.name + "\"", false});
+}
+
+// ---- Topics whose record is gone ----------------------------------------------------------------
+
+/// Leaders go on meanwhile. A deletion leaves a record of its own.
+void topic_recall::recall(topic_id id) {
+  const auto* const t = all_.topics.find(id);
+  if (!all_.scope.is_clustered() || !t || !t->is_gone || t->record.deleted ||
+      all_.scope.is_stopping() || !recalled_.insert(id).second)
+    return;
+  all_.scope.get(deleted_key(id), [this, id](const result<versioned_record>& deleted) {
+    auto* const gone = all_.topics.find(id);
+    if (!gone)
+      return;
+    if (!deleted)
+      return recall_later(id);
+    if (deleted->version == 0)
+      return write_back(*gone);
+    gone->record.deleted = true;
+    gone->view.reset();
+    remember(*gone, {});
+    all_.topics.end(*gone);
+  });
+}
+
+/// The topic's record goes first, so that nobody takes its name. A partition without a record
+/// elects nobody.
+void topic_recall::write_back(const known_topic_state& t) {
+  all_.scope.put(topic_key(t.name), 0, to_text(t.record),
+                 [this, id = t.record.id](const result<versioned_record>& after) {
+                   auto* const recalled = all_.topics.find(id);
+                   const auto record = after ? parse_topic_record(after->value) : after.error();
+                   if (!recalled)
+                     return;
+                   if (!record)
+                     return recall_later(id);
+                   recalled_.erase(id);
+                   recalled->is_gone = record->id != id;
+                   if (recalled->is_gone)
+                     lose_name(*recalled, *record);
+                 });
+}
+
+void topic_recall::recall_later(topic_id id) {
+  recalled_.erase(id);
+  all_.scope.self->delayed_send(all_.scope.self, recall_again, atom::open_v, partition_id{id, 0});
+}
+
+/// Another topic was made under this name while the coordinator did not know it.
+void topic_recall::lose_name(known_topic_state& t, const topic_record& other) {
+  const auto id = t.record.id;
+  const auto name = t.name;
+  for (std::uint32_t number = 0; number < t.partitions.size(); ++number) {
+    auto& copy = t.partitions[number];
+    all_.leaders.erase({id, number});
+    all_.audits.end({id, number});
+    if (copy.leader())
+      all_.leaders.announce({{id, number}, copy.keeper().record()->current, nullptr});
+    copy.end_children({ec::unknown_topic, "another topic \"" + name + "\" was made"});
+  }
+  t.next = other;
+  all_.topics.forget(t);
+  tell_stranger(id, name);
+}
+
+} // namespace waybill

@@ -1,0 +1,320 @@
+// A topic's beginning and end on this node, and its view for clients.
+#include "actors/partition/supervising/topic_table.hpp"
+
+#include "actors/partition/supervising/supervisor_state.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace waybill {
+
+topic_table::topic_table(partition_supervisor_state& all)
+    : all_{all}, topics_gauge_(alarms_of(*all.scope.self), "partitions.topics-max", "",
+                               near_limit{all.scope.node->bounds.partitions.topics_max}),
+      partitions_gauge_(alarms_of(*all.scope.self), "partitions.partitions-total-max", "",
+                        near_limit{all.scope.node->bounds.partitions.partitions_total_max}) {}
+
+// ---- Questions ----------------------------------------------------------------------------------
+
+topic_table::topic* topic_table::find(topic_id id) {
+  const auto found = names_.find(id);
+  return found == names_.end() ? nullptr : &topics_.at(found->second);
+}
+
+topic_table::topic* topic_table::find(const std::string& name) {
+  const auto found = topics_.find(name);
+  return found == topics_.end() || found->second.record.deleted ? nullptr : &found->second;
+}
+
+own_copy* topic_table::copy_of(partition_id id) {
+  auto* const t = find(id.topic);
+  return t && id.number < t->partitions.size() ? &t->partitions[id.number] : nullptr;
+}
+
+void topic_table::for_each_copy(const std::function<void(own_copy&)>& visit) {
+  for (auto& [name, t] : topics_)
+    for (auto& each : t.partitions)
+      visit(each);
+}
+
+std::string topic_table::subject_of(partition_id id) {
+  const auto* const t = find(id.topic);
+  return partition_text(t ? t->name : std::to_string(id.topic.value), id.number);
+}
+
+failure topic_table::unknown(const std::string& name) const {
+  if (!is_listed_)
+    return {ec::partition_offline, "the node is starting and does not know its topics yet; repeat"};
+  return {ec::unknown_topic,
+          "there is no topic \"" + name + "\"" +
+              (all_.recall.has_strangers()
+                   ? ", but this node has copies of topics that the cluster has no record of: "
+                     "`waybill cluster adopt` takes them in again"
+                   : "; `waybill topic create` makes one")};
+}
+
+topic_ptr topic_table::view_of(topic& t) {
+  if (t.view)
+    return t.view;
+  auto view = std::make_shared<topic_view>();
+  view->name = t.name;
+  view->id = t.record.id;
+  view->created = t.record.created;
+  view->retention = t.record.retention;
+  view->min_in_sync = t.record.min_in_sync;
+  view->confirms = t.record.confirms;
+  view->replicas = t.record.replicas;
+  for (const auto& each : t.partitions)
+    view->partitions.push_back(each.place());
+  return t.view = std::move(view);
+}
+
+void topic_table::forget_views() {
+  for (auto& [name, t] : topics_)
+    t.view.reset();
+}
+
+caf::result<topic_ptr> topic_table::resolve(const std::string& name) {
+  auto* const t = find(name);
+  if (!t)
+    return to_error(unknown(name));
+  return view_of(*t);
+}
+
+topic_list topic_table::list() {
+  topic_list views;
+  for (auto& [name, t] : topics_)
+    if (!t.record.deleted && !t.partitions.empty())
+      views.push_back(view_of(t));
+  return views;
+}
+
+// ---- The coordinator's records ------------------------------------------------------------------
+
+void topic_table::take(versioned_list records, bool is_all) {
+  if (is_all)
+    for (const auto& [name, t] : topics_)
+      if (!t.partitions.empty() &&
+          std::ranges::find(records, topic_key(name), &versioned_list::value_type::first) ==
+              records.end())
+        records.emplace_back(topic_key(name), versioned_record{});
+  for (const auto& [key, stored] : records) {
+    const auto name = key.substr(topic_prefix.size());
+    if (stored.version == 0)
+      gone(name);
+    else if (const auto record = parse_topic_record(stored.value))
+      take(name, *record);
+    else
+      raise_alarm(*all_.scope.self,
+                  {"coordinator-damaged", key, alarm_level::critical, record.error().detail, true});
+  }
+  look_at_gauges();
+  if (!std::exchange(is_listed_, true))
+    all_.recall.tell_strangers();
+  all_.desk.answer_openers();
+}
+
+void topic_table::take(const std::string& name, const topic_record& record) {
+  auto& t = topics_[name];
+  t.name = name;
+  if (!t.partitions.empty() && t.record.id != record.id) { // the former topic has not ended yet
+    t.next = record;
+    t.is_gone = t.is_gone || !t.record.deleted; // nobody has told that it was deleted
+    return all_.recall.recall(t.record.id);
+  }
+  const bool had_ended = t.record.deleted;
+  set_record(t, record);
+  t.view.reset();
+  t.is_gone = false;
+  if (t.partitions.empty())
+    return begin(t);
+  all_.recall.remember(t, {});
+  for (const auto& each : t.partitions)
+    if (each.leader())
+      all_.scope.self->send(each.leader(), atom::retain_v, record.retention, record.replicas);
+  if (record.deleted && !had_ended)
+    end(t);
+}
+
+void topic_table::begin(topic& t) {
+  for (std::uint32_t number = 0; number < t.record.partitions; ++number)
+    t.partitions.emplace_back(all_, t, number);
+  names_[t.record.id] = t.name;
+  all_.recall.is_known(t);
+  if (t.record.deleted) { // a node has stopped in the middle of the deletion
+    t.is_ours_to_forget = true;
+    all_.recall.remember(t, {all_.scope.node->node});
+    return end_copies(t);
+  }
+  if (all_.scope.is_clustered())
+    return read_partitions(t);
+  for (auto& each : t.partitions)
+    each.begin({});
+}
+
+void topic_table::read_partitions(topic& t) {
+  if (all_.recall.deletes_again(t))
+    return;
+  for (auto& each : t.partitions)
+    each.await_leader();
+  all_.scope.list(partition_prefix(t.record.id), [this, id = t.record.id](
+                                                     const result<versioned_list>& records) {
+    auto* const read = find(id);
+    if (read && !records)
+      read->is_unread = true;
+    if (!read || !records)
+      return;
+    const std::map<std::string, versioned_record> by_key(records->begin(), records->end());
+    for (std::uint32_t number = 0; number < read->partitions.size(); ++number)
+      if (const auto found = by_key.find(partition_key({id, number})); found != by_key.end())
+        read->partitions[number].begin(found->second);
+  });
+}
+
+void topic_table::read_unread() {
+  for (auto& [name, t] : topics_)
+    if (std::exchange(t.is_unread, false) && !t.record.deleted)
+      read_partitions(t);
+}
+
+topic_table::topic& topic_table::reserve(const std::string& name, const topic_record& record) {
+  auto& t = topics_[name];
+  t.name = name;
+  set_record(t, record);
+  look_at_gauges();
+  return t;
+}
+
+void topic_table::release(const std::string& name) {
+  if (const auto found = topics_.find(name);
+      found != topics_.end() && found->second.partitions.empty())
+    erase(name);
+}
+
+void topic_table::set_record(topic& t, const topic_record& record) {
+  partitions_in_all_ = partitions_in_all_ - t.record.partitions + record.partitions;
+  t.record = record;
+}
+
+void topic_table::erase(const std::string& name) {
+  const auto erased = topics_.extract(name);
+  all_.scope.node->figures->forget(erased.mapped().record.id);
+  partitions_in_all_ -= erased.mapped().record.partitions;
+  look_at_gauges();
+}
+
+void topic_table::look_at_gauges() {
+  topics_gauge_.look(topics_.size());
+  partitions_gauge_.look(partitions_in_all_);
+  all_.scope.node->figures->topics = topics_.size();
+  all_.scope.node->figures->partitions = partitions_in_all_;
+}
+
+// ---- A topic's end ------------------------------------------------------------------------------
+
+void topic_table::end(topic& t) {
+  for (auto& each : t.partitions)
+    each.end_children({ec::unknown_topic, "the topic \"" + t.name + "\" was deleted"});
+  end_copies(t);
+}
+
+void topic_table::child_ended(topic& t) {
+  if (t.record.deleted)
+    end_copies(t);
+}
+
+void topic_table::end_copies(topic& t) {
+  if (std::ranges::any_of(t.partitions, &own_copy::has_child) || std::exchange(t.is_ending, true))
+    return;
+  const auto left = std::make_shared<std::size_t>(1);
+  const auto one_less = [this, left, name = t.name] {
+    if (--*left == 0)
+      copies_ended(topics_.at(name));
+  };
+  for (std::uint32_t number = 0; number < t.partitions.size(); ++number) {
+    const partition_id id{t.record.id, number};
+    auto& copy = t.partitions[number];
+    all_.leaders.erase(id);
+    copy.count();
+    if (!copy.keeper().record() && !all_.scope.node->data->recovered().contains(id))
+      continue;
+    ++*left;
+    all_.scope.end_copy(id, one_less);
+  }
+  one_less();
+}
+
+/// The removal of the partitions' records is not awaited: a record that stays elects nobody.
+void topic_table::copies_ended(topic& t) {
+  t.has_ended = true;
+  if (t.is_gone)
+    return forget(t);
+  if (!t.is_ours_to_forget)
+    return;
+  const auto remove_record = [this, name = t.name, id = t.record.id, count = t.partitions.size()] {
+    for (std::uint32_t number = 0; number < count; ++number)
+      overwrite(partition_key({id, number}), {}, [] {});
+    overwrite(topic_key(name), {}, [this, name] { gone(name); });
+  };
+  if (all_.scope.is_clustered())
+    overwrite(deleted_key(t.record.id), t.name, remove_record);
+  else
+    remove_record();
+}
+
+/// Writes over whatever version is there. An empty value removes the record.
+void topic_table::overwrite(const std::string& key, const std::string& value,
+                            std::function<void()> then) {
+  const auto written = [this, key, then](const result<versioned_record>& after) {
+    if (after)
+      return then();
+    if (!all_.scope.is_clustered())
+      return all_.scope.self->quit(to_error(after.error()));
+    raise_alarm(*all_.scope.self, {"coordinator-damaged", key, alarm_level::warning,
+                                   "a record could not be written: " + after.error().detail, true});
+  };
+  all_.scope.get(key, [this, key, value, written](const result<versioned_record>& before) {
+    if (!before || (before->version == 0 && value.empty()))
+      written(before);
+    else
+      all_.scope.put(key, before->version, value, written);
+  });
+}
+
+/// A topic whose record vanishes without a deletion keeps its copies. In a cluster the record is
+/// written back; a single node's own record cannot come back.
+void topic_table::gone(const std::string& name) {
+  const auto found = topics_.find(name);
+  if (found == topics_.end() || found->second.partitions.empty())
+    return;
+  auto& t = found->second;
+  t.is_gone = true;
+  if (t.has_ended)
+    return forget(t);
+  if (t.record.deleted)
+    return; // its copies are being ended
+  if (all_.scope.is_clustered())
+    return all_.recall.recall(t.record.id);
+  raise_alarm(*all_.scope.self,
+              {"unknown-copy", std::to_string(t.record.id.value), alarm_level::critical,
+               "the record of topic \"" + name +
+                   "\" has vanished from the coordinator without a word that it was deleted; what "
+                   "this node has of it is kept, and not served",
+               true});
+  for (auto& each : t.partitions)
+    each.end_children({ec::unknown_topic, "the topic's record is gone"});
+}
+
+void topic_table::forget(topic& t) {
+  const auto name = t.name;
+  const auto next = t.next;
+  const auto id = t.record.id;
+  names_.erase(id);
+  erase(name);
+  all_.recall.forget(id);
+  all_.desk.forgotten(id, name);
+  if (next)
+    take(name, *next);
+}
+
+} // namespace waybill

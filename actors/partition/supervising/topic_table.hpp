@@ -1,0 +1,93 @@
+// The topics that a node serves. Each begins, changes and ends by the coordinator's record of it.
+#pragma once
+
+#include "actors/partition/supervising/own_copy.hpp"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+/// A topic, as this node knows it.
+struct known_topic_state {
+  std::string name;
+  topic_record record;
+  std::deque<own_copy> partitions{}; ///< none: the topic's record is being written
+  topic_ptr view{};                  ///< for clients; null: it must be made anew
+  bool is_unread = false;            ///< the records of its partitions could not be read yet
+  bool is_gone = false;              ///< the coordinator has no record of it any more
+  // Its end: the record says so, leaders end, copies end, and at last the record goes.
+  bool is_ours_to_forget = false; ///< this node removes the record
+  bool is_ending = false, has_ended = false;
+  std::optional<topic_record> next{}; ///< a new topic of the same name waits
+};
+
+class topic_table {
+public:
+  using topic = known_topic_state;
+  using map = std::map<std::string, topic>;
+
+  explicit topic_table(partition_supervisor_state& all);
+
+  // ---- Events
+  /// @param is_all these are all topics that there are
+  void take(versioned_list records, bool is_all);
+  void take(const std::string& name, const topic_record& record);
+  /// Holds a name for a topic whose record is being written.
+  topic& reserve(const std::string& name, const topic_record& record);
+  /// Frees a reserved name, unless another node's topic has come under it.
+  void release(const std::string& name);
+  /// Reads the partitions' records of topics for which that has failed.
+  void read_unread();
+  /// The topic is deleted: its leaders and followers end, and then its copies.
+  void end(topic& t);
+  /// A leader or a follower of this topic has ended.
+  void child_ended(topic& t);
+  /// Forgets the topic at once, and takes the next one of its name.
+  void forget(topic& t);
+  /// Something has changed that the views of all topics tell of.
+  void forget_views();
+  void for_each_copy(const std::function<void(own_copy&)>& visit);
+
+  // ---- Questions
+  [[nodiscard]] map& all() { return topics_; }
+  /// Null, for these three: there is none.
+  [[nodiscard]] topic* find(topic_id id);
+  /// Not a topic that is being deleted.
+  [[nodiscard]] topic* find(const std::string& name);
+  [[nodiscard]] own_copy* copy_of(partition_id id);
+  /// Whether the coordinator has told of the topics.
+  [[nodiscard]] bool is_listed() const { return is_listed_; }
+  [[nodiscard]] std::uint64_t partitions_in_all() const { return partitions_in_all_; }
+  /// For people, also of an unknown topic.
+  [[nodiscard]] std::string subject_of(partition_id id);
+  /// Why there is no topic of that name.
+  [[nodiscard]] failure unknown(const std::string& name) const;
+  [[nodiscard]] caf::result<topic_ptr> resolve(const std::string& name);
+  [[nodiscard]] topic_list list();
+
+private:
+  void begin(topic& t);
+  void read_partitions(topic& t);
+  void set_record(topic& t, const topic_record& record);
+  void erase(const std::string& name);
+  void look_at_gauges();
+  void gone(const std::string& name);
+  void end_copies(topic& t);
+  void copies_ended(topic& t);
+  void overwrite(const std::string& key, const std::string& value, std::function<void()> then);
+  [[nodiscard]] static topic_ptr view_of(topic& t);
+
+  partition_supervisor_state& all_;
+  map topics_;
+  std::map<topic_id, std::string> names_; ///< of topics that have begun
+  std::uint64_t partitions_in_all_ = 0;
+  bool is_listed_ = false;
+  limit_gauge topics_gauge_, partitions_gauge_;
+};
+
+} // namespace waybill

@@ -1,0 +1,124 @@
+// The leader's half of a partition's delivery state: consumers, leases, credit, and what is
+// proposed and not committed. It reads the replicated half and cannot change it. Pure.
+// Source: docs/delivery.md.
+//
+// A leader drives it in turns:
+//   1. Events come in: consumers join, settle and leave, time passes, entries commit.
+//   2. `propose` answers what must become an entry. The leader fills in the messages of dead
+//      letters, and appends it.
+//   3. `deliver` answers what may be sent now, within credit. A due `tick` comes first, or a
+//   message
+//      could go out in the moment in which it expires.
+// A message is in one place: ready, leased, waiting for its time, in a proposal, or settled.
+#pragma once
+
+#include "actors/rules/delivery/groups_state.hpp"
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace waybill {
+
+class deliveries {
+public:
+  /// No consumer holds anything. A delivery that `state` records as begun counts as failed
+  /// (`leader_changed`) at the first `propose`.
+  /// @param state outlives this @param last_stamp of the newest entry that `state` has applied
+  deliveries(const groups_state& state, wall_time last_stamp);
+  ~deliveries();
+  deliveries(deliveries&&) noexcept;
+  deliveries& operator=(deliveries&&) noexcept;
+
+  /// The listener for the next committed entry. Every entry must be applied with one.
+  /// @param own the proposal that the entry's record was, if this leader proposed it; else 0
+  [[nodiscard]] groups_listener* listener(const moment& now, proposal_number own = {});
+  /// The latest time that this was told. An entry with an earlier stamp would make delayed messages
+  /// wait longer under the next leader.
+  [[nodiscard]] wall_time latest() const;
+
+  // ---- Consumers
+  /// A second join of the same group sets name and credit.
+  /// @errors `unknown_group`, `limit_reached` (consumers, credit), `bad_argument` (the consumer is
+  /// in another group)
+  [[nodiscard]] result<void> join(const std::string& group, consumer_id who, std::string name,
+                                  std::uint32_t credit_messages, std::uint64_t credit_bytes);
+  /// Credit is cut to what a consumer may have. An unknown consumer changes nothing.
+  void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
+  /// @param random 0 .. 1, for the jitter of messages that a vanished consumer held
+  void leave(consumer_id who, leaving how, const moment& now, double random = 0.5);
+  /// Leases that ran out since the last call. Their consumers must be told: deliveries still on
+  /// their way are void, and the consumer is to give a sign of life.
+  [[nodiscard]] std::vector<lapsed_leases> take_lapsed();
+  /// Consumers whose group was removed since the last call. They hold nothing any more.
+  [[nodiscard]] std::vector<consumer_id> take_ended();
+
+  // ---- Settling
+  [[nodiscard]] settling ack(consumer_id who, std::span<const offset_range> ranges);
+  /// @param delay none: by the group's policy @param reason cut to `reason_bytes_max`, marked by
+  /// '…'
+  [[nodiscard]] settling nack(consumer_id who, message_offset offset,
+                              std::optional<milliseconds> delay, std::string reason,
+                              const moment& now, double random,
+                              after_failure then = after_failure::again);
+  /// Leases run for `lease` from now (0: the group's; at most `lease_max`).
+  [[nodiscard]] settling extend(consumer_id who, std::span<const offset_range> ranges,
+                                milliseconds lease, const moment& now);
+  [[nodiscard]] settling give_back(consumer_id who, std::span<const offset_range> ranges);
+  /// Notes, for people, that the consumer has acknowledged a message or failed at one.
+  void worked(consumer_id who, wall_time now);
+  /// None: this consumer does not hold the message.
+  [[nodiscard]] std::optional<held_message> held(consumer_id who, message_offset offset) const;
+  [[nodiscard]] std::vector<offset_range> held_by(consumer_id who) const;
+
+  // ---- A turn
+  /// Leases that ran out fail, and delayed messages become ready. A consumer whose lease ran out
+  /// gets nothing until its next settling call, even an empty one. @param random 0 .. 1, for jitter
+  void tick(const moment& now, double random);
+  /// When `tick` has something to do next; none: never.
+  [[nodiscard]] std::optional<milliseconds> next_tick() const;
+  /// This leader has appended the record. A seek or a purge stops proposals until it is applied. A
+  /// purge also stops its group's deliveries, so that no consumer holds what it takes.
+  void appended(const group_record& r);
+  /// False while a seek or a purge is not applied: a proposal could reach a message that the seek
+  /// opens again. A proposal that came out earlier waits as well.
+  [[nodiscard]] bool may_propose() const;
+  /// The oldest changes that must be committed, in a record of bounded size; none: there are none,
+  /// or it may not propose. The first call takes over from earlier leaders, and nothing is
+  /// delivered before it. @pre the entries of earlier epochs are applied
+  [[nodiscard]] std::optional<proposal> propose(const moment& now, double random);
+  /// At most `most` messages that may go out now, by group and then by offset. A consumer that
+  /// holds nothing gets one message whatever its size. A redelivery comes out only after its
+  /// `attempt_started` is committed.
+  [[nodiscard]] std::vector<delivery_order> deliver(const moment& now, const message_lookup& look,
+                                                    std::size_t most);
+  /// Messages that `deliver` did not find since the last call: they must be read.
+  [[nodiscard]] std::vector<message_offset> wanted();
+
+  // ---- For people and for the books. None or empty: there is no such group.
+  [[nodiscard]] std::vector<group_view> views() const;
+  [[nodiscard]] std::vector<out_view> out() const;
+  /// @pre the message is in the log
+  [[nodiscard]] std::vector<standing> standings_of(message_offset offset) const;
+  /// What a purge of the messages before `before` would take.
+  [[nodiscard]] std::optional<purge_effect> purge_of(std::string_view group,
+                                                     message_offset before) const;
+  [[nodiscard]] std::optional<group_fill> fill_of(std::string_view group) const;
+  [[nodiscard]] std::vector<consumer_view> consumers_of(std::string_view group,
+                                                        const moment& now) const;
+  /// The message whose time comes next, and when.
+  [[nodiscard]] std::optional<std::pair<message_offset, wall_time>>
+  next_delayed(std::string_view group, const moment& now) const;
+  /// The names of the limits that hold the group back.
+  [[nodiscard]] std::vector<std::string> passed_limits(std::string_view group) const;
+
+private:
+  struct impl;
+  std::unique_ptr<impl> impl_;
+};
+
+} // namespace waybill

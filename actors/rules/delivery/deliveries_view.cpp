@@ -1,0 +1,126 @@
+// Questions that need both halves of the delivery state: for people, alarms and the books.
+#include "actors/rules/delivery/deliveries_impl.hpp"
+#include "storage/model/assert.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+std::optional<purge_effect> deliveries::purge_of(std::string_view group,
+                                                 message_offset before) const {
+  const auto* const member = impl_->find(group);
+  if (!member)
+    return std::nullopt;
+  const auto end = std::min(before, impl_->state.next);
+  const auto in_hand = member->leading.out_ranges();
+  purge_effect effect;
+  effect.record = {group_action::purge, std::string{group}, {}, {}};
+  auto& purged = effect.record.purged;
+  purged = member->state.purgeable(end, in_hand).ranges();
+  for (const auto& range : purged) {
+    const auto unread = member->state.settled().tally_outside(range).count;
+    effect.messages += unread;
+    effect.skipped += range.end.value - range.first.value - unread;
+  }
+  for (const auto& range : in_hand)
+    effect.in_hand += std::min(range.end, end).value - std::min(range.first, end).value;
+  effect.is_whole = purged.size() <= purged_ranges_max;
+  if (!effect.is_whole)
+    purged.resize(purged_ranges_max);
+  return effect;
+}
+
+std::optional<group_fill> deliveries::fill_of(std::string_view group) const {
+  const auto* const member = impl_->find(group);
+  if (!member)
+    return std::nullopt;
+  const auto& [state, leading] = *member;
+  // What waits for a time of its own keeps a gap open, and is bounded by itself.
+  const auto ranges = state.settled_ranges();
+  const auto& counts = state.counts();
+  group_fill fill;
+  fill.settled_ranges = ranges - std::min<std::uint64_t>(ranges, impl_->state.timed.size());
+  fill.waiting = state.attempts().size();
+  fill.behind = leading.behind_count();
+  fill.consumers = leading.consumer_count();
+  fill.held_back = leading.held_back(state);
+  fill.settled =
+      (counts.acked + counts.dead + counts.for_others + counts.skipped + counts.reopened).count;
+  fill.unsettled = state.unsettled(impl_->state.next);
+  fill.leased = leading.out_count();
+  fill.due = fill.unsettled - leading.delayed_count();
+  fill.dead_held = state.dead_held();
+  fill.in_doubt = state.in_doubt();
+  fill.silent = leading.silent();
+  return fill;
+}
+
+std::vector<consumer_view> deliveries::consumers_of(std::string_view group,
+                                                    const moment& now) const {
+  const auto* const member = impl_->find(group);
+  return member ? member->leading.consumer_views(now) : std::vector<consumer_view>{};
+}
+
+std::optional<std::pair<message_offset, wall_time>>
+deliveries::next_delayed(std::string_view group, const moment& now) const {
+  const auto* const member = impl_->find(group);
+  return member ? member->leading.next_delayed(now) : std::nullopt;
+}
+
+std::vector<std::string> deliveries::passed_limits(std::string_view group) const {
+  const auto* const member = impl_->find(group);
+  return member ? member->leading.passed_limits(member->state) : std::vector<std::string>{};
+}
+
+std::vector<group_view> deliveries::views() const {
+  std::vector<group_view> all;
+  for (const auto& [name, each] : impl_->groups) {
+    const auto& [state, leading] = each;
+    group_view view;
+    view.group = name;
+    view.policy = state.policy();
+    view.start = state.start_offset();
+    view.floor = state.floor();
+    view.leased = leading.out_count();
+    view.delayed = leading.delayed_count();
+    const auto unsettled = state.unsettled(impl_->state.next);
+    WAYBILL_ASSERT(unsettled >= view.leased + view.delayed); // a message is in one place
+    view.ready = unsettled - view.leased - view.delayed;
+    view.counts = state.counts();
+    view.dead_held = state.dead_held();
+    view.consumers = leading.consumer_count();
+    view.settled_ranges = state.settled_ranges();
+    view.behind = leading.behind_count();
+    view.held_back = leading.held_back(state);
+    for (const auto& [until, some] : state.skipped()) {
+      view.skipped += some.count();
+      view.skipped_until = view.skipped_until == wall_time{} ? until : view.skipped_until;
+    }
+    all.push_back(std::move(view));
+  }
+  return all;
+}
+
+std::vector<out_view> deliveries::out() const {
+  std::vector<out_view> all;
+  for (const auto& [name, each] : impl_->groups)
+    all.push_back({name, each.leading.out_ranges(), each.leading.delayed_ranges()});
+  return all;
+}
+
+std::vector<standing> deliveries::standings_of(message_offset offset) const {
+  using place = standing::place;
+  std::vector<standing> all;
+  for (const auto& [name, each] : impl_->groups) {
+    const auto& [state, leading] = each;
+    const auto now = state.holds_letter(offset)         ? place::dead_letter
+                     : state.settled().contains(offset) ? place::settled
+                     : leading.is_out(offset)           ? place::out
+                     : leading.is_delayed(offset)       ? place::delayed
+                                                        : place::ready;
+    all.push_back({name, now, state.counts().reopened.count > 0});
+  }
+  return all;
+}
+
+} // namespace waybill

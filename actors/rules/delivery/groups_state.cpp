@@ -1,0 +1,284 @@
+// How committed entries change a partition's groups, and what the groups have settled in common.
+#include "actors/rules/delivery/groups_content.hpp"
+#include "storage/model/assert.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace waybill {
+
+groups_state::groups_state(const delivery_limits& limits, const partition_snapshot& from)
+    : content_{std::make_unique<content>()} {
+  content_->bounds = limits;
+  content_->next = from.next_offset;
+  content_->addressed = from.addressed;
+  content_->settled_by_all = offset_set{from.settled_by_all};
+  content_->timed = from.timed;
+  content_->kept_from = from.kept_from;
+  for (const auto& each : from.groups)
+    content_->groups.emplace(each.group, group{each});
+}
+groups_state::~groups_state() = default;
+groups_state::groups_state(groups_state&&) noexcept = default;
+groups_state& groups_state::operator=(groups_state&&) noexcept = default;
+
+offset_set groups_state::content::settled_in_common() const {
+  if (groups.empty())
+    return settled_by_all;
+  offset_set common;
+  common.add(
+      {message_offset{}, next}); // a start may lie ahead of the log; what comes is not settled
+  for (const auto& [name, each] : groups)
+    common = offset_set::intersection(common, each.settled());
+  for (const auto& [name, each] : groups)
+    for (const auto& [until, some] : each.skipped())
+      for (const auto& range : some.ranges())
+        common.remove(range);
+  return common;
+}
+
+offset_set groups_state::content::not_kept(offset_set some) const {
+  if (kept_from)
+    some.remove({*kept_from, next});
+  return some;
+}
+
+offset_set groups_state::content::settled_for_good() const {
+  auto settled = settled_by_all;
+  settled.unite(settled_in_common());
+  return not_kept(std::move(settled));
+}
+
+/// What lies below every floor is settled everywhere: no group that comes later gets it.
+void groups_state::content::prune_addressed() {
+  if (addressed.empty() || groups.empty())
+    return;
+  auto lowest = kept_from.value_or(next);
+  for (const auto& [name, each] : groups)
+    lowest = std::min(lowest, each.first_needed());
+  std::erase_if(addressed, [&](const auto& each) { return each.offsets.end <= lowest; });
+}
+
+bool groups_state::content::is_settled_for_good(message_offset offset) const {
+  if (kept_from && offset >= *kept_from)
+    return false;
+  return groups.empty() ? settled_by_all.contains(offset)
+                        : std::ranges::all_of(groups, [offset](const auto& each) {
+                            return each.second.is_done_with(offset);
+                          });
+}
+
+/// Of what no group gets any more.
+void groups_state::content::forget_times(offset_range settled) {
+  for (auto at = timed.lower_bound(settled.first); at != timed.end() && at->first < settled.end;)
+    at = is_settled_for_good(at->first) ? timed.erase(at) : std::next(at);
+}
+
+void groups_state::apply_messages(offset_range messages, const std::optional<std::string>& only) {
+  WAYBILL_ASSERT(messages.first == content_->next && messages.first <= messages.end);
+  if (messages.first == messages.end)
+    return;
+  content_->next = messages.end;
+  for (auto& [name, each] : content_->groups) {
+    const bool own = !only || *only == name;
+    each.arrive(messages, own ? meant_for::this_group : meant_for::others);
+  }
+  if (only) {
+    auto& known = content_->addressed;
+    if (!known.empty() && known.back().group == *only && known.back().offsets.end == messages.first)
+      known.back().offsets.end = messages.end;
+    else
+      known.push_back({messages, *only});
+    content_->prune_addressed();
+  }
+}
+
+void groups_state::apply_times(const timed_messages& times, groups_listener* listener) {
+  for (const auto& [offset, each] : times) {
+    WAYBILL_ASSERT(offset < content_->next);
+    if (content_->is_settled_for_good(offset)) // a start that lies ahead of the log
+      continue;
+    content_->timed.emplace(offset, each);
+    if (listener)
+      listener->timed_arrived(offset);
+  }
+}
+
+void groups_state::content::create(const group_record& r, groups_listener* listener) {
+  settle_for_good();
+  const auto& made =
+      groups.emplace(r.group, group{r, settled_by_all, addressed, next}).first->second;
+  if (listener)
+    listener->created(made);
+  forget_times({message_offset{}, next});
+}
+
+void groups_state::content::remove(group& g, groups_listener* listener) {
+  g.let_go(wall_time::max()); // a removed group seeks back no more
+  settled_by_all.unite(settled_in_common());
+  if (listener)
+    listener->removed(g);
+  groups.erase(groups.find(g.name()));
+  forget_times({message_offset{}, next});
+}
+
+/// Messages that every group has settled may be gone, so none of them comes again.
+void groups_state::content::seek(group& g, const group_record& r, groups_listener* listener) {
+  settle_for_good();
+  const auto again = g.seek(r, settled_by_all, addressed, next);
+  const offset_range skipped{message_offset{}, std::min(r.start, next)};
+  if (listener)
+    listener->passed(g, skipped.end);
+  forget_times(skipped);
+  if (listener)
+    listener->reopened(g, again);
+}
+
+void groups_state::content::purge(group& g, const group_record& r, groups_listener* listener) {
+  for (auto range : r.purged) {
+    range.end = std::min(range.end, next);
+    if (range.first >= range.end)
+      continue;
+    g.purge(range);
+    if (listener)
+      listener->settled(g, range);
+    forget_times(range);
+  }
+}
+
+void groups_state::content::change(group& g, const group_record& r, groups_listener* listener) {
+  switch (r.action) {
+  case group_action::create:
+    return; // an existing group stays as it is
+  case group_action::update:
+    g.set_policy(r.policy);
+    if (listener)
+      listener->policy_changed(g);
+    return;
+  case group_action::remove:
+    return remove(g, listener);
+  case group_action::seek:
+    return seek(g, r, listener);
+  case group_action::let_go:
+    g.let_go(r.kept_until);
+    return forget_times({message_offset{}, next});
+  case group_action::purge:
+    return purge(g, r, listener);
+  case group_action::seen:
+    return g.saw_dropped(r.seen);
+  }
+}
+
+void groups_state::apply(const group_record& r, groups_listener* listener) {
+  if (listener && (r.action == group_action::seek || r.action == group_action::purge))
+    listener->seek_begins(r);
+  if (auto* const found = content_->find(r.group))
+    content_->change(*found, r, listener);
+  else if (r.action == group_action::create)
+    content_->create(r, listener);
+  content_->prune_addressed();
+}
+
+/// Offsets beyond the log are passed over. A settled message stays as it is.
+std::vector<message_offset> groups_state::content::apply(const group_changes& changes,
+                                                         groups_listener* listener) {
+  auto* const g = find(changes.group);
+  if (!g)
+    return {};
+  const auto settled = [&](offset_range range) {
+    if (listener)
+      listener->settled(*g, range);
+    forget_times(range);
+  };
+  for (auto range : changes.acked) {
+    range.end = std::min(range.end, next);
+    if (range.first >= range.end)
+      continue;
+    g->ack(range);
+    settled(range);
+  }
+  for (const auto& each : changes.started) {
+    if (each.offset >= next)
+      continue;
+    g->start(each);
+    if (listener)
+      listener->started(*g, each.offset);
+  }
+  for (const auto& each : changes.failed) {
+    if (each.offset >= next)
+      continue;
+    g->fail(each);
+    if (listener)
+      listener->failed(*g, each.offset);
+  }
+  std::vector<message_offset> buried;
+  for (const auto& each : changes.dead) {
+    if (each.offset >= next)
+      continue;
+    if (g->bury(each) == effect::changed)
+      buried.push_back(each.offset);
+    settled(just(each.offset));
+  }
+  return buried;
+}
+
+std::vector<std::pair<std::string, message_offset>> groups_state::apply(const delivery_record& r,
+                                                                        groups_listener* listener) {
+  std::vector<std::pair<std::string, message_offset>> buried;
+  for (const auto& each : r.groups)
+    for (const auto offset : content_->apply(each, listener))
+      buried.emplace_back(each.group, offset);
+  content_->prune_addressed();
+  return buried;
+}
+
+std::vector<message_offset> groups_state::apply(const redrive_record& r) {
+  auto* const found = content_->find(r.group);
+  if (!found)
+    return {};
+  return found->release(r.dead_letters,
+                        r.batch.empty() ? group::fate::purged : group::fate::redriven);
+}
+
+/// Nothing that is dropped comes again: `settled_by_all` says so to later groups and seeks.
+void groups_state::apply(const retention_record& r, groups_listener* listener) {
+  auto& me = *content_;
+  const offset_range dropped{message_offset{}, std::min(r.dropped_below, me.next)};
+  for (auto& [name, each] : me.groups) {
+    each.drop(dropped.end);
+    if (listener)
+      listener->passed(each, dropped.end);
+  }
+  me.settled_by_all.add(dropped);
+  if (!r.kept_from)
+    me.kept_from.reset();
+  else if (!me.kept_from)
+    me.kept_from = me.next;
+  else
+    me.kept_from = std::max({*me.kept_from, std::min(*r.kept_from, me.next), dropped.end});
+  me.forget_times({message_offset{}, me.next});
+  me.prune_addressed();
+}
+
+std::vector<message_offset> groups_state::apply(const transfer_record& r, log_index at) {
+  auto* const found = content_->find(r.group);
+  return found ? found->apply(r, at) : std::vector<message_offset>{};
+}
+
+void groups_state::snapshot(partition_snapshot& into) const {
+  into.groups.clear();
+  for (const auto& [name, each] : content_->groups)
+    into.groups.push_back(each.snapshot());
+  into.addressed = content_->addressed;
+  into.settled_by_all = content_->settled_by_all.ranges();
+  into.timed = content_->timed;
+  into.kept_from = content_->kept_from;
+}
+
+std::vector<offset_range> groups_state::needed() const {
+  return content_->not_kept(content_->settled_in_common())
+      .outside({message_offset{}, content_->next});
+}
+
+} // namespace waybill

@@ -1,0 +1,123 @@
+// The replicated half of a partition's delivery state: its groups, and what they have settled.
+// Committed entries alone change it, in log order, so it is the same on every replica. Pure.
+// Source: docs/delivery.md.
+#pragma once
+
+#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/delivery/delivery_types.hpp"
+#include "storage/model/error.hpp"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace waybill {
+
+class group;
+
+/// Hears what committed entries change, right after each change. A follower has no listener.
+class groups_listener {
+public:
+  virtual void created(const group& g) = 0;
+  /// The group is still there during this call.
+  virtual void removed(const group& g) = 0;
+  virtual void policy_changed(const group& g) = 0;
+  /// A message has come with times of its own.
+  virtual void timed_arrived(message_offset offset) = 0;
+  virtual void settled(const group& g, offset_range messages) = 0;
+  virtual void started(const group& g, message_offset offset) = 0;
+  virtual void failed(const group& g, message_offset offset) = 0;
+  /// A seek or retention has settled everything before `end`.
+  virtual void passed(const group& g, message_offset end) = 0;
+  /// A seek has opened these messages again, perhaps none.
+  virtual void reopened(const group& g, const std::vector<offset_range>& messages) = 0;
+  /// A seek or a purge is applied next. Its group may be gone.
+  virtual void seek_begins(const group_record& record) = 0;
+
+protected:
+  ~groups_listener() = default;
+};
+
+class groups_state {
+public:
+  groups_state(const delivery_limits& limits, const partition_snapshot& from);
+  ~groups_state();
+  groups_state(groups_state&&) noexcept;
+  groups_state& operator=(groups_state&&) noexcept;
+
+  // ---- Committed entries, in log order. A listener may be null.
+  /// Messages [first, end) are in the log. @pre `first` is the next offset
+  /// @param only a redrive's group; all other groups settle the messages on arrival (`for_others`)
+  void apply_messages(offset_range messages, const std::optional<std::string>& only);
+  /// Times that some of these messages came with; right after their `apply_messages`.
+  void apply_times(const timed_messages& times, groups_listener* listener);
+  void apply(const group_record& r, groups_listener* listener);
+  /// @returns the new dead letters, by group; a message that was settled already makes none
+  std::vector<std::pair<std::string, message_offset>> apply(const delivery_record& r,
+                                                            groups_listener* listener);
+  /// Dead letters leave. If they are sent back, `apply_messages` for the new offsets follows.
+  /// @returns the letters that leave: those that were held, and in no transfer
+  std::vector<message_offset> apply(const redrive_record& r);
+  /// Retention's places only move on: an earlier place changes nothing.
+  void apply(const retention_record& r, groups_listener* listener);
+  /// @param at the index of the record's entry @returns the dead letters that leave
+  std::vector<message_offset> apply(const transfer_record& r, log_index at);
+
+  // ---- The partition
+  /// Fills groups, addressed, settled_by_all, timed and kept_from of a snapshot.
+  void snapshot(partition_snapshot& into) const;
+  /// Of each group, by name: see `group::digest`.
+  [[nodiscard]] std::vector<books_mark::part> digests(bool has_sums) const;
+  /// Offsets that must stay in the log: unsettled by some group, or kept although settled. Without
+  /// a group these are all but `settled_by_all`.
+  [[nodiscard]] std::vector<offset_range> needed() const;
+  /// The part of `within` that every group has settled, ascending; without a group, nothing.
+  [[nodiscard]] std::vector<offset_range> settled_by_every_group(offset_range within) const;
+  /// Messages that came with a time, and that some group may still get.
+  [[nodiscard]] const timed_messages& timed() const;
+  [[nodiscard]] std::size_t timed_count() const { return timed().size(); }
+  /// Messages before this offset were dropped or may go. None: messages stay until every group has
+  /// settled them, and no longer.
+  [[nodiscard]] std::optional<message_offset> kept_from() const;
+  /// When skipped messages are to be let go next, and of which group; none: nothing is kept.
+  [[nodiscard]] std::optional<std::pair<wall_time, std::string_view>> next_let_go() const;
+  [[nodiscard]] std::size_t group_count() const;
+  [[nodiscard]] std::vector<std::string> group_names() const;
+  /// Whether a group may be created while so many `others` are being created. An existing group
+  /// may. @errors `limit_reached` (`delivery.groups-max`)
+  [[nodiscard]] result<void> check_create(const group_record& r, std::size_t others = 0) const;
+  /// Whether each field of a policy is inside its range. @errors `bad_argument`, naming the field
+  [[nodiscard]] static result<void> check_policy(const group_policy& p,
+                                                 const delivery_limits& limits);
+
+  // ---- One group. None, null or 0: there is no such group.
+  [[nodiscard]] bool has_group(std::string_view group) const;
+  [[nodiscard]] std::optional<group_policy> policy_of(std::string_view group) const;
+  [[nodiscard]] std::optional<group_counts> counts_of(std::string_view group) const;
+  /// What a seek would do that is not appended yet.
+  [[nodiscard]] std::optional<seek_effect> effect_of(const group_record& seek) const;
+  /// The first unsettled message that does not wait for its own time. None also if too many
+  /// messages before it wait.
+  [[nodiscard]] std::optional<message_offset> first_due(std::string_view group,
+                                                        wall_time now) const;
+  /// How many messages before `end` the group has not settled.
+  [[nodiscard]] std::uint64_t unread_below(std::string_view group, message_offset end) const;
+  /// By the index of the entry that began each transfer.
+  [[nodiscard]] const std::map<log_index, transfer_state>*
+  transfers_of(std::string_view group) const;
+  [[nodiscard]] const std::map<message_offset, attempts_state>*
+  attempts_of(std::string_view group) const;
+
+  /// The state itself, for the leader's half to read. It stays in place when this object moves.
+  struct content;
+  [[nodiscard]] const content& read() const { return *content_; }
+
+private:
+  std::unique_ptr<content> content_;
+};
+
+} // namespace waybill

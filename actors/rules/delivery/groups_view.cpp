@@ -1,0 +1,120 @@
+// Questions that the replicated half of the delivery state answers alone.
+#include "actors/rules/delivery/groups_content.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+bool groups_state::has_group(std::string_view group) const {
+  return content_->find(group) != nullptr;
+}
+
+result<void> groups_state::check_create(const group_record& r, std::size_t others) const {
+  if (content_->groups.size() + others < content_->bounds.groups_max ||
+      content_->groups.contains(r.group))
+    return {};
+  return failure{ec::limit_reached, "This partition has " +
+                                        std::to_string(content_->groups.size() + others) +
+                                        " groups, which is all that delivery.groups-max allows, "
+                                        "so group " +
+                                        r.group + " cannot be created: remove one first."};
+}
+
+std::size_t groups_state::group_count() const { return content_->groups.size(); }
+
+const timed_messages& groups_state::timed() const { return content_->timed; }
+
+std::uint64_t groups_state::unread_below(std::string_view group, message_offset end) const {
+  const auto* const found = content_->find(group);
+  std::uint64_t unread = 0;
+  if (found)
+    for (const auto& open : found->settled().outside({message_offset{}, end}))
+      unread += open.end.value - open.first.value;
+  return unread;
+}
+
+std::optional<message_offset> groups_state::first_due(std::string_view group, wall_time now) const {
+  constexpr int passed_over_max = 1'000;
+  const auto* const found = content_->find(group);
+  if (!found)
+    return std::nullopt;
+  const auto& settled = found->settled();
+  auto next = settled.floor();
+  for (int i = 0; i < passed_over_max && next < content_->next; ++i) {
+    const auto timed = content_->timed.find(next);
+    if (timed == content_->timed.end() || timed->second.not_before <= now)
+      return next;
+    next = settled.first_outside(after(next));
+  }
+  return std::nullopt;
+}
+
+std::optional<message_offset> groups_state::kept_from() const { return content_->kept_from; }
+
+std::vector<std::string> groups_state::group_names() const {
+  std::vector<std::string> names;
+  for (const auto& [name, each] : content_->groups)
+    names.push_back(name);
+  return names;
+}
+
+std::vector<books_mark::part> groups_state::digests(bool has_sums) const {
+  std::vector<books_mark::part> all;
+  for (const auto& [name, each] : content_->groups)
+    all.push_back({name, each.digest(has_sums)});
+  return all;
+}
+
+std::optional<seek_effect> groups_state::effect_of(const group_record& seek) const {
+  const auto* const found = content_->find(seek.group);
+  if (!found)
+    return std::nullopt;
+  auto after = *found;
+  after.seek(seek, content_->settled_for_good(), content_->addressed, content_->next);
+  const auto& was = found->counts();
+  return seek_effect{(after.counts().skipped - was.skipped).count,
+                     (after.counts().reopened - was.reopened).count, after.skipped_ranges()};
+}
+
+std::optional<std::pair<wall_time, std::string_view>> groups_state::next_let_go() const {
+  std::optional<std::pair<wall_time, std::string_view>> first;
+  for (const auto& [name, each] : content_->groups)
+    if (const auto& skipped = each.skipped();
+        !skipped.empty() && (!first || skipped.begin()->first < first->first))
+      first = {skipped.begin()->first, name};
+  return first;
+}
+
+std::optional<group_counts> groups_state::counts_of(std::string_view group) const {
+  const auto* const found = content_->find(group);
+  return found ? std::optional{found->counts()} : std::nullopt;
+}
+
+const std::map<log_index, transfer_state>*
+groups_state::transfers_of(std::string_view group) const {
+  const auto* const found = content_->find(group);
+  return found ? &found->transfers() : nullptr;
+}
+
+const std::map<message_offset, attempts_state>*
+groups_state::attempts_of(std::string_view group) const {
+  const auto* const found = content_->find(group);
+  return found ? &found->attempts() : nullptr;
+}
+
+std::optional<group_policy> groups_state::policy_of(std::string_view group) const {
+  const auto* const found = content_->find(group);
+  return found ? std::optional{found->policy()} : std::nullopt;
+}
+
+std::vector<offset_range> groups_state::settled_by_every_group(offset_range within) const {
+  if (content_->groups.empty())
+    return {};
+  offset_ranges all{within};
+  for (const auto& [name, each] : content_->groups)
+    all = common(all, each.settled().inside(within));
+  return all;
+}
+
+} // namespace waybill

@@ -1,0 +1,104 @@
+// How a leader's log reaches its followers: who follows, what each lacks, and what is on their
+// disks. A part of `leader`. Source: docs/replication.md ("Follower").
+#pragma once
+
+#include "actors/rules/replication/leader_host.hpp"
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+class leader;
+
+/// What a leader knows of one other replica.
+struct follower_place {
+  follower_place(std::string its_node, follower_stream::options sizes)
+      : node{std::move(its_node)}, stream{sizes} {}
+
+  std::string node;
+  process_id process; ///< of the node, as last seen
+  replica_name name;  ///< copy 0: not known yet
+  follower_stream stream;
+  std::uint64_t stream_number = 0; ///< answers to an earlier stream mean nothing
+  milliseconds absent_since{};     ///< if it does not follow
+  bool is_reached = false;         ///< its node answers
+  bool is_gone = false;            ///< its process has ended
+  bool is_let_go = false;          ///< it shall have no replica, and is no member any more
+  bool is_called = false;          ///< its answer to a call is awaited
+  bool follows = false;
+  bool is_read_for = false; ///< what it lacks is being read
+  bool is_filled = false;   ///< a checkpoint is on its way to it
+  bool begin_anew = false;  ///< the next call lets its copy go
+
+  /// How long it has owed an answer, or has not followed.
+  [[nodiscard]] milliseconds silent_for(milliseconds now) const {
+    return follows ? stream.waiting(now) : now - absent_since;
+  }
+};
+
+class follower_streams {
+public:
+  using places = std::map<std::string, follower_place>; ///< by node
+
+  explicit follower_streams(leader& of);
+
+  // ---- Events
+  /// Nodes that shall have a replica follow, and so do members. All others are let go.
+  void take_replicas(const partition_record& record);
+  /// @returns whether the node has a replica, or had one
+  bool hear(const peer_sight& peer);
+  void answered(const replica_answer& answer);
+  /// The follower is called anew.
+  void lose(const std::string& node);
+  void lose_all();
+  void checkpoint_sent(const std::string& node, const failure& how);
+  /// Sends each follower what it lacks, as far as its stream has room.
+  void replicate();
+  /// Repeats what has no answer, and tells idle followers the commit index.
+  void look();
+
+  // ---- Questions
+  [[nodiscard]] const places& all() const noexcept { return places_; }
+  /// Null: no replica of that name has answered a call.
+  [[nodiscard]] const follower_place* find(const replica_name& name) const;
+  [[nodiscard]] std::vector<replica_name> following() const;
+  /// Whether every replica that the commit index waits for follows.
+  [[nodiscard]] bool can_commit() const;
+  /// Whether each follower has owed an answer for the session's time-out.
+  [[nodiscard]] bool is_cut_off() const;
+  /// When any follower has last answered.
+  [[nodiscard]] milliseconds heard_at() const noexcept { return heard_at_; }
+
+private:
+  /// Entries as they were sent, for the next follower that lacks the same.
+  struct encoded_piece {
+    log_position after, last;
+    std::uint32_t count = 0;
+    shared_bytes bytes{};
+  };
+
+  void let_go(follower_place& f);
+  void meet(follower_place& f, const peer_sight& peer);
+  void call(follower_place& f);
+  void called(follower_place& f, const result<replica_stand>& answer);
+  void match(follower_place& f, const log_position& last, const log_position& known_committed);
+  void replicate(follower_place& f);
+  void read_for(follower_place& f, const log_position& after);
+  void send(follower_place& f, const log_position& after, std::span<const entry> entries);
+  void install(follower_place& f);
+  void lose(follower_place& f);
+  void ask_for_signs();
+  [[nodiscard]] std::optional<milliseconds> next_look_at(const follower_place& f) const;
+
+  leader& leader_;
+  places places_; ///< a place is never erased, so answers may hold on to it
+  std::map<std::string, peer_sight> peers_;
+  std::optional<encoded_piece> last_sent_;
+  milliseconds heard_at_{};
+};
+
+} // namespace waybill

@@ -1,0 +1,262 @@
+// From a consumer's call to an entry, and from a commit to deliveries and answers.
+#include "actors/rules/serving/consumer_desk.hpp"
+
+#include "actors/rules/delivery/gathering.hpp"
+#include "actors/rules/delivery/offset_set.hpp"
+#include "storage/model/assert.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::size_t deliver_most = 5'000; ///< messages of one round
+/// Proposals that are appended and not committed. Later changes gather in the next one.
+constexpr std::size_t proposals_max = 2;
+
+} // namespace
+
+// ---- Joining and leaving ------------------------------------------------------------------------
+
+void consumer_desk::join(const join_request& request, answer_to<milliseconds> answer) {
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
+  if (context_.groups().has_group(request.group)) {
+    enter(request, answer);
+    return context_.turn();
+  }
+  groups_.set(request.group, {}, [this, request, answer](const result<void>& created) {
+    if (created)
+      enter(request, answer);
+    else
+      answer(created.error());
+  });
+}
+
+void consumer_desk::enter(const join_request& request, const answer_to<milliseconds>& answer) {
+  const auto joined = context_.leases().join(request.group, request.consumer, request.name,
+                                             request.credit_messages, request.credit_bytes);
+  if (!joined)
+    return answer(joined.error());
+  consumers_.insert(request.consumer);
+  context_.tell(&partition_observer::joined, request);
+  answer(context_.groups().policy_of(request.group)->lease);
+}
+
+void consumer_desk::leave(consumer_id who, leaving how) {
+  if (!context_.lead().is_serving() || !has_joined(who))
+    return;
+  if (how == leaving::closed)
+    context_.tell(&partition_observer::given_back, who, context_.leases().held_by(who));
+  context_.leases().leave(who, how, context_.time(), context_.draw());
+  forget(who);
+  context_.turn();
+}
+
+void consumer_desk::forget(consumer_id who) {
+  consumers_.erase(who);
+  context_.tell(&partition_observer::left, who);
+}
+
+void consumer_desk::set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
+  if (!context_.lead().is_leading())
+    return;
+  context_.leases().set_credit(who, messages, bytes);
+  context_.turn();
+}
+
+// ---- Settling -----------------------------------------------------------------------------------
+
+void consumer_desk::settle(const settle_request& request, settlement_to answer) {
+  WAYBILL_ASSERT(has_joined(request.consumer));
+  auto done = settling_of(request);
+  if (request.kind != settle_kind::extend && request.kind != settle_kind::give_back)
+    context_.leases().worked(request.consumer, context_.time().wall);
+  answer_when_committed(request.question, std::move(done), std::move(answer));
+  context_.turn();
+}
+
+settling consumer_desk::settling_of(const settle_request& request) {
+  auto& leases = context_.leases();
+  const auto& now = context_.time();
+  const auto who = request.consumer;
+  switch (request.kind) {
+  case settle_kind::ack:
+    return leases.ack(who, request.ranges);
+  case settle_kind::nack:
+    return leases.nack(who, request.ranges.front().first, request.span, request.reason, now,
+                       context_.draw());
+  case settle_kind::bury:
+    return leases.nack(who, request.ranges.front().first, {}, request.reason, now, context_.draw(),
+                       after_failure::bury);
+  case settle_kind::extend:
+    return leases.extend(who, request.ranges, request.span.value_or(milliseconds{0}), now);
+  case settle_kind::give_back:
+    break;
+  }
+  auto done = leases.give_back(who, request.ranges);
+  offset_set given;
+  for (const auto& each : request.ranges)
+    given.add(each);
+  for (const auto& each : done.lost)
+    given.remove(each);
+  context_.tell(&partition_observer::given_back, who, given.ranges());
+  return done;
+}
+
+/// A lapsed lease or a seek may have ended the judged delivery. The consumer may even hold the
+/// message again, in another delivery that the nack does not speak of.
+void consumer_desk::settle(const settle_request& request, const judged_nack& judged,
+                           settlement_to answer) {
+  auto& leases = context_.leases();
+  const auto offset = request.ranges.front().first;
+  const auto held = leases.held(request.consumer, offset);
+  settling done;
+  if (held && held->lease == judged.lease)
+    done = leases.nack(request.consumer, offset, judged.delay ? judged.delay : request.span,
+                       request.reason, context_.time(), context_.draw(), judged.then);
+  else
+    done.lost.push_back(just(offset));
+  answer_when_committed(request.question, std::move(done), std::move(answer));
+}
+
+void consumer_desk::answer_when_committed(std::uint64_t question, settling done,
+                                          settlement_to answer) {
+  settle_outcome outcome{question, {ec::none, {}}, std::move(done.lost)};
+  if (done.answered_by == proposal_number{})
+    answer(std::move(outcome));
+  else
+    settlements_.emplace(done.answered_by, settlement{std::move(outcome), std::move(answer)});
+}
+
+// ---- Steps of a turn ----------------------------------------------------------------------------
+
+void consumer_desk::pass_time() {
+  auto& leases = context_.leases();
+  if (const auto due = leases.next_tick(); due && *due <= context_.time().steady)
+    leases.tick(context_.time(), context_.draw());
+  for (const auto& each : leases.take_lapsed()) {
+    clients_.tell_lapsed(each);
+    context_.tell(&partition_observer::lapsed, each);
+  }
+}
+
+void consumer_desk::propose() {
+  auto& leases = context_.leases();
+  while (proposals_waiting_ < proposals_max && leases.may_propose()) {
+    if (!filling_)
+      filling_ = leases.propose(context_.time(), context_.draw());
+    if (!filling_ || !fill_letters())
+      return;
+    const auto next = *std::exchange(filling_, std::nullopt);
+    ++proposals_waiting_;
+    context_.lead().append(entry_kind::delivery, 0, shared_bytes{encode(next.record)}, {},
+                           {.proposal = next.number});
+  }
+}
+
+/// A dead letter carries its message. @returns whether all letters have theirs
+bool consumer_desk::fill_letters() {
+  bool is_complete = true;
+  for (auto& changes : filling_->record.groups)
+    for (auto& dead : changes.dead) {
+      if (!dead.message.empty())
+        continue;
+      if (auto found = messages_.message_at(dead.offset)) {
+        dead.message = std::move(found->bytes);
+        dead.published = found->published;
+      } else {
+        is_complete = false;
+        read(dead.offset);
+      }
+    }
+  return is_complete;
+}
+
+void consumer_desk::deliver() {
+  auto& leases = context_.leases();
+  const message_lookup look = [this](message_offset offset, wants_key key) {
+    return messages_.facts_of(offset, key);
+  };
+  for (;;) {
+    const auto orders = leases.deliver(context_.time(), look, deliver_most);
+    if (orders.empty())
+      break;
+    context_.tell(&partition_observer::delivered, orders);
+    messages_.hand_out(orders);
+  }
+  for (const auto offset : leases.wanted())
+    read(offset);
+}
+
+void consumer_desk::read(message_offset offset) {
+  if (!reading_.insert(offset).second)
+    return;
+  auto& lead = context_.lead();
+  const auto is_in = [offset](const offset_range& each) {
+    return each.first <= offset && offset < each.end;
+  };
+  messages_.read(offset,
+                 lead.time().on_answer([this, &lead, offset, is_in](const result<bool>& found) {
+                   // The offset stays in `reading_`: another read would find the same.
+                   if (found && !*found && std::ranges::any_of(context_.groups().needed(), is_in))
+                     return context_.tell(&partition_observer::missing, offset);
+                   reading_.erase(offset);
+                   if (found)
+                     context_.turn();
+                   else if (found.error().code == ec::damaged)
+                     lead.step_down(found.error());
+                   else
+                     lead.wake_at(context_.time().steady + lead.pace().try_again);
+                 }));
+}
+
+// ---- Committed entries --------------------------------------------------------------------------
+
+void consumer_desk::applied(const entry&, const applied_entry& changes, const own_entry& known) {
+  if (const auto* const group = std::get_if<group_record>(&changes.record))
+    applied_group(*group);
+  if (const auto* const dropped = std::get_if<retention_record>(&changes.record);
+      dropped && filling_)
+    for (auto& each : filling_->record.groups)
+      forget_below(each, dropped->dropped_below);
+  if (known.proposal == proposal_number{})
+    return;
+  --proposals_waiting_;
+  // Proposals commit in their order, and no call is left without its answer.
+  WAYBILL_ASSERT(settlements_.empty() || settlements_.begin()->first >= known.proposal);
+  while (!settlements_.empty() && settlements_.begin()->first == known.proposal) {
+    auto each = settlements_.extract(settlements_.begin());
+    each.mapped().answer(std::move(each.mapped().outcome));
+  }
+}
+
+/// A proposal that is being filled must not reach a later group of the same name. Nor must it reach
+/// a message below a seek's target, which a later seek may open again.
+void consumer_desk::applied_group(const group_record& record) {
+  const auto is_its = [&](const group_changes& each) { return each.group == record.group; };
+  if (filling_ && record.action == group_action::remove)
+    std::erase_if(filling_->record.groups, is_its);
+  if (filling_ && record.action == group_action::seek)
+    for (auto& each : filling_->record.groups)
+      if (is_its(each))
+        forget_below(each, record.start);
+  for (const auto who : context_.leases().take_ended()) {
+    clients_.end_subscription(who, {ec::unknown_group, "the group was deleted"});
+    forget(who);
+  }
+}
+
+void consumer_desk::ends(const failure& told) {
+  for (auto& [number, each] : std::exchange(settlements_, {})) {
+    each.outcome.why = told;
+    each.answer(std::move(each.outcome));
+  }
+  clients_.send_settlements();
+  if (told.code == ec::unknown_topic)
+    for (const auto who : consumers_)
+      clients_.end_subscription(who, told);
+}
+
+} // namespace waybill

@@ -1,0 +1,78 @@
+// A leader's desk for consumers: joining, settling, proposals, and deliveries.
+// Source: docs/delivery.md.
+#pragma once
+
+#include "actors/rules/serving/desk_context.hpp"
+#include "actors/rules/serving/group_desk.hpp"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+namespace waybill {
+
+/// What a redelivery policy has decided about a nack.
+struct judged_nack {
+  std::shared_ptr<const void> lease; ///< the delivery that was judged: see `held_message`
+  std::optional<milliseconds> delay; ///< none: as the nack or the group says
+  after_failure then = after_failure::again;
+};
+
+class consumer_desk final : public partition_observer {
+public:
+  struct hosts {
+    client_host& clients;
+    message_host& messages;
+  };
+  consumer_desk(const desk_context& context, group_desk& groups, hosts with)
+      : context_{context}, groups_{groups}, clients_{with.clients}, messages_{with.messages} {}
+
+  // ---- Calls of consumers
+  /// Makes the group if there is none. Answers the group's lease, before the first delivery.
+  void join(const join_request& request, answer_to<milliseconds> answer);
+  void leave(consumer_id who, leaving how);
+  void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
+  /// Answers once the outcome is committed. @pre the consumer `has_joined`
+  void settle(const settle_request& request, settlement_to answer);
+  /// Likewise for a nack that a policy has judged. No turn follows: the consumer may be leaving.
+  void settle(const settle_request& request, const judged_nack& judged, settlement_to answer);
+  [[nodiscard]] bool has_joined(consumer_id who) const { return consumers_.contains(who); }
+
+  // ---- Steps of a turn
+  void pass_time();
+  /// Appends what the delivery rules want committed.
+  void propose();
+  void deliver();
+
+private:
+  friend struct planted_mistakes; // defined by the simulation alone
+
+  struct settlement {
+    settle_outcome outcome;
+    settlement_to answer;
+  };
+
+  void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
+  void ends(const failure& told) override;
+
+  void enter(const join_request& request, const answer_to<milliseconds>& answer);
+  void forget(consumer_id who);
+  [[nodiscard]] settling settling_of(const settle_request& request);
+  void answer_when_committed(std::uint64_t question, settling done, settlement_to answer);
+  [[nodiscard]] bool fill_letters();
+  void read(message_offset offset);
+  void applied_group(const group_record& record);
+
+  const desk_context& context_;
+  group_desk& groups_;
+  client_host& clients_;
+  message_host& messages_;
+  std::set<consumer_id> consumers_;
+  std::multimap<proposal_number, settlement> settlements_; ///< wait for their proposal's commit
+  std::optional<proposal> filling_;   ///< waits for the messages of its dead letters
+  std::size_t proposals_waiting_ = 0; ///< appended and not committed
+  std::set<message_offset> reading_;
+};
+
+} // namespace waybill

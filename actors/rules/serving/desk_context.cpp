@@ -1,0 +1,56 @@
+// The refusals that desks share.
+#include "actors/rules/serving/desk_context.hpp"
+
+namespace waybill {
+
+void desk_context::observe(partition_observer& observer) {
+  observers_.push_back(&observer);
+  leader_.observe(observer);
+}
+
+double desk_context::draw() const {
+  constexpr std::uint64_t steps = 1u << 20;
+  return static_cast<double>(node_.draw() % (steps + 1)) / steps;
+}
+
+std::optional<failure> desk_context::no_room() const {
+  if (node_.is_disk_full())
+    return failure{ec::disk_full, "the node's disk is nearly full (storage.disk-free-min): make "
+                                  "room; then the same batch is taken"};
+  if (leader_.log().uncommitted() >= bounds_.partitions.waiting_max)
+    return failure{ec::overloaded, leader_.subject() +
+                                       " has as many requests waiting as partitions.waiting-max "
+                                       "allows; repeat later"};
+  if (node_.pending_bytes() >= bounds_.storage.pending_bytes_max)
+    return failure{ec::overloaded, "as many bytes wait for the node's disk as "
+                                   "storage.pending-bytes-max allows; repeat later"};
+  return std::nullopt;
+}
+
+std::optional<failure> desk_context::no_group(const std::string& group) const {
+  if (groups().has_group(group))
+    return std::nullopt;
+  return failure{ec::unknown_group, "there is no group \"" + group + "\" in " + leader_.subject()};
+}
+
+std::optional<failure> desk_context::refusal_for(const std::string& group) const {
+  if (auto why = leader_.refusal())
+    return why;
+  return no_group(group);
+}
+
+std::optional<failure> desk_context::refusal_of_change(const std::string& group) const {
+  if (auto why = leader_.refusal())
+    return why;
+  if (auto why = no_room())
+    return why;
+  return no_group(group);
+}
+
+on_commit answering(answer_to<void> answer) {
+  return [answer = std::move(answer)](const result<applied_entry>& outcome) {
+    answer(outcome ? result<void>{} : outcome.error());
+  };
+}
+
+} // namespace waybill

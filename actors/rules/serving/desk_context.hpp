@@ -1,0 +1,66 @@
+// What all desks of a served partition share: the leader, the node, and the common refusals.
+#pragma once
+
+#include "actors/rules/replication/leader.hpp"
+#include "actors/rules/serving/serving_hosts.hpp"
+#include "storage/model/records_codec.hpp"
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace waybill {
+
+class desk_context {
+public:
+  /// @param turn as `served_partition::turn`
+  desk_context(leader& of, const limits& bounds, node_host& node, std::function<void()> turn)
+      : leader_{of}, bounds_{bounds}, node_{node}, turn_{std::move(turn)} {}
+  void observe(partition_observer& observer);
+
+  [[nodiscard]] leader& lead() const noexcept { return leader_; }
+  [[nodiscard]] const limits& bounds() const noexcept { return bounds_; }
+  [[nodiscard]] const moment& time() const noexcept { return leader_.time().get(); }
+  /// @pre the leader has begun, for these two
+  [[nodiscard]] const groups_state& groups() const { return leader_.state().groups(); }
+  [[nodiscard]] deliveries& leases() const { return leader_.leases(); }
+  [[nodiscard]] bool is_disk_full() const { return node_.is_disk_full(); }
+  /// 0 .. 1, for jitter.
+  [[nodiscard]] double draw() const;
+  /// A call has changed something that clients may have to hear of.
+  void turn() const { turn_(); }
+
+  /// Appends an entry without messages.
+  template <class Record>
+  void append(entry_kind kind, const Record& record, on_commit then = {}) const {
+    leader_.append(kind, 0, shared_bytes{encode(record)}, std::move(then));
+  }
+  template <class Event, class... With>
+  void tell(Event event, const With&... with) const {
+    for (auto* const each : observers_)
+      (each->*event)(with...);
+  }
+
+  // Each answers why a call is refused; none: it is not.
+  /// The disk is full, or too much waits for it.
+  [[nodiscard]] std::optional<failure> no_room() const;
+  [[nodiscard]] std::optional<failure> no_group(const std::string& group) const;
+  /// The leader takes no calls, or there is no such group.
+  [[nodiscard]] std::optional<failure> refusal_for(const std::string& group) const;
+  /// Likewise, or there is no room: for a call that gives the group more to do.
+  [[nodiscard]] std::optional<failure> refusal_of_change(const std::string& group) const;
+
+private:
+  leader& leader_;
+  const limits& bounds_;
+  node_host& node_;
+  std::function<void()> turn_;
+  std::vector<partition_observer*> observers_;
+};
+
+/// An `on_commit` that answers a call with nothing but its success or failure.
+[[nodiscard]] on_commit answering(answer_to<void> answer);
+
+} // namespace waybill

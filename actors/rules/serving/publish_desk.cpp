@@ -1,0 +1,164 @@
+// What is taken from a producer, and when it has its receipt.
+#include "actors/rules/serving/publish_desk.hpp"
+
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
+
+namespace waybill {
+
+void publish_desk::open(const opening_request& request, answer_to<opened_here> answer) {
+  auto& lead = context_.lead();
+  if (const auto why = lead.refusal())
+    return answer(*why);
+  auto& senders = lead.state().senders();
+  const auto verdict = senders.judge_opening(request.producer, request.instance, request.take_over,
+                                             request.named, request.user);
+  if (const auto* const why = std::get_if<failure>(&verdict))
+    return answer(*why);
+  if (const auto* const holder = std::get_if<still_holder>(&verdict))
+    return answer(opened_here{holder->opened, senders.last(request.producer)});
+  if (const auto why = context_.no_room())
+    return answer(*why);
+  const auto& record = std::get<append_opening>(verdict).record;
+  context_.append(entry_kind::producer, record,
+                  [&senders, record, answer](const result<applied_entry>& outcome) {
+                    if (outcome)
+                      answer(opened_here{record.opened, senders.last(record.producer)});
+                    else
+                      answer(outcome.error());
+                  });
+  senders.appended(record);
+}
+
+void publish_desk::publish(const publish_request& request, receipt_to answer) {
+  auto& lead = context_.lead();
+  publisher from{request.question, std::move(answer)};
+  const auto refuse = [&](const failure& why) {
+    from.answer({from.question, why, {}, {}});
+    clients_.send_receipts();
+  };
+  if (const auto why = lead.refusal())
+    return refuse(*why);
+  const batch_claim claim{request.producer, request.opened, request.number, request.previous,
+                          request.hash};
+  const auto verdict = lead.state().senders().judge(claim);
+  if (const auto* const why = std::get_if<failure>(&verdict))
+    return refuse(*why);
+  if (const auto* const found = std::get_if<already_committed>(&verdict)) {
+    confirm_again(from, found->as.first_offset, found->as.entry);
+    return clients_.send_receipts();
+  }
+  if (const auto* const found = std::get_if<already_appended>(&verdict)) {
+    if (found->entry > confirmed_locally_)
+      return void(waiting_.emplace(found->entry, std::move(from)));
+    const auto& e = lead.log().kept_from(found->entry).front();
+    confirm_again(from, e.first_offset, position_of(e));
+    return clients_.send_receipts();
+  }
+  if (const auto why = objection_to(request))
+    return refuse(*why);
+  timed_appended_ += request.timed;
+  const auto index = lead.append(entry_kind::messages, request.messages, request.body, {},
+                                 {{}, request.hash, request.timed});
+  waiting_.emplace_hint(waiting_.end(), index, std::move(from));
+  lead.state().senders().appended(claim, index);
+}
+
+/// Only a new batch is asked this: a repeat keeps its first answer.
+std::optional<failure> publish_desk::objection_to(const publish_request& request) const {
+  if (request.refused.code != ec::none)
+    return request.refused;
+  if (auto why = never_delivered(request))
+    return why;
+  if (auto why = context_.no_room())
+    return why;
+  return no_room_for_timed(request.timed);
+}
+
+/// The messages are judged by the times that they would have in the log.
+std::optional<failure> publish_desk::never_delivered(const publish_request& request) const {
+  if (request.timed == 0)
+    return std::nullopt;
+  const auto body = decode_publish_body(request.body.view());
+  if (!body)
+    return body.error();
+  const auto plain = plain_batch(request.body.slice(body->batch));
+  if (!plain)
+    return plain.error();
+  const auto stamp = context_.lead().stamp();
+  const auto times = times_of(plain->view(), message_offset{}, stamp);
+  if (!times)
+    return times.error();
+  for (const auto& [place, each] : *times) {
+    auto why = waybill::objection_to(each);
+    if (!why)
+      why = waybill::objection_to(each, retention_.settings(), stamp);
+    if (why)
+      return failure{ec::bad_argument, "message " + std::to_string(place.value + 1) +
+                                           " of the batch's " + std::to_string(request.messages) +
+                                           " has " + *why};
+  }
+  return std::nullopt;
+}
+
+/// Each message with a time takes memory, and room in every checkpoint.
+std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const {
+  const auto most = context_.bounds().delivery.timed_max;
+  const auto held = context_.groups().timed_count() + timed_appended_;
+  if (more == 0 || held + more <= most)
+    return std::nullopt;
+  return failure{ec::overloaded,
+                 context_.lead().subject() + " holds " + std::to_string(held) +
+                     " messages that were published with a time, and delivery.timed-max allows " +
+                     std::to_string(most) +
+                     ": repeat when every group has settled some of them (without a group none "
+                     "is; `waybill group list` shows who lags) and the topic keeps them no longer "
+                     "(`waybill topic describe`)"};
+}
+
+// ---- Receipts -----------------------------------------------------------------------------------
+
+void publish_desk::stored(log_index up_to) {
+  const auto& lead = context_.lead();
+  if (lead.terms().confirms != durability::local)
+    return;
+  for (const auto& e : lead.log().kept_from(log_index{confirmed_locally_.value + 1})) {
+    if (e.index > up_to)
+      break;
+    confirm(e);
+  }
+  confirmed_locally_ = std::max(confirmed_locally_, up_to);
+  clients_.send_receipts();
+}
+
+void publish_desk::applied(const entry& e, const applied_entry&, const own_entry& known) {
+  timed_appended_ -= known.timed;
+  confirm(e);
+}
+
+void publish_desk::confirm(const entry& e) {
+  // Receipts leave in the order of the log, and none is left behind.
+  WAYBILL_ASSERT(waiting_.empty() || waiting_.begin()->first >= e.index);
+  for (bool is_first = true; !waiting_.empty() && waiting_.begin()->first == e.index;
+       is_first = false) {
+    const auto to = waiting_.extract(waiting_.begin());
+    if (is_first)
+      to.mapped().answer({to.mapped().question, {ec::none, {}}, e.first_offset, position_of(e)});
+    else
+      confirm_again(to.mapped(), e.first_offset, position_of(e));
+  }
+}
+
+void publish_desk::confirm_again(const publisher& to, message_offset first,
+                                 const log_position& entry) {
+  context_.tell(&partition_observer::repeated);
+  to.answer({to.question, {ec::none, {}}, first, entry, true});
+}
+
+void publish_desk::ends(const failure& told) {
+  for (const auto& [index, each] : std::exchange(waiting_, {}))
+    each.answer({each.question, told, {}, {}});
+  clients_.send_receipts();
+}
+
+} // namespace waybill

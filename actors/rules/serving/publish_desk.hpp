@@ -1,0 +1,58 @@
+// A leader's desk for producers: openings, batches, and receipts. Source: docs/publishing.md.
+#pragma once
+
+#include "actors/rules/serving/desk_context.hpp"
+#include "actors/rules/serving/retention_watch.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+/// A producer's wish to be opened at one partition.
+struct opening_request {
+  std::string producer;
+  std::uint64_t instance = 0;
+  bool take_over = false;
+  naming named = naming::untold;
+  std::string user{}; ///< owns the name; empty: an administrator asks
+};
+
+class publish_desk final : public partition_observer {
+public:
+  publish_desk(const desk_context& context, const retention_watch& retention, client_host& clients)
+      : context_{context}, retention_{retention}, clients_{clients} {}
+
+  /// Answers once the opening is committed. @errors as `producers::judge_opening`
+  void open(const opening_request& request, answer_to<opened_here> answer);
+  /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it.
+  void publish(const publish_request& request, receipt_to answer);
+
+private:
+  struct publisher {
+    std::uint64_t question = 0;
+    receipt_to answer;
+  };
+
+  void stored(log_index up_to) override;
+  void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
+  void ends(const failure& told) override;
+
+  [[nodiscard]] std::optional<failure> objection_to(const publish_request& request) const;
+  [[nodiscard]] std::optional<failure> never_delivered(const publish_request& request) const;
+  [[nodiscard]] std::optional<failure> no_room_for_timed(std::uint32_t more) const;
+  void confirm(const entry& e);
+  void confirm_again(const publisher& to, message_offset first, const log_position& entry);
+
+  const desk_context& context_;
+  const retention_watch& retention_;
+  client_host& clients_;
+  /// By the entry that holds their batch. The first one has sent it, and the others repeat it.
+  std::multimap<log_index, publisher> waiting_;
+  log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here
+  std::size_t timed_appended_ = 0; ///< messages with a time that are not committed yet
+};
+
+} // namespace waybill

@@ -1,0 +1,144 @@
+// What clients and people ask of a partition's leader, and its answers. Plain values.
+#pragma once
+
+#include "actors/rules/delivery/delivery_types.hpp"
+#include "actors/rules/delivery/transfers.hpp"
+#include "storage/model/entry.hpp"
+#include "storage/model/error.hpp"
+#include "storage/model/records.hpp"
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace waybill {
+
+struct publish_request {
+  std::uint64_t question = 0; ///< comes back in the answer
+  std::string producer;
+  producer_epoch opened;
+  batch_number number, previous;
+  hash128 hash;               ///< of the batch's bytes
+  std::uint32_t messages = 0; ///< in the batch: it was checked
+  std::uint32_t timed = 0;    ///< of them, those with a time
+  shared_bytes body;          ///< encoded publish_body
+  /// An interceptor has refused it: it is taken for a repeat alone.
+  failure refused{ec::none, {}};
+};
+struct publish_outcome {
+  std::uint64_t question = 0;
+  failure why{ec::none, {}}; ///< `none`: committed
+  message_offset first;
+  log_position entry;
+  bool repeated = false;
+  bool elsewhere = false; ///< said by the session: the leader is on another node than itself
+};
+
+struct opened_here {
+  producer_epoch opened;
+  last_batch last;
+};
+
+struct join_request {
+  std::string group;
+  consumer_id consumer;
+  std::string name;
+  std::uint32_t credit_messages = 0;
+  std::uint64_t credit_bytes = 0;
+};
+
+enum class settle_kind : std::uint8_t {
+  ack,
+  nack,
+  extend,
+  give_back,
+  bury ///< a nack after which the message is a dead letter at once
+};
+struct settle_request {
+  std::uint64_t question = 0;
+  consumer_id consumer;
+  settle_kind kind = settle_kind::ack;
+  std::vector<offset_range> ranges;   ///< one message for a nack or bury
+  std::optional<milliseconds> span{}; ///< nack: its delay; extend: the lease
+  std::string reason{};
+};
+struct settle_outcome {
+  std::uint64_t question = 0;
+  failure why{ec::none, {}};
+  std::vector<offset_range> lost;
+};
+
+/// What a group's policy should become; absent: as it is, or the default of a new group.
+struct policy_update {
+  std::optional<milliseconds> lease, delay, delay_max;
+  std::optional<std::uint32_t> attempts_max;
+  std::optional<double> factor, jitter;
+  std::optional<bool> ordered;
+};
+
+/// Where a group goes on reading.
+struct seek_target {
+  enum class kind : std::uint8_t { earliest, latest, offset, time };
+  kind where = kind::earliest;
+  message_offset offset;  ///< for `offset`
+  wall_time at{};         ///< for `time`: the first message stamped so or later
+  bool only_look = false; ///< nothing changes: the answer says what would
+  bool for_good = false;  ///< what is skipped never comes back, nor what was skipped there before
+};
+struct seek_result {
+  message_offset offset;
+  std::uint64_t skipped = 0, reopened = 0; ///< messages
+  /// What is skipped comes back when the group seeks back until then; the clock's epoch: never.
+  wall_time back_until{};
+};
+
+/// What a purge takes from a partition.
+struct purge_wish {
+  std::string group;      ///< from this one alone; empty: from all
+  message_offset before;  ///< what lies from there on stays
+  bool only_look = false; ///< nothing changes: the answer says what would
+};
+struct purged_group {
+  std::string group;          ///< empty: the partition has none, and they were nobody's
+  std::uint64_t messages = 0; ///< that it had not settled
+  std::uint64_t skipped = 0;  ///< that seeks had skipped, and that were to come back
+  std::uint64_t in_hand = 0;  ///< that stay with consumers
+};
+struct purge_result {
+  message_offset before; ///< as it was asked for, or the log's end
+  std::vector<purged_group> groups;
+};
+
+using letter_list = std::shared_ptr<const std::vector<dead_letter>>;
+struct redrive_result {
+  std::vector<message_offset> removed;
+  std::vector<message_offset> offsets; ///< the new ones, in the same order; empty for a purge
+  /// Of a transfer: the target's partitions that these offsets are in.
+  std::vector<std::uint32_t> partitions{};
+  /// Dead letters that stay ones, and why.
+  std::vector<std::pair<message_offset, failure>> left{};
+};
+/// Where dead letters are to go; without a partition each by its key, as a publish does.
+struct transfer_wish {
+  std::string topic;
+  std::optional<std::uint32_t> partition;
+};
+/// A dead letter on its way, for people.
+struct letter_transfer {
+  std::string to;                   ///< `topic/partition`
+  std::optional<std::string> doubt; ///< why nobody knows whether it arrived
+};
+using letter_transfers = std::map<message_offset, letter_transfer>;
+/// What became of a transfer's batch: arrived there, or never will, or nobody knows.
+struct carried {
+  transfer_step next = transfer_step::doubt; ///< not `repeat`
+  failure why{ec::none, {}};
+  message_offset first;
+  log_position entry;
+};
+
+} // namespace waybill

@@ -1,0 +1,68 @@
+// When a leader looks at retention, and what it appends for it.
+#include "actors/rules/serving/retention_watch.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+void retention_watch::set(const retention_settings& settings) {
+  settings_ = settings;
+  looked_at_.reset();
+  auto& lead = context_.lead();
+  if (lead.has_begun())
+    lead.state().keeper().forget_warning();
+  if (lead.is_leading() && settings.is_off())
+    context_.tell(&partition_observer::endangered, message_offset{});
+  context_.turn();
+}
+
+void retention_watch::look() {
+  if (!context_.lead().is_leading())
+    return;
+  // With retention off, one more entry must say that settled messages are kept no longer.
+  if (!is_dropping_ && (!settings_.is_off() || context_.groups().kept_from()))
+    look_at_retention();
+  if (!is_letting_go_)
+    let_go_of_skipped();
+}
+
+void retention_watch::look_at_retention() {
+  auto& lead = context_.lead();
+  const auto& now = context_.time();
+  const auto interval = context_.bounds().partitions.retention_interval;
+  const bool is_due = !looked_at_ || *looked_at_ + interval <= now.steady;
+  if (is_due)
+    looked_at_ = now.steady;
+  lead.wake_at(*looked_at_ + interval);
+  // On a full disk this entry could be the one that finds no room, and nobody has asked for it.
+  if (!is_due || context_.is_disk_full())
+    return;
+  const auto seen = lead.state().keeper().look(settings_, context_.groups().kept_from(), now.wall);
+  context_.tell(&partition_observer::endangered, seen.endangered_below);
+  if (!seen.change)
+    return;
+  is_dropping_ = true;
+  context_.append(entry_kind::retention, *seen.change,
+                  [this](const result<applied_entry>&) { is_dropping_ = false; });
+}
+
+/// This entry makes room, so it is written on a full disk too.
+void retention_watch::let_go_of_skipped() {
+  const auto next = context_.groups().next_let_go();
+  if (!next)
+    return;
+  const auto& [until, group] = *next;
+  const auto& now = context_.time();
+  if (until > now.wall)
+    return context_.lead().wake_at(now.steady + (until - now.wall));
+  is_letting_go_ = true;
+  context_.append(entry_kind::group,
+                  group_record{.action = group_action::let_go,
+                               .group = std::string{group},
+                               .policy = {},
+                               .start = {},
+                               .kept_until = until},
+                  [this](const result<applied_entry>&) { is_letting_go_ = false; });
+}
+
+} // namespace waybill

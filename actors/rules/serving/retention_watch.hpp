@@ -1,0 +1,31 @@
+// A leader's watch over its topic's retention: people are warned first, and then an entry drops the
+// messages. It also lets go of what seeks have skipped. Source: docs/delivery.md.
+#pragma once
+
+#include "actors/rules/serving/desk_context.hpp"
+
+#include <optional>
+
+namespace waybill {
+
+class retention_watch {
+public:
+  retention_watch(const desk_context& context, const retention_settings& settings)
+      : context_{context}, settings_{settings} {}
+
+  [[nodiscard]] const retention_settings& settings() const noexcept { return settings_; }
+  void set(const retention_settings& settings);
+  /// A step of each turn.
+  void look();
+
+private:
+  void look_at_retention();
+  void let_go_of_skipped();
+
+  const desk_context& context_;
+  retention_settings settings_;
+  std::optional<milliseconds> looked_at_;            ///< under these settings
+  bool is_dropping_ = false, is_letting_go_ = false; ///< an entry for it is not committed yet
+};
+
+} // namespace waybill

@@ -1,0 +1,44 @@
+// The parts of a served partition, and its turn.
+#include "actors/rules/serving/served_partition.hpp"
+
+#include <utility>
+
+namespace waybill {
+
+served_partition::served_partition(leader_terms terms, const retention_settings& retention,
+                                   const limits& bounds, hosts with)
+    : clients_{with.clients}, leader_{std::move(terms), bounds, with.replication,
+                                      [this] { turn(); }},
+      context_{leader_, bounds, with.node, [this] { turn(); }}, retention_{context_, retention},
+      history_{context_}, producers_{context_, retention_, with.clients}, groups_{context_,
+                                                                                  with.messages},
+      consumers_{context_, groups_, {with.clients, with.messages}},
+      letters_{context_, with.messages}, transfers_{context_, letters_, with.transfers} {
+  observe(history_);
+  observe(producers_);
+  observe(consumers_);
+  observe(transfers_);
+}
+
+/// Follows each event that clients may have to hear of. The order is the point:
+/// - Receipts go first. They are ready, and packing deliveries can take milliseconds.
+/// - Proposals go to the disk before deliveries are packed, so that both happen at once.
+/// - Settlements come before deliveries: a message that was given back may go out again at once.
+void served_partition::turn() {
+  if (!leader_.is_serving())
+    return;
+  clients_.send_receipts();
+  consumers_.pass_time();
+  consumers_.propose();
+  clients_.send_settlements();
+  if (leader_.is_leading())
+    consumers_.deliver();
+  retention_.look();
+  history_.write_if_due();
+  if (const auto due = leader_.leases().next_tick())
+    leader_.wake_at(*due);
+  context_.tell(&partition_observer::turned);
+  leader_.end_turn();
+}
+
+} // namespace waybill

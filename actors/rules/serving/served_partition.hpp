@@ -1,0 +1,65 @@
+// A leader with the desks that serve its clients, and the order of one turn. Pure: the product and
+// the simulation run this class, each with its own hosts. Source: docs/architecture.md.
+#pragma once
+
+#include "actors/rules/serving/consumer_desk.hpp"
+#include "actors/rules/serving/history_writer.hpp"
+#include "actors/rules/serving/publish_desk.hpp"
+#include "actors/rules/serving/transfer_desk.hpp"
+
+namespace waybill {
+
+class served_partition {
+public:
+  struct hosts {
+    leader::hosts replication;
+    node_host& node;
+    client_host& clients;
+    message_host& messages;
+    transfer_host& transfers;
+  };
+  /// The hosts and `bounds` outlive this. `lead().start` begins the work.
+  served_partition(leader_terms terms, const retention_settings& retention, const limits& bounds,
+                   hosts with);
+  served_partition(const served_partition&) = delete;
+  served_partition& operator=(const served_partition&) = delete;
+  /// Observers hear of each event after the desks, in the order of these calls.
+  void observe(partition_observer& observer) { context_.observe(observer); }
+
+  [[nodiscard]] leader& lead() noexcept { return leader_; }
+  [[nodiscard]] const leader& lead() const noexcept { return leader_; }
+
+  // ---- The desks, each for one call at the given time
+  [[nodiscard]] publish_desk& producers(const moment& now) { return at(now, producers_); }
+  [[nodiscard]] consumer_desk& consumers(const moment& now) { return at(now, consumers_); }
+  [[nodiscard]] group_desk& groups(const moment& now) { return at(now, groups_); }
+  [[nodiscard]] letter_desk& letters(const moment& now) { return at(now, letters_); }
+  [[nodiscard]] transfer_desk& transfers(const moment& now) { return at(now, transfers_); }
+  [[nodiscard]] retention_watch& retention(const moment& now) { return at(now, retention_); }
+
+  // ---- For questions
+  [[nodiscard]] const desk_context& context() const noexcept { return context_; }
+  [[nodiscard]] const retention_watch& retention() const noexcept { return retention_; }
+  [[nodiscard]] const history_writer& history() const noexcept { return history_; }
+
+private:
+  template <class Desk>
+  Desk& at(const moment& now, Desk& desk) {
+    leader_.time().set(now);
+    return desk;
+  }
+  void turn();
+
+  client_host& clients_;
+  leader leader_;
+  desk_context context_;
+  retention_watch retention_;
+  history_writer history_;
+  publish_desk producers_;
+  group_desk groups_;
+  consumer_desk consumers_;
+  letter_desk letters_;
+  transfer_desk transfers_;
+};
+
+} // namespace waybill

@@ -1,0 +1,189 @@
+// A node's copy by itself, with answers in orders that are too rare for a search to rely on.
+#include "actors/rules/replication/copy_keeper.hpp"
+
+#include "model_store.hpp"
+
+#include <catch2/catch.hpp>
+
+#include <deque>
+
+namespace waybill::simulation {
+namespace {
+
+const partition_id orders{topic_id{7}, 0};
+const member_record here{"a", copy_id{1}, process_id{1}};
+const member_record second{"b", copy_id{2}, process_id{2}};
+const member_record third{"c", copy_id{3}, process_id{3}};
+const failure no_answer{ec::timed_out, "no answer"};
+
+/// Node "b" leads, and all three nodes are members.
+seen_record led_by_second() {
+  return {5, {epoch{10}, second, {second, here, third}, {"b", "a", "c"}, {}}};
+}
+
+/// Hosts that keep each question until the test answers it. Both other nodes are up.
+struct lone_copy final : disk_host, record_host, copy_host {
+  struct question {
+    std::optional<seen_record> write; ///< over its version; none: a read
+    host_answer<seen_record> then;
+  };
+
+  explicit lone_copy(const seen_record& at_start) {
+    REQUIRE(disk.begin_copy(orders, here.copy));
+    for (const auto& each : {second, third})
+      view.hear({each.node, each.process, peer_state::up}, {});
+    keeper.begin(at_start, now);
+    std::exchange(copy_begun, nullptr)(here.copy, now);
+  }
+
+  void answer(const result<seen_record>& with) {
+    REQUIRE_FALSE(questions.empty());
+    const auto first = questions.front();
+    questions.pop_front();
+    first.then(with, now);
+  }
+  /// The other members' logs are as empty as this one.
+  void answer_log_ends() {
+    for (const auto& [node, then] : std::exchange(ends, {}))
+      then(replica_end{name_of(node == second.node ? second : third), {}}, now);
+  }
+  /// The leader hands over, and this copy writes its claim. @returns the claim
+  partition_record claims() {
+    keeper.claim(
+        epoch{10}, [](const result<void>&) {}, now);
+    answer(led_by_second());
+    answer_log_ends();
+    REQUIRE(questions.size() == 1);
+    REQUIRE(questions.front().write);
+    return questions.front().write->value;
+  }
+
+  [[nodiscard]] const store& data() const override { return disk; }
+  void read(log_index, std::uint64_t, host_answer<entry_list>) override { FAIL(); }
+  void promise(epoch, host_answer<recovered_partition>) override { FAIL(); }
+  void append(const entry&, host_answer<log_index>) override { FAIL(); }
+  void replicate(follower_write, host_answer<log_index>) override { FAIL(); }
+  void write_checkpoint(checkpoint, host_answer<void>) override { FAIL(); }
+  void write_letters(letter_changes) override { FAIL(); }
+  void list_lost(lost_tail) override { FAIL(); }
+  void begin_copy(host_answer<copy_id> then) override { copy_begun = then; }
+  void end_copy(host_answer<void>) override { FAIL(); }
+
+  [[nodiscard]] bool is_up() const override { return true; }
+  void read(host_answer<seen_record> then) override { questions.push_back({std::nullopt, then}); }
+  void write(std::uint64_t version, const partition_record& next,
+             host_answer<seen_record> then) override {
+    questions.push_back({seen_record{version, next}, then});
+  }
+  void was_topic_deleted(host_answer<bool>) override { FAIL(); }
+
+  [[nodiscard]] bool is_wound_up() const override { return false; }
+  [[nodiscard]] bool is_out_of_service() const override { return false; }
+  [[nodiscard]] bool knows_leader() const override { return has_leader; }
+  void begin_follower(const replica_name&) override {}
+  void await(log_index, std::uint64_t) override {}
+  void end_follower() override {}
+  void stop_follower(host_answer<snapshot_ptr> then) override { follower_stopped = then; }
+  void begin_leader(won_claim) override { ++leaders; }
+  void end_leader(const failure&) override { FAIL(); }
+  void ask_committed(host_answer<log_index>) override {}
+  void ask_log_end(const std::string& node, host_answer<replica_end> then) override {
+    ends.emplace_back(node, then);
+  }
+  void ask_to_claim(const std::string&, epoch) override {}
+  void wake_after(milliseconds) override {}
+  void keeps(const partition_record*) override {}
+  void tell(copy_trouble trouble, const failure&) override { troubles.push_back(trouble); }
+  void forced(const forced_leader&) override { FAIL(); }
+
+  moment now{milliseconds{1'000}, wall_time{milliseconds{100}}};
+  bool has_leader = true;
+  model_store disk;
+  cluster_view view{here.node, here.process, true, {}, {}};
+  copy_keeper keeper{{orders, "orders", 2}, view, {*this, *this, *this}};
+  std::deque<question> questions;
+  std::vector<std::pair<std::string, host_answer<replica_end>>> ends;
+  host_answer<copy_id> copy_begun;
+  host_answer<snapshot_ptr> follower_stopped;
+  std::vector<copy_trouble> troubles;
+  int leaders = 0;
+};
+
+TEST_CASE("a claim is never written over a newer record than the one that it was made from",
+          "[copy]") {
+  lone_copy t{led_by_second()};
+  t.keeper.claim(
+      epoch{10}, [](const result<void>&) {}, t.now);
+  t.answer(led_by_second());
+  t.keeper.look(t.now); // a second read is under way when the members answer
+  t.answer_log_ends();
+  REQUIRE(t.questions.size() == 2);
+  REQUIRE(t.questions.back().write);
+
+  auto without_it = led_by_second();
+  without_it.version = 6;
+  without_it.value.in_sync = {second, third};
+  t.answer(without_it); // the read
+  t.answer(without_it); // the claim, which has lost
+  CHECK(t.questions.empty());
+  CHECK(t.leaders == 0);
+}
+
+TEST_CASE("a claim without an answer is looked after, although the former leader's node answers",
+          "[copy]") {
+  lone_copy t{led_by_second()};
+  const auto claim = t.claims();
+  t.answer(no_answer); // the write, which has arrived
+  t.answer(no_answer); // the read after it
+  REQUIRE(t.troubles == std::vector{copy_trouble::failed});
+
+  t.keeper.look(t.now);
+  t.answer(seen_record{6, claim});
+  t.answer_log_ends();
+  REQUIRE(t.questions.size() == 1);
+  REQUIRE(t.questions.front().write);
+  CHECK(t.questions.front().write->version == 6);
+  CHECK(t.questions.front().write->value.leader == here);
+}
+
+TEST_CASE("a member reads the record when no leader serves, although the last one's node answers",
+          "[copy]") {
+  lone_copy t{led_by_second()};
+  t.keeper.look(t.now);
+  CHECK(t.questions.empty());
+  t.has_leader = false; // node "c" has won, and has died before it called anybody
+  t.keeper.look(t.now);
+  CHECK(t.questions.size() == 1);
+}
+
+TEST_CASE("a damaged follower is given up, also if it last read the record before the first epoch",
+          "[copy]") {
+  const seen_record before_any{1, {{}, {}, {}, {"b", "a", "c"}, {}}};
+  lone_copy t{before_any};
+  t.answer(before_any);
+  REQUIRE(t.keeper.called({epoch{10}, {}}, t.now));
+  t.keeper.follows(second.node, epoch{10});
+  t.keeper.follower_ended({ec::damaged, "a table is cut"}, t.now);
+  CHECK(t.troubles == std::vector{copy_trouble::given_up});
+}
+
+TEST_CASE("a copy that is given up during its claim does not lead", "[copy]") {
+  lone_copy t{led_by_second()};
+  const auto claim = t.claims();
+  t.keeper.follower_ended({ec::damaged, "a table is cut"}, t.now);
+  t.answer(seen_record{6, claim});
+  CHECK(t.troubles == std::vector{copy_trouble::given_up});
+  CHECK(t.leaders == 0);
+}
+
+TEST_CASE("a copy that has won leads once its follower has ended, and not before", "[copy]") {
+  lone_copy t{led_by_second()};
+  t.answer(seen_record{6, t.claims()});
+  CHECK(t.leaders == 0);
+  REQUIRE(t.follower_stopped);
+  t.follower_stopped(snapshot_ptr{}, t.now);
+  CHECK(t.leaders == 1);
+}
+
+} // namespace
+} // namespace waybill::simulation

@@ -1,0 +1,251 @@
+// A simulated leader's sessions, reads, and reports to the witness.
+#include "hosted_leader.hpp"
+
+#include "planted_mistakes.hpp"
+#include "storage/model/entry_cache.hpp"
+
+#include <array>
+
+namespace waybill::simulation {
+
+namespace {
+
+constexpr std::size_t entries_in_memory = 12;
+
+leader_terms terms_of(const scene& s, const host& at, won_claim won,
+                      std::vector<peer_sight> peers) {
+  if (s.makes(mistake::forgets_attempts))
+    won.applied = nullptr; // the disk's checkpoint is read, which forgets them
+  return {.partition = s.partition,
+          .topic = s.topic,
+          .node = node_name(at.number),
+          .self = won.self,
+          .record = std::move(won.record),
+          .version = won.version,
+          .committed = won.committed,
+          .applied = won.applied,
+          .min_in_sync = s.makes(mistake::commits_with_small_set) ? 1 : s.how.min_in_sync,
+          .is_clustered = true,
+          .peers = std::move(peers),
+          .pace = small_pace()};
+}
+
+std::string words_for(const group_record& record) {
+  static constexpr std::array<const char*, 8> words{"",
+                                                    "begins",
+                                                    "has another policy",
+                                                    "ends",
+                                                    "goes on from ",
+                                                    "lets go of what it skipped",
+                                                    "knows what was dropped",
+                                                    "is purged"};
+  return record.group + " " + words.at(std::size_t(record.action)) +
+         (record.action == group_action::seek ? std::to_string(record.start.value) : "");
+}
+
+} // namespace
+
+hosted_leader::hosted_leader(scene& s, host& at, won_claim won, std::vector<peer_sight> peers)
+    : scene_{s}, at_{at}, replicas_(s, at, *this, disk_, served_),
+      served_(terms_of(s, at, std::move(won), std::move(peers)), s.retention, s.bounds,
+              {{disk_, replicas_, replicas_}, *this, *this, *this, transfers_}) {
+  served_.observe(*this);
+}
+
+void hosted_leader::watch() {
+  replicas_.watch();
+  std::vector<consumer_id> gone;
+  for (const auto& [who, each] : sessions_)
+    if (!each.is_there() && scene_.time.chance(200))
+      gone.push_back(who);
+  for (const auto who : gone)
+    leave(who, leaving::vanished);
+}
+
+// ---- Sessions -----------------------------------------------------------------------------------
+
+void hosted_leader::open(const opening_request& request, answer_to<opened_here> answer) {
+  served_.producers(now()).open(request, std::move(answer));
+}
+
+void hosted_leader::publish(const publish_request& request, receipt_to answer) {
+  auto& desk = served_.producers(now());
+  if (rules().is_leading()) {
+    const auto verdict = rules().state().senders().judge(
+        {request.producer, request.opened, request.number, request.previous, request.hash});
+    const auto* const repeat = std::get_if<already_committed>(&verdict);
+    scene_.seen.saw("repeat recognised", repeat != nullptr);
+    scene_.seen.saw("repeat of what is under way",
+                    std::holds_alternative<already_appended>(verdict));
+    if (repeat && scene_.makes(mistake::forgets_producers) &&
+        repeat->as.entry.index < rules().commits().start())
+      rules().append(entry_kind::messages, request.messages, request.body);
+  }
+  desk.publish(request, std::move(answer));
+}
+
+void hosted_leader::join(consumer_id who, std::uint32_t credit, const session& line,
+                         answer_to<void> answer) {
+  served_.consumers(now()).join({line.group, who, "consumer", credit, 1 << 20},
+                                [this, who, line, answer](const result<milliseconds>& lease) {
+                                  if (lease)
+                                    sessions_.emplace(who, line);
+                                  answer(lease ? result<void>{} : lease.error());
+                                });
+}
+
+void hosted_leader::leave(consumer_id who, leaving how) {
+  if (!knows(who) || !rules().is_serving())
+    return;
+  const auto& group = sessions_.at(who).group;
+  scene_.eyes.gives_back(group, who);
+  scene_.time.tell([&] {
+    return group + ": consumer " + std::to_string(who.value) +
+           (how == leaving::closed ? " leaves" : " vanishes");
+  });
+  served_.consumers(now()).leave(who, how);
+}
+
+void hosted_leader::settle(consumer_id who, settle_kind kind, offset_range messages,
+                           const std::function<void(const settle_answer&)>& answer) {
+  if (!knows(who))
+    return answer({.why = ec::not_leader});
+  const auto group = sessions_.at(who).group;
+  const bool is_held = rules().leases().held(who, messages.first).has_value();
+  if (kind == settle_kind::ack && is_held)
+    scene_.eyes.consumer_acks(group, messages);
+  if (kind == settle_kind::give_back)
+    scene_.eyes.gives_back(group, who, messages);
+  scene_.time.tell([&] {
+    static constexpr std::array<const char*, 5> words{"acknowledges", "fails at", "extends",
+                                                      "gives back", "buries"};
+    return group + ": consumer " + std::to_string(who.value) + " " + words.at(std::size_t(kind)) +
+           " message " + std::to_string(messages.first.value) +
+           (is_held ? "" : ", and has lost it");
+  });
+  const auto told = [this, answer, since = scene_.eyes.group_since(group)](settle_outcome outcome) {
+    answer({outcome.why.code, std::move(outcome.lost), rules().leading(),
+            rules().state().at().index, since});
+  };
+  if (scene_.makes(mistake::acks_before_commit) && is_held)
+    told({});
+  served_.consumers(now()).settle({0, who, kind, {messages}, {}, "it did not work"}, told);
+}
+
+// ---- Messages -----------------------------------------------------------------------------------
+
+const entry* hosted_leader::in_memory(message_offset offset) const {
+  for (const auto* const some : {&tail_, &read_})
+    if (const auto behind = some->upper_bound(offset); behind != some->begin())
+      if (const auto& e = std::prev(behind)->second; offset < offsets_of(e).end)
+        return &e;
+  return nullptr;
+}
+
+std::optional<message_facts> hosted_leader::facts_of(message_offset offset, wants_key key) {
+  if (!in_memory(offset))
+    return std::nullopt;
+  return message_facts{10, key == wants_key::yes ? scene_.eyes.key_of(offset) : 0};
+}
+
+std::optional<whole_message> hosted_leader::message_at(message_offset offset) {
+  const auto* const source = in_memory(offset);
+  if (!source)
+    return std::nullopt;
+  const auto cached = make_cached_entry(*source);
+  demand(bool{cached}, "a message cannot be read");
+  scene_.seen.saw("dead letter");
+  if (scene_.makes(mistake::buries_apart))
+    planted_mistakes::settle_apart(served_, offset);
+  const auto position = static_cast<std::uint32_t>(offset.value - source->first_offset.value);
+  return whole_message{*extract_message((*cached)->batch.view(), position), source->stamped};
+}
+
+void hosted_leader::read(message_offset offset, host_answer<bool> then) {
+  at_.soon(milliseconds{scene_.time.below(2)}, if_alive([this, offset, then] {
+             const auto found = at_.disk->entry_with(scene_.partition, offset);
+             if (!found)
+               return then(found.error(), now());
+             if (read_.size() > 4 * entries_in_memory)
+               read_.clear();
+             if (*found)
+               read_.insert_or_assign((*found)->first_offset, **found);
+             then(found->has_value(), now());
+           }));
+}
+
+void hosted_leader::missing(message_offset) {
+  throw broken{"a message that is not settled is not in the store"};
+}
+
+void hosted_leader::hand_out(const std::vector<delivery_order>& orders) {
+  std::map<consumer_id, std::vector<simulation::delivered>> parcels;
+  for (const auto& each : orders) {
+    const auto& group = sessions_.at(each.consumer).group;
+    scene_.time.tell([&] {
+      return group + ": message " + std::to_string(each.offset.value) + " goes to consumer " +
+             std::to_string(each.consumer.value) + ", attempt " + std::to_string(each.attempt) +
+             ", key " + std::to_string(scene_.eyes.key_of(each.offset));
+    });
+    scene_.eyes.delivers(rules().leading(), *rules().state().groups().policy_of(group), group,
+                         each);
+    parcels[each.consumer].push_back({each.offset, each.attempt});
+  }
+  for (const auto& [who, messages] : parcels)
+    sessions_.at(who).deliver(messages);
+}
+
+void hosted_leader::find(wall_time stamp, host_answer<message_offset> then) {
+  const auto search = [this, stamp, then](const result<entry_list>& log, const moment& at) {
+    if (!log)
+      return then(log.error(), at);
+    const auto end = rules().state().next_offset();
+    const auto first =
+        std::ranges::find_if(**log, [&](const entry& e) { return e.stamped >= stamp; });
+    then(first == (*log)->end() ? end : std::min(first->first_offset, end), at);
+  };
+  disk_.read(log_index{1}, SIZE_MAX / 2, search);
+}
+
+void hosted_leader::read_letters(const std::string& group,
+                                 const std::vector<message_offset>& offsets,
+                                 host_answer<letter_list> then) {
+  disk_.read_letters(group, offsets, timed(*this, at_, std::move(then)));
+}
+
+// ---- For the witness ----------------------------------------------------------------------------
+
+void hosted_leader::leads() {
+  scene_.time.tell([&] {
+    return at_.title() + " leads epoch " + std::to_string(rules().leading().value) +
+           " from entry " + std::to_string(rules().commits().start().value);
+  });
+}
+
+void hosted_leader::appended(const entry& e) {
+  scene_.seen.saw("lives of messages written down", e.kind == entry_kind::history);
+  scene_.seen.saw("dead letter sent back", e.kind == entry_kind::redrive ? e.message_count : 0);
+  scene_.time.tell([&] {
+    return at_.title() + " appends entry " + std::to_string(e.index.value) + " of kind " +
+           std::to_string(static_cast<int>(e.kind)) + " with " + std::to_string(e.message_count) +
+           " messages";
+  });
+}
+
+void hosted_leader::applied(const entry& e, const applied_entry& changes, const own_entry&) {
+  const auto& state = rules().state();
+  scene_.eyes.leader_applies(at_, rules().leading(), e);
+  scene_.eyes.keeps_books(state);
+  if (e.message_count > 0)
+    tail_.emplace_hint(tail_.end(), e.first_offset, e);
+  if (tail_.size() > entries_in_memory)
+    tail_.erase(tail_.begin());
+  if (const auto* const record = std::get_if<group_record>(&changes.record)) {
+    scene_.time.tell(
+        [&] { return "entry " + std::to_string(e.index.value) + ": " + words_for(*record); });
+    scene_.seen.saw("skipped messages let go", record->action == group_action::let_go);
+    scene_.eyes.group_changed(*record, state, e.index);
+  }
+}
+
+} // namespace waybill::simulation

@@ -1,0 +1,98 @@
+// A simulated node as the host of a `served_partition`. It stands for the sessions of clients and
+// for the cache of entries, and tells the witness what the leader does.
+#pragma once
+
+#include "actors/rules/replication/copy_host.hpp"
+#include "actors/rules/serving/served_partition.hpp"
+#include "leader_lines.hpp"
+#include "transfer_lines.hpp"
+
+#include <functional>
+#include <map>
+#include <vector>
+
+namespace waybill::simulation {
+
+struct delivered {
+  message_offset offset;
+  std::uint32_t attempt = 1;
+};
+
+/// A consumer's connection.
+struct session {
+  std::string group;
+  /// Gets deliveries. An empty one says that the subscription has ended.
+  std::function<void(const std::vector<delivered>&)> deliver;
+  std::function<bool()> is_there;
+};
+
+/// The answer to a settling call, with what the witness must know of it.
+struct settle_answer {
+  ec why = ec::none;
+  std::vector<offset_range> lost{};
+  epoch leading{};
+  log_index entry{};       ///< applied when the answer was given
+  log_index group_since{}; ///< the group's name may be another group's by now
+};
+
+class hosted_leader final : public lifetime,
+                            node_host,
+                            client_host,
+                            message_host,
+                            partition_observer {
+public:
+  hosted_leader(scene& s, host& at, won_claim won, std::vector<peer_sight> peers);
+
+  [[nodiscard]] served_partition& served() { return served_; }
+  [[nodiscard]] leader& rules() { return served_.lead(); }
+  [[nodiscard]] moment now() const { return at_.now(); }
+  /// Finds the connections that have broken.
+  void watch();
+
+  // ---- What sessions do for their clients
+  void open(const opening_request& request, answer_to<opened_here> answer);
+  void publish(const publish_request& request, receipt_to answer);
+  void join(consumer_id who, std::uint32_t credit, const session& line, answer_to<void> answer);
+  void leave(consumer_id who, leaving how);
+  void settle(consumer_id who, settle_kind kind, offset_range messages,
+              const std::function<void(const settle_answer&)>& answer);
+  [[nodiscard]] bool knows(consumer_id who) const { return sessions_.contains(who); }
+
+private:
+  [[nodiscard]] bool is_disk_full() const override { return at_.is_full; }
+  [[nodiscard]] std::uint64_t pending_bytes() const override { return 0; }
+  [[nodiscard]] std::uint64_t draw() override { return scene_.time.draw_number(); }
+
+  // Answers go into the network at once, and a consumer gives signs of life unasked.
+  void send_receipts() override {}
+  void send_settlements() override {}
+  void tell_lapsed(const lapsed_leases&) override { scene_.seen.saw("lease that ran out"); }
+  void end_subscription(consumer_id who, const failure&) override { sessions_.at(who).deliver({}); }
+
+  std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
+  std::optional<whole_message> message_at(message_offset offset) override;
+  void read(message_offset offset, host_answer<bool> then) override;
+  void hand_out(const std::vector<delivery_order>& orders) override;
+  void find(wall_time stamp, host_answer<message_offset> then) override;
+  void read_letters(const std::string& group, const std::vector<message_offset>& offsets,
+                    host_answer<letter_list> then) override;
+  [[nodiscard]] const entry* in_memory(message_offset offset) const;
+
+  void begun() override { scene_.eyes.leader_begins(at_, rules().leading()); }
+  void leads() override;
+  void appended(const entry& e) override;
+  void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
+  void left(consumer_id who) override { sessions_.erase(who); }
+  void missing(message_offset offset) override;
+
+  scene& scene_;
+  host& at_;
+  node_disk disk_{scene_, at_, *this};
+  leader_lines replicas_;
+  transfer_lines transfers_{scene_, at_, *this, served_};
+  served_partition served_;
+  std::map<consumer_id, session> sessions_;
+  std::map<message_offset, entry> tail_, read_; ///< by first offset: the newest, and older ones
+};
+
+} // namespace waybill::simulation

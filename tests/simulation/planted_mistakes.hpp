@@ -1,0 +1,31 @@
+// The mistakes that no host can make, since they lie inside the rules. The rules name this struct
+// as a friend and have no switch for them, so only a program that links the simulation can make
+// them.
+#pragma once
+
+#include "actors/rules/replication/follower.hpp"
+#include "actors/rules/serving/served_partition.hpp"
+
+#include <vector>
+
+namespace waybill {
+
+struct planted_mistakes {
+  /// The follower takes the message as if the entry before it matched.
+  static void ignore_previous(follower& of, replication& message);
+  /// The leader takes it that this replica has stored the log up to there.
+  static void believe(leader& of, const replica_name& who, log_index stored);
+  /// Members that have stored less than the majority count as if they had as much.
+  static void commit_at_majority(leader& of);
+  /// Of a proposed set, the added replicas count, or they do not.
+  static void count_added(leader& of);
+  static void uncount_added(leader& of);
+  /// The replicas that a proposed set removes count no more.
+  static void uncount_removed(leader& of);
+  /// The proposed set is forgotten, as if the coordinator had refused it.
+  static void forget_proposal(leader& of);
+  /// An entry of its own settles the message of a dead letter that is being proposed.
+  static void settle_apart(served_partition& of, message_offset letter);
+};
+
+} // namespace waybill
