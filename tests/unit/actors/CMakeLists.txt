@@ -23,3 +23,8 @@ waybill_test(story_reader_test
 waybill_test(storage_writer_test
   SOURCES storage_writer_test.cpp ${PROJECT_SOURCE_DIR}/tests/unit/storage/store_fixture.cpp
   LIBRARIES waybill_actors waybill_fault_env)
+# Each actor by itself, under CAF's test scheduler and its clock.
+waybill_test(actors_alone_test
+  SOURCES producer_session_alone_test.cpp consumer_session_alone_test.cpp leader_alone_test.cpp
+          supervisor_alone_test.cpp
+  LIBRARIES waybill_actors waybill_fault_env LABELS sanitize)

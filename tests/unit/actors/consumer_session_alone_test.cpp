@@ -1,0 +1,152 @@
+// A consumer session alone. Its leaders and the partition supervisor are dummies.
+#include "actors/session/consumer_session.hpp"
+#include "actors/topic_leaders.hpp"
+#include "tests/unit/actors/alone.hpp"
+
+namespace waybill::test::alone {
+namespace {
+
+/// A leader, as a consumer session sees it. The test can hold joins and settlements back.
+struct delivering_leader : dummy {
+  explicit delivering_leader(stage& on) {
+    spawn<caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,
+          caf::replies_to<atom::credit, consumer_id, std::uint32_t, std::uint64_t>::with<done>,
+          caf::replies_to<atom::leave, consumer_id, leaving>::with<done>,
+          caf::reacts_to<atom::settle, settle_request>>(on.system, [this](auto self) {
+      return std::tuple{
+          [this, self](atom::join, const receiver_actor& who, const join_request& request) {
+            session = who;
+            joins.push_back(request);
+            return answer<milliseconds>(self, [] { return milliseconds{30'000}; });
+          },
+          [](atom::credit, consumer_id, std::uint32_t, std::uint64_t) { return done{}; },
+          [this](atom::leave, consumer_id, leaving) {
+            ++leavings;
+            return done{};
+          },
+          [this](atom::settle, const settle_request& request) {
+            in_turn([this, question = request.question] {
+              caf::anon_send(session, atom::settled_v,
+                             settle_outcomes{{question, {ec::none, {}}, {}}});
+            });
+          }};
+    });
+  }
+
+  receiver_actor session;
+  std::vector<join_request> joins;
+  int leavings = 0;
+};
+
+std::vector<offset_range> only(std::uint64_t offset) {
+  return {{message_offset{offset}, message_offset{offset + 1}}};
+}
+
+/// Call 0 is the subscription. Each ack has the number of its message.
+struct consumer_stage : stage {
+  static constexpr std::uint32_t credit = 10;
+
+  consumer_stage() { directory.leaders = {&first}; }
+
+  void subscribe() {
+    const subscribe_call call{subscription_id{1}, "orders", "billing", "clerk", credit, 1u << 20};
+    session = keep(spawn_consumer_session(system, {node, port, call_id{0}, call, consumer_id{9}}));
+    run();
+  }
+  void deliver(std::uint64_t offset) {
+    send(session, atom::deliver_v,
+         chunks{{0, one_message(), {}, {{message_offset{offset}, 0, 1, 8}}}});
+  }
+  void ack(std::uint64_t offset) {
+    send(session, atom::settle_v, call_id{offset}, std::uint32_t{0},
+         settle_request{0, {}, settle_kind::ack, only(offset)});
+  }
+
+  directory_dummy& directory = add<directory_dummy>(role::partition_supervisor);
+  delivering_leader& first = add<delivering_leader>();
+  delivering_leader& second = add<delivering_leader>();
+  std::shared_ptr<recording_port> port = std::make_shared<recording_port>();
+  consumer_session_actor session;
+};
+
+} // namespace
+
+TEST_CASE("a consumer session joins the next leader with all of its credit, after a pause") {
+  consumer_stage s;
+  s.subscribe();
+  s.deliver(1);
+  s.directory.leaders = {&s.second};
+  s.end(s.first);
+  CHECK(s.port->without_leases == numbers{0});
+  s.pass(look_up_again - instant);
+  CHECK(s.second.joins.empty());
+  s.pass(instant);
+  REQUIRE(s.second.joins.size() == 1);
+  CHECK(s.second.joins.front().consumer == s.first.joins.at(0).consumer);
+  CHECK(s.second.joins.front().credit_messages == consumer_stage::credit);
+  CHECK(s.port->answered == numbers{0});
+  s.pass(std::chrono::minutes{1});
+  CHECK(s.directory.look_ups == 2);
+  CHECK(s.timers_of(s.session.address()) == 0);
+}
+
+TEST_CASE("acks that were under way when their leader ended are answered as lost") {
+  consumer_stage s;
+  s.subscribe();
+  s.first.holds = true;
+  for (const std::uint64_t each : {1, 2}) {
+    s.deliver(each);
+    s.ack(each);
+  }
+  CHECK(s.port->answered == numbers{0});
+  s.end(s.first);
+  CHECK(s.port->answered == numbers{0, 1, 2});
+  for (const std::uint64_t each : {1, 2})
+    CHECK(s.port->answer_of<settle_outcome>(each).lost == only(each));
+}
+
+TEST_CASE("a consumer session doubles its pause between vain look-ups, up to a second") {
+  consumer_stage s;
+  s.subscribe();
+  s.directory.leaders = {nullptr};
+  s.end(s.first);
+  for (const int pause : {50, 100, 200, 400, 800, 1'000, 1'000}) {
+    CAPTURE(pause);
+    const auto before = s.directory.look_ups;
+    s.pass(milliseconds{pause} - instant);
+    CHECK(s.directory.look_ups == before);
+    s.pass(instant);
+    CHECK(s.directory.look_ups == before + 1);
+  }
+}
+
+TEST_CASE("a subscription waits a second for a silent leader, and its deliveries wait with it") {
+  consumer_stage s;
+  s.directory.leaders = {&s.first, &s.second};
+  s.second.holds = true;
+  s.subscribe();
+  s.deliver(1);
+  s.pass(std::chrono::seconds{1} - instant);
+  CHECK(s.port->answered.empty());
+  CHECK(s.port->delivered.empty());
+  s.pass(instant);
+  CHECK(s.port->answer_of<subscribed>(0).partitions == 2);
+  CHECK(s.port->delivered == numbers{1});
+}
+
+TEST_CASE("a consumer session answers its closing only after the acks before it") {
+  consumer_stage s;
+  s.subscribe();
+  s.first.holds = true;
+  s.deliver(1);
+  s.ack(1);
+  s.send(s.session, atom::close_v, call_id{2});
+  s.pass(std::chrono::minutes{5});
+  CHECK(s.first.leavings == 1);
+  CHECK(s.port->answered == numbers{0});
+  s.release(s.first);
+  CHECK(s.port->answered == numbers{0, 1, 2});
+  CHECK(s.port->answer_of<settle_outcome>(1).lost.empty());
+}
+
+} // namespace waybill::test::alone
