@@ -126,6 +126,9 @@ def a_node_of_ones_own(prefix, work):
     said = run(program, work / "own-data")
     must("its message went through its own node", said.endswith("two boxes, of 1 topic\n"), said)
     say("a program with a node in it publishes and consumes")
+    said = run(program.with_name("released_program"))
+    must("the released headers do what they did", said == "1 acknowledged in epoch 5 at depot-1\n", said)
+    say("a program that includes the headers under their released paths is built and runs")
 
 
 def the_page_on_extending(prefix, work):

@@ -18,3 +18,8 @@ if(PART STREQUAL "client")
   # Were a header of CAF's included, it would be this one: an error.
   target_include_directories(user_program BEFORE PRIVATE no_caf)
 endif()
+if(PART STREQUAL "node")
+  add_executable(released_program released.cpp)
+  target_compile_options(released_program PRIVATE -Wall -Wextra -Wpedantic -Werror)
+  target_link_libraries(released_program PRIVATE waybill::node waybill::client)
+endif()
