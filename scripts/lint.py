@@ -19,6 +19,7 @@ EXEMPT = "scripts/lint-exempt.txt"
 NO_SOURCES = ("build*", "*-data", "waybill-cluster")
 # Programs in other folders import from these.
 IMPORTED = ["tests/system", "tests/chaos", "tests/peers", "tests/architecture"]
+WITHOUT_HISTORY = "actors/rules/replication/"
 EPILOG = """\
 Run it at the root of the tree. Exit status: 0 no finding; 1 findings; 2 wrong usage, or a linter cannot be started.
 Example: scripts/lint.py flake8 && scripts/lint.py mypy
@@ -100,12 +101,16 @@ def git_names(*words: str) -> list[str]:
     return done.stdout.splitlines() if done.returncode == 0 else []
 
 
-def newest_first(sources: list[str]) -> list[str]:
-    """Uncommitted sources, then by last commit. Sources that git does not know come last, by name."""
+def changed_last(sources: list[str]) -> list[str]:
+    """Uncommitted sources, and those of the newest commit that changed one.
+
+    The choice depends on the tree alone, so a faster machine does not fail a change for files that it never touched.
+    A tree without history has no last change: then the rules of replication are read."""
+    if len(git_names("log", "--max-count=2", "--format=%h")) < 2:
+        return [source for source in sources if source.startswith(WITHOUT_HISTORY)]
     changed = git_names("diff", "--name-only", "--relative", "HEAD") + git_names("ls-files", "--others", "--exclude-standard")
-    changed += git_names("log", "--name-only", "--relative", "--no-renames", "--format=")
-    place = {name: at for at, name in enumerate(dict.fromkeys(changed))}
-    return sorted(sources, key=lambda source: (place.get(source, len(place)), source))
+    changed += git_names("log", "--max-count=1", "--name-only", "--relative", "--no-renames", "--format=", "--", *sources)
+    return sorted(set(sources) & set(changed))
 
 
 def tidy_one(command: list[str], source: str, deadline: float) -> Optional[bool]:
@@ -123,7 +128,7 @@ def tidy_one(command: list[str], source: str, deadline: float) -> Optional[bool]
 
 
 def run_tidy(options: argparse.Namespace) -> bool:
-    sources = newest_first(sys.stdin.read().splitlines())
+    sources = changed_last(sys.stdin.read().splitlines())
     if not sources:
         print("clang-tidy: standard input names no source")
         return False
@@ -148,7 +153,7 @@ def main() -> int:
     linters.add_parser("flake8", help=f"all Python but the files in {EXEMPT}")
     linters.add_parser("mypy", help="those of them that have type annotations")
     linters.add_parser("readable", help="print those sources named on standard input that do not reach Cap'n Proto")
-    tidy = linters.add_parser("tidy", help="the sources named on standard input, newest first, until the time is over")
+    tidy = linters.add_parser("tidy", help="the sources named on standard input that were changed last, for a limited time")
     tidy.add_argument("--seconds", type=from_one_on, required=True, help="a source that this limit cuts off is no failure")
     tidy.add_argument("--jobs", type=from_one_on, default=1, help="so many sources at once")
     tidy.add_argument("command", help="clang-tidy and its options, as one word")
