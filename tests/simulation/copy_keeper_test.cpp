@@ -49,10 +49,10 @@ struct lone_copy final : disk_host, record_host, copy_host {
   }
   /// The leader hands over, and this copy writes its claim. @returns the claim
   partition_record claims() {
+    keeper.has_caught_up(here.copy, view.session());
     keeper.claim(
         epoch{10}, [](const result<void>&) {}, now);
     answer(led_by_second());
-    answer_log_ends();
     REQUIRE(questions.size() == 1);
     REQUIRE(questions.front().write);
     return questions.front().write->value;
@@ -112,8 +112,9 @@ struct lone_copy final : disk_host, record_host, copy_host {
 TEST_CASE("a claim is never written over a newer record than the one that it was made from",
           "[copy]") {
   lone_copy t{led_by_second()};
-  t.keeper.claim(
-      epoch{10}, [](const result<void>&) {}, t.now);
+  t.view.hear({second.node, second.process, peer_state::gone}, t.now.steady);
+  t.view.hear({second.node, process_id{9}, peer_state::up}, t.now.steady);
+  t.keeper.look(t.now);
   t.answer(led_by_second());
   t.keeper.look(t.now); // a second read is under way when the members answer
   t.answer_log_ends();
@@ -139,7 +140,6 @@ TEST_CASE("a claim without an answer is looked after, although the former leader
 
   t.keeper.look(t.now);
   t.answer(seen_record{6, claim});
-  t.answer_log_ends();
   REQUIRE(t.questions.size() == 1);
   REQUIRE(t.questions.front().write);
   CHECK(t.questions.front().write->version == 6);
@@ -178,7 +178,8 @@ TEST_CASE("a copy that is given up during its claim does not lead", "[copy]") {
 
 TEST_CASE("a copy that has won leads once its follower has ended, and not before", "[copy]") {
   lone_copy t{led_by_second()};
-  t.answer(seen_record{6, t.claims()});
+  const auto claim = t.claims();
+  t.answer(seen_record{6, claim});
   CHECK(t.leaders == 0);
   REQUIRE(t.follower_stopped);
   t.follower_stopped(snapshot_ptr{}, t.now);

@@ -37,8 +37,11 @@ void leader_lines::call(const std::string& name, follow_wish wish,
                                                                        const log_position& end) {
     s.send(to, own, [told, answer, end] { told(answer, end); });
   };
-  const auto follow = [wish, own = at_.number, back](node& there, const answer_to<called>& answer) {
-    there.follow(wish, own, back, answer);
+  const auto follow = [&time = scene_.time, until = scene_.time.now() + request_patience, wish,
+                       own = at_.number, back](node& there, const answer_to<called>& answer) {
+    // A connection keeps calls in order, so none that ends a copy comes after the next call.
+    if (!wish.begin_anew || time.now() < until)
+      there.follow(wish, own, back, answer);
   };
   simulation::ask<called>(scene_, at_, to, follow,
                           owner_.if_alive([this, to, then](const result<called>& answer) {

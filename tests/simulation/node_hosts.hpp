@@ -25,26 +25,27 @@ template <class T>
       [&at, then = std::move(then)](const result<T>& answer) { then(answer, at.now()); });
 }
 
-/// A request on a connection: `work` runs at the other node, and is given the way back. `then` gets
+inline constexpr milliseconds request_patience{60};
+
+/// A request to another node: `work` runs at the other node, and is given the way back. `then` gets
 /// one answer, which is `timed_out` if the request or its answer was lost.
 template <class T>
 void ask(scene& s, host& from, std::uint64_t to, std::function<void(node&, answer_to<T>)> work,
          answer_to<T> then) {
-  constexpr milliseconds patience{60};
   const auto open = std::make_shared<answer_to<T>>(std::move(then));
   const auto once = [open](const result<T>& answer) {
     if (*open)
       std::exchange(*open, nullptr)(answer);
   };
-  from.soon(patience, [once] { once(failure{ec::timed_out, "no answer"}); });
+  from.soon(request_patience, [once] { once(failure{ec::timed_out, "no answer"}); });
   const auto back = [&s, own = from.number, to, once](const result<T>& answer) {
     s.send(
-        to, own, [once, answer] { once(answer); }, wire::once);
+        to, own, [once, answer] { once(answer); }, wire::single);
   };
   s.send(
       from.number, to,
       [&other = s.node(to), work = std::move(work), back] { work(*other.process, back); },
-      wire::once);
+      wire::single);
 }
 
 /// Stands for the storage writer and the storage reader.

@@ -75,7 +75,7 @@ void scene::send(place from, place to, std::function<void()> arrives, wire by) {
   if (by == wire::once) {
     auto& last = arrivals_[{from, to}];
     when = last = std::max(when, last);
-  } else if (!is_calm && time.chance(how.twice)) {
+  } else if (by == wire::plain && !is_calm && time.chance(how.twice)) {
     seen.saw("message twice");
     time.after(travel(), deliver);
   }

@@ -40,8 +40,9 @@ constexpr place coordinator = 0;
 
 /// What may become of a message on its way.
 enum class wire : std::uint8_t {
-  plain, ///< lost, late, twice, overtaken
-  once   ///< as on one connection: in order, or lost
+  plain,  ///< lost, late, twice, overtaken
+  single, ///< likewise, but never twice
+  once    ///< as on one connection: in order, or lost
 };
 
 /// What happened in all histories: a search that never gets there proves nothing.
