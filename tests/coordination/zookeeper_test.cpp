@@ -1,7 +1,7 @@
 // The coordinator of a cluster while its ZooKeeper servers, and the way to them, fail.
 #include "tests/coordination/relay.hpp"
 #include "tests/coordination/scene.hpp"
-#include "tests/system/node_process.hpp"
+#include "tests/system/free_port.hpp"
 
 #include <catch2/catch.hpp>
 

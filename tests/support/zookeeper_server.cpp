@@ -1,14 +1,16 @@
 #include "tests/support/zookeeper_server.hpp"
 
-#include "tests/system/node_process.hpp"
+#include "tests/system/free_port.hpp"
 
 #include <chrono>
+#include <csignal>
 #include <fcntl.h>
 #include <fstream>
 #include <netdb.h>
 #include <poll.h>
 #include <stdexcept>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 
 namespace waybill::test {
 
@@ -23,6 +25,11 @@ std::filesystem::path new_directory() {
   if (!::mkdtemp(pattern.data()))
     throw std::runtime_error{"no directory can be made for a ZooKeeper server"};
   return pattern;
+}
+
+std::string text_of(const std::filesystem::path& file) {
+  std::ifstream in{file};
+  return {std::istreambuf_iterator<char>{in}, {}};
 }
 
 /// What a server says of itself; empty when nobody answers.
@@ -104,7 +111,8 @@ void zookeeper_server::wait_until_it_serves() const {
   const auto end = std::chrono::steady_clock::now() + start_patience;
   while (ask_server(host_, port_).find("Mode: ") == std::string::npos) {
     if (std::chrono::steady_clock::now() > end)
-      throw std::runtime_error{"a ZooKeeper server does not start; see " + directory_.string()};
+      throw std::runtime_error{"a ZooKeeper server does not start; its log: " +
+                               text_of(directory_ / "log")};
     ::poll(nullptr, 0, 20); // nothing tells when a port will be listened at
   }
 }

@@ -2,35 +2,20 @@
 // it.
 #pragma once
 
-#include <arpa/inet.h>
+#include "tests/system/free_port.hpp"
+
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <stdexcept>
 #include <string>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <utility>
 #include <vector>
 
 namespace waybill::system_test {
-
-/// A port of 127.0.0.1 that nobody uses at this moment.
-inline std::uint16_t free_port() {
-  const int probe = ::socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  const bool bound = ::bind(probe, reinterpret_cast<sockaddr*>(&address), size) == 0 &&
-                     ::getsockname(probe, reinterpret_cast<sockaddr*>(&address), &size) == 0;
-  ::close(probe);
-  if (!bound)
-    throw std::runtime_error{"there is no free port on 127.0.0.1"};
-  return ntohs(address.sin_port);
-}
 
 /// Keeps its data in DIRECTORY/data and its log in DIRECTORY/node.log; killed with this object.
 class node_process {

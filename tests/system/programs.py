@@ -14,6 +14,7 @@ import urllib.error
 import urllib.request
 
 READER = pathlib.Path(__file__).resolve().parent.parent / "format" / "read_data_directory.py"
+PORTS = range(20_000, 30_000)
 
 
 def say(text):
@@ -53,10 +54,16 @@ def parse_bin(about):
     return parser.parse_args().bin
 
 
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+def free_port() -> int:
+    """A port of 127.0.0.1 that stays free while its server starts or is down: free_port.hpp says how."""
+    for tried in range(len(PORTS)):
+        port = PORTS[(os.getpid() + tried) % len(PORTS)]
+        with socket.socket(socket.AF_UNIX) as claim, socket.socket() as probe, contextlib.suppress(OSError):
+            claim.bind(f"\0waybill-test-port-{port}")
+            probe.bind(("127.0.0.1", port))
+            claim.detach()  # the claim ends with the process
+            return port
+    sys.exit("there is no free port on 127.0.0.1")
 
 
 def ask_http(address, path, accept="*/*"):
