@@ -36,20 +36,22 @@ struct dummy {
 
   /// The dummy's actor gets these signatures, and `flush` for the work that was held back.
   template <class... Signatures, class Handlers>
-  void spawn(caf::actor_system& system, Handlers handlers) {
+  void spawn(caf::actor_system& system, Handlers given) {
     using actor = caf::typed_actor<Signatures..., caf::reacts_to<atom::flush>>;
-    handle = caf::actor_cast<caf::actor>(
-        system.spawn([this, handlers](typename actor::pointer self) -> actor::behavior_type {
-          const auto flush = [this](atom::flush) {
-            for (const auto& each : std::exchange(held, {}))
-              each();
-          };
-          return std::apply(
-              [&](auto... each) {
-                return typename actor::behavior_type{each..., flush};
-              },
-              handlers(self));
-        }));
+    const auto behave = [this](typename actor::pointer self,
+                               const Handlers& handlers) -> actor::behavior_type {
+      const auto flush = [this](atom::flush) {
+        for (const auto& each : std::exchange(held, {}))
+          each();
+      };
+      return std::apply(
+          [&](auto... each) {
+            return typename actor::behavior_type{each..., flush};
+          },
+          handlers(self));
+    };
+    // CAF 0.17 reads through a null pointer when a function is spawned without arguments.
+    handle = caf::actor_cast<caf::actor>(system.spawn(behave, std::move(given)));
   }
 
   void in_turn(std::function<void()> work) {

@@ -149,10 +149,17 @@ TEST_CASE("a consumer subscribes at the node that leads all of the topic, and fo
   };
   take("a");
   SECTION("when its node goes away") {
-    two.stop();
+    // A consumer that asks before there is a new leader rightly subscribes at its own server.
     three.lead("orders", 0);
+    two.stop();
     take("b");
     CHECK(three.subscriptions() == 1);
+  }
+  SECTION("when its node goes away, and no other leads yet") {
+    two.stop();
+    REQUIRE(one.eventually([&] { return one.subscriptions() == 1; }));
+    three.lead("orders", 0);
+    take("b");
   }
   SECTION("when another node leads from now on") {
     three.lead("orders", 0);
