@@ -18,7 +18,7 @@ void follower_log::begin(epoch promised, const log_position& end, const log_posi
 // ---- A message ----------------------------------------------------------------------------------
 
 follower_log::verdict follower_log::judge(const message& what, const entry_reader& read) const {
-  const verdict no_match{.answer = replica_answer::kind::earlier, .at = end_};
+  verdict no_match{.answer = replica_answer::kind::earlier, .at = end_};
   if (!what.entries.empty() && what.entries.front().previous != what.previous.hash)
     return no_match; // the message was damaged on its way, and is sent again
   std::vector<log_position> positions;

@@ -1,6 +1,8 @@
 // Names and epochs of a partition's record.
 #include "actors/rules/replication/partition_record.hpp"
 
+#include "storage/model/entry.hpp"
+
 #include <algorithm>
 
 namespace waybill {

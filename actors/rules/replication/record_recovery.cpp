@@ -77,6 +77,7 @@ void record_recovery::write_back() {
     return;
   auto next = leader_.in_sync().record();
   std::vector<std::uint64_t> replicas;
+  replicas.reserve(next.replicas.size());
   for (const auto& each : next.replicas)
     replicas.push_back(node_number(each));
   const auto may = [&](const std::vector<replica_name>& members) {
