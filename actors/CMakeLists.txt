@@ -9,7 +9,7 @@ add_library(waybill_rules STATIC
   rules/links/link_lanes.cpp
   rules/delivery/credit_shares.cpp rules/delivery/deliveries.cpp rules/delivery/deliveries_view.cpp
   rules/delivery/delivery_policy.cpp rules/delivery/diagnosis.cpp rules/delivery/dispatch.cpp
-  rules/delivery/dispatch_deliver.cpp rules/delivery/dispatch_ordered.cpp
+  rules/delivery/dispatch_begin.cpp rules/delivery/dispatch_deliver.cpp rules/delivery/dispatch_ordered.cpp
   rules/delivery/dispatch_silence.cpp rules/delivery/dispatch_times.cpp
   rules/delivery/dispatch_view.cpp rules/delivery/gathering.cpp rules/delivery/group.cpp
   rules/delivery/groups_state.cpp rules/delivery/groups_view.cpp rules/delivery/key_order.cpp
@@ -26,6 +26,7 @@ add_library(waybill_rules STATIC
   rules/replication/partition_record.cpp rules/replication/record_recovery.cpp
   rules/replication/replicated_state.cpp rules/replication/replication.cpp
   rules/replication/spread.cpp rules/replication/succession.cpp
+  rules/serving/close_desk.cpp
   rules/serving/consumer_desk.cpp rules/serving/courier.cpp rules/serving/desk_context.cpp
   rules/serving/group_desk.cpp rules/serving/history_writer.cpp rules/serving/letter_desk.cpp
   rules/serving/publish_desk.cpp rules/serving/retention_watch.cpp
@@ -33,6 +34,15 @@ add_library(waybill_rules STATIC
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
+
+# AMQP 0-9-1 without I/O: its codec, routing, and what becomes of a message.
+add_library(waybill_amqp_rules STATIC
+  rules/amqp/arguments.cpp rules/amqp/confirm_window.cpp rules/amqp/deaths.cpp rules/amqp/envelope.cpp
+  rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
+  rules/amqp/names.cpp rules/amqp/properties.cpp rules/amqp/publish_lane.cpp rules/amqp/records.cpp
+  rules/amqp/refusal.cpp rules/amqp/topology.cpp)
+set_target_properties(waybill_amqp_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
+target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
 add_library(waybill_figures STATIC

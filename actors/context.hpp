@@ -5,6 +5,7 @@
 #include "actors/extension_board.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "actors/messages.hpp"
+#include "actors/partition_bell.hpp"
 #include "actors/rules/alarms/near_limit.hpp"
 #include "config/limits.hpp"
 #include "storage/model/entry_cache.hpp"
@@ -49,6 +50,7 @@ struct node_context {
   entry_cache cache;
   plain_batches plain{8u << 20}; ///< the batches that delivery pumps have taken apart
   extension_board extensions;    ///< filled before the actors start
+  partition_bell bell;
   /// The figures that the parts of the node report. May be replaced only before the actors start.
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
   /// Bytes of entries that wait for the disk: counted by the leader that hands them to the storage

@@ -28,6 +28,7 @@ static_assert(none_is_local(crossing_ids{}), "CAF would send a message without i
 constexpr bool is_known(ec) { return true; }
 constexpr bool is_known(replica_answer::kind x) { return x <= replica_answer::kind::refused; }
 constexpr bool is_known(install_piece::kind x) { return x <= install_piece::kind::finish; }
+constexpr bool is_known(close_verdict x) { return x <= close_verdict::in_use; }
 constexpr bool is_known(settle_kind x) { return x <= settle_kind::bury; }
 constexpr bool is_known(seek_target::kind x) { return x <= seek_target::kind::time; }
 constexpr bool is_known(verify_finding x) { return x <= verify_finding::lost; }

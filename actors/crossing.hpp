@@ -37,9 +37,10 @@
   X(publish_outcome, 6)                                                                            \
   X(opened_here, 2)                                                                                \
   /* consuming */                                                                                  \
-  X(join_request, 5)                                                                               \
+  X(join_request, 6)                                                                               \
   X(chunk, 4)                                                                                      \
-  X(chunk::message, 4)                                                                             \
+  X(chunk::message, 5)                                                                             \
+  X(taken_message, 3)                                                                              \
   X(settle_request, 6)                                                                             \
   X(settle_outcome, 3)                                                                             \
   /* administration */                                                                             \
@@ -48,6 +49,10 @@
   X(group_view, 16)                                                                                \
   X(partition_view, 14)                                                                            \
   X(policy_update, 7)                                                                              \
+  X(count_wish, 2)                                                                                 \
+  X(group_count, 6)                                                                                \
+  X(close_wish, 2)                                                                                 \
+  X(close_result, 1)                                                                               \
   X(seek_target, 5)                                                                                \
   X(seek_result, 4)                                                                                \
   X(purge_wish, 3)                                                                                 \

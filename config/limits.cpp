@@ -3,6 +3,7 @@
 #include "config/limits.hpp"
 
 #include "config/amounts.hpp"
+#include "config/limit_table.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 
@@ -23,31 +24,7 @@ constexpr milliseconds minute{60'000};
 constexpr milliseconds hour{3'600'000};
 constexpr milliseconds day{24 * 3'600'000};
 
-/// A limit's key is made of the names in the code, so that either can be found from the other.
-template <auto Group, auto Member>
-auto& member_of(limits& all) {
-  return all.*Group.*Member;
-}
-
-template <auto Group, auto Member>
-limit_key count(std::string_view key, std::string_view unit, std::uint64_t low, std::uint64_t high,
-                std::string_view bounds, std::string_view at_end, limit_alarm alarm) {
-  return {key, unit, &member_of<Group, Member>, low, high, bounds, at_end, alarm};
-}
-
-template <auto Group, auto Member>
-limit_key span(std::string_view key, milliseconds low, milliseconds high, std::string_view bounds,
-               std::string_view at_end, limit_alarm alarm) {
-  return {key, "milliseconds", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
-}
-
-template <auto Group, auto Member>
-limit_key factor(std::string_view key, double low, double high, std::string_view bounds,
-                 std::string_view at_end, limit_alarm alarm) {
-  return {key, "a factor", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
-}
-
-using keys = std::vector<limit_key>;
+using namespace limit_table;
 using enum limit_alarm;
 
 void add_net(keys& to) {
@@ -445,6 +422,7 @@ keys make_keys() {
   add_net(all);
   add_users(all);
   add_http(all);
+  add_amqp(all);
   add_storage_sizes(all);
   add_storage_flow(all);
   add_delivery_policy(all);

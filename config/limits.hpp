@@ -117,6 +117,16 @@ struct user_limits {
   std::uint64_t deliver_bytes_max = 0; ///< likewise
 };
 
+struct amqp_limits {
+  std::uint64_t channels_max = 2'047; ///< of one connection
+  std::uint64_t frame_max = 131'072;  ///< bytes of one frame
+  milliseconds heartbeat{60'000};     ///< offered to clients, in whole seconds; 0: none
+  std::uint64_t exchanges_max = 10'000;
+  std::uint64_t bindings_max = 100'000;
+  milliseconds confirm_timeout{30'000};     ///< of a publish, or of another call to a queue
+  milliseconds consumer_timeout{1'800'000}; ///< from a delivery to its acknowledgement
+};
+
 struct limits {
   net_limits net;
   http_limits http;
@@ -128,6 +138,7 @@ struct limits {
   supervision_limits supervision;
   extension_limits extensions;
   user_limits users{};
+  amqp_limits amqp{};
 };
 
 /// A limit's value: a count, a span of time, or a factor.

@@ -270,10 +270,12 @@ result<void> node_config::check(const node_settings& values, const places& set_a
         "http.listen = " + to_string(*http) + where(set_at, "http.listen") +
         " can be reached from other machines, and is refused: http.probe-listen serves them health "
         "and metrics; http.listen does so only with net.allow-insecure = true.");
-  if (values.net.listen.is_loopback() || !is_single || values.node.allow_single)
+  const auto door = door_to_others(values);
+  if (!door || !is_single || values.node.allow_single)
     return {};
+  const std::string key{door->first};
   return refused(
-      "net.listen = " + to_string(values.net.listen) + where(set_at, "net.listen") +
+      key + " = " + to_string(door->second) + where(set_at, key) +
       " can be reached from other machines, and is refused. A node without a coordinator "
       "keeps one copy only and listens on loopback, unless node.allow-single = true. "
       "Allowed as it is: 127.0.0.1, [::1] or localhost.");

@@ -4,16 +4,18 @@
 #include "actors/rules/delivery/placement.hpp"
 #include "config/amounts.hpp"
 #include "config/nearest.hpp"
+#include "config/option_kinds.hpp"
 #include "storage/model/types.hpp"
 
 #include <algorithm>
 #include <array>
-#include <initializer_list>
 #include <type_traits>
 
 namespace waybill {
 
 namespace {
+
+using namespace option_kinds;
 
 /// `1048576 (1 MiB)`: large sizes are hard to read in bytes.
 std::string shown_size(std::uint64_t bytes) {
@@ -83,38 +85,6 @@ option from_limit(const limit_key& limit) {
   return made;
 }
 
-/// A text that must be one of a few words.
-template <class Place>
-option choice(std::string_view key, std::string_view says,
-              std::initializer_list<std::string_view> words, Place place) {
-  std::string allowed = "one of";
-  for (const auto& word : words)
-    allowed += (&word == words.begin() ? " " : ", ") + std::string{word};
-  option made{key, {}, std::move(allowed), says, {}, {}, {}, {}};
-  made.read = [place](const node_settings& from) { return setting_value{place(from)}; };
-  made.words = words;
-  made.write = [place, known = made.words](node_settings& to, const setting_value& value) {
-    const auto& text = std::get<std::string>(value);
-    if (std::ranges::find(known, text) == known.end())
-      return false;
-    place(to) = text;
-    return true;
-  };
-  return made;
-}
-
-template <class Place>
-option toggle(std::string_view key, std::string_view says, Place place) {
-  option made{key, {}, "true or false", says, {}, {}, {}, {}};
-  made.words = {"true", "false"};
-  made.read = [place](const node_settings& from) { return setting_value{place(from)}; };
-  made.write = [place](node_settings& to, const setting_value& value) {
-    place(to) = std::get<bool>(value);
-    return true;
-  };
-  return made;
-}
-
 option node_id() {
   option made{"node.id",
               {},
@@ -160,50 +130,6 @@ option data_dir() {
   return made;
 }
 
-template <class Place>
-option listen(std::string_view key, std::string_view says, Place place) {
-  option made{
-      key,  {}, "HOST:PORT, such as 127.0.0.1:7411 or [::1]:7411, where port 0 is any free one",
-      says, {}, {},
-      {},   {}};
-  made.read = [place](const node_settings& from) { return setting_value{to_string(place(from))}; };
-  made.write = [place](node_settings& to, const setting_value& value) {
-    auto address = parse_listen_address(std::get<std::string>(value));
-    if (!address)
-      return false;
-    place(to) = std::move(*address);
-    return true;
-  };
-  return made;
-}
-
-/// An address that may be empty.
-template <class Place>
-option optional_listen(std::string_view key, std::string_view says, Place place) {
-  option made{
-      key,
-      {},
-      "HOST:PORT, such as 127.0.0.1:7413 or [::1]:7413, where port 0 is any free one; or an empty "
-      "text",
-      says,
-      {},
-      {},
-      {},
-      {}};
-  made.read = [place](const node_settings& from) {
-    return setting_value{place(from) ? to_string(*place(from)) : std::string{}};
-  };
-  made.write = [place](node_settings& to, const setting_value& value) {
-    const auto& text = std::get<std::string>(value);
-    auto address = parse_listen_address(text);
-    if (!address && !text.empty())
-      return false;
-    place(to) = std::move(address);
-    return true;
-  };
-  return made;
-}
-
 option http_listen() {
   auto made = optional_listen(
       "http.listen", "Where health and metrics are served over HTTP; empty: nowhere.",
@@ -239,22 +165,6 @@ bool is_record_path(const std::string& text) {
   return text.size() > 1 && text.size() <= 1'024 && text.front() == '/' && text.back() != '/' &&
          text.find("//") == std::string::npos && text.find("/.") == std::string::npos &&
          std::ranges::none_of(text, is_odd);
-}
-
-/// A text that some function must be able to read.
-template <class Place, class Reads>
-option placing(std::string_view key, std::string allowed, std::string_view says, Place place,
-               Reads reads) {
-  option made{key, {}, std::move(allowed), says, {}, {}, {}, {}};
-  made.read = [place](const node_settings& from) { return setting_value{place(from)}; };
-  made.write = [place, reads](node_settings& to, const setting_value& value) {
-    const auto& text = std::get<std::string>(value);
-    if (text.size() > 65'536 || !reads(text))
-      return false;
-    place(to) = text;
-    return true;
-  };
-  return made;
 }
 
 void add_extension_places(std::vector<option>& to) {
@@ -399,6 +309,28 @@ void add_http(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.http.hosts; }, are_hosts));
 }
 
+void add_amqp(std::vector<option>& to) {
+  to.push_back(optional_listen(
+      "amqp.listen", "Where AMQP 0-9-1 clients connect, usually at port 5672; empty: nowhere.",
+      [](auto& in) -> auto& { return in.amqp.listen; }));
+  to.push_back(optional_listen(
+      "amqp.tls-listen", "Where they connect with TLS alone, usually at port 5671; empty: nowhere.",
+      [](auto& in) -> auto& { return in.amqp.tls_listen; }));
+  to.push_back(placing(
+      "amqp.product", "a text of 1 to 128 bytes",
+      "The name that the node gives to AMQP clients, for programs that insist on RabbitMQ.",
+      [](auto& in) -> auto& { return in.amqp.product; },
+      [](const std::string& text) { return !text.empty() && text.size() <= 128; }));
+  to.push_back(toggle(
+      "amqp.nack-counts",
+      "Whether basic.nack with requeue counts an attempt, as basic.reject does.",
+      [](auto& in) -> auto& { return in.amqp.nack_counts; }));
+  to.push_back(toggle(
+      "amqp.keep-expired",
+      "Whether what expires in a queue without a dead-letter exchange stays as a dead letter.",
+      [](auto& in) -> auto& { return in.amqp.keep_expired; }));
+}
+
 std::vector<option> make_options() {
   std::vector<option> all;
   all.push_back(node_id());
@@ -432,6 +364,8 @@ std::vector<option> make_options() {
       add_tls(all); // behind the limits of `net`
     if (limit.key == "http.connections-max")
       add_http(all); // before the limits of its group
+    if (limit.key == "amqp.channels-max")
+      add_amqp(all);
     all.push_back(from_limit(limit));
   }
   add_extension_places(all); // behind the limits of their group, which is the last
@@ -443,6 +377,16 @@ std::vector<option> make_options() {
 }
 
 } // namespace
+
+std::optional<client_door> door_to_others(const node_settings& of) {
+  if (!of.net.listen.is_loopback())
+    return client_door{"net.listen", of.net.listen};
+  if (of.amqp.listen && !of.amqp.listen->is_loopback())
+    return client_door{"amqp.listen", *of.amqp.listen};
+  if (of.amqp.tls_listen && !of.amqp.tls_listen->is_loopback())
+    return client_door{"amqp.tls-listen", *of.amqp.tls_listen};
+  return std::nullopt;
+}
 
 const std::vector<option>& options() {
   static const std::vector<option> all = make_options();

@@ -77,7 +77,19 @@ struct node_settings {
     bool is_asked_for = false; ///< `directory` was set, so a node on loopback reads it too
     milliseconds expired_nodes_for = std::chrono::days{14};
   } tls;
+  struct {
+    std::optional<listen_address> listen{};     ///< none: AMQP clients are not served
+    std::optional<listen_address> tls_listen{}; ///< for TLS alone
+    std::string product = "Waybill";
+    bool nack_counts = true;
+    bool keep_expired = false;
+  } amqp{};
 };
+
+/// A key that says where clients connect, and its address.
+using client_door = std::pair<std::string_view, listen_address>;
+/// The first of `net.listen`, `amqp.listen` and `amqp.tls-listen` that other machines can reach.
+[[nodiscard]] std::optional<client_door> door_to_others(const node_settings& of);
 
 /// `HOST:PORT` each, with commas between. Nothing when the text is no such list.
 [[nodiscard]] std::optional<std::vector<std::string>> parse_server_list(std::string_view text);

@@ -133,7 +133,8 @@ interface Session {
   # those are forgotten first whose names nobody opens again.
 
   subscribe @1 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
-                creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool = false)
+                creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool = false,
+                onRequest :Bool = false, exclusive :Bool = false)
       -> (outcome :SubscribeOutcome);
   # Joins a group, which is created (starting at the earliest message) if it does not exist. Partitions
   # without a leader are taken in when they have one.
@@ -141,6 +142,8 @@ interface Session {
   # consumer holds unsettled at once; one message is sent whatever its size when none is held.
   # `acceptsCompressed`: chunks may carry batches as their producers compressed them. Else the node
   # decompresses them. Credit counts the bytes of messages as they are when decompressed, either way.
+  # `onRequest`: messages come only by `take`, until `setCredit` is called. `exclusive`: no other consumer of the
+  # group gets credit meanwhile; `notAllowed` for whichever of two comes later. An older node passes over both.
 
   createTopic @2 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32 = 0,
                   minInSync :UInt32 = 0, local :Bool = false, allowSingleReplica :Bool = false)
@@ -257,6 +260,12 @@ interface Session {
   # gives the same `before`: so nothing goes that came meanwhile.
   explainGroup @32 (topic :Text, group :Text) -> (outcome :ExplainOutcome);
   # Why the group does not settle its messages: of each partition the first reason that fits.
+  closeIfEmpty @36 (topic :Text, partition :UInt32) -> (outcome :CloseOutcome);
+  # If every group has settled all of its messages, the partition takes no more, for good: publishing and
+  # subscribing are `unknownTopic`. So `deleteTopic` after it takes no message that was confirmed meanwhile. Dead
+  # letters count as settled.
+  describeAmqp @37 () -> (outcome :AmqpOutcome);
+  # The exchanges and queues that AMQP clients have declared, as this node knows them.
   listUsers @33 () -> (outcome :UsersOutcome);
   # All of them for an administrator; for anybody else that user alone.
   changeUser @34 (change :UserChange) -> (outcome :ChangeUserOutcome);
@@ -465,7 +474,9 @@ struct Delivery {
   # One message of the chunk that is now leased to this consumer. Others in the batch are not.
   offset @0 :UInt64;
   position @1 :UInt32;            # its place in `batch`
-  attempt @2 :UInt32;             # 1: the first delivery
+  attempt @2 :UInt32;             # 1: no delivery of it has failed
+  first @3 :Bool;                 # no consumer of the group can have had it. False with attempt 1: it was given back,
+                                  # a seek opened it again, or an earlier leader may have sent it
 }
 
 interface Subscription {
@@ -487,6 +498,55 @@ interface Subscription {
   # was.
   close @5 () -> ();
   # Gives back all that is held, uncounted; answers when done.
+  take @6 () -> (outcome :TakeOutcome);
+  # One ready message, whatever the credit, or the word that no partition has one. The message goes to the receiver
+  # like any other, perhaps after this answer. One call at a time.
+}
+
+struct TakeOutcome {
+  union {
+    ok :group {
+      partition @0 :UInt32;
+      offset @1 :UInt64;
+      ready @2 :UInt64;           # messages that are left in this partition
+    }
+    none @3 :Void;
+    error @4 :Error;
+  }
+}
+
+struct CloseOutcome {
+  union {
+    closed @0 :Void;              # now, or before
+    notEmpty @1 :Void;
+    error @2 :Error;
+  }
+}
+
+struct AmqpOutcome {
+  union {
+    ok :group {
+      exchanges @0 :List(AmqpExchange);
+      queues @1 :List(AmqpQueue);
+    }
+    error @2 :Error;
+  }
+}
+
+struct AmqpExchange {
+  name @0 :Data;                  # empty: the default exchange
+  type @1 :Text;
+  bindings @2 :UInt32;            # that begin here
+  unroutable @3 :UInt64;          # messages that this node has dropped since it started: no queue, and not mandatory
+}
+
+struct AmqpQueue {
+  name @0 :Data;
+  topic @1 :Text;                 # that holds its messages, for the group `queue`
+  bindings @2 :UInt32;            # that lead here
+  exclusive @3 :Bool;
+  autoDelete @4 :Bool;
+  arguments @5 :Text;             # for people
 }
 
 struct SettleOutcome {

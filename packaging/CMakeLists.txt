@@ -38,7 +38,8 @@ install(DIRECTORY ${WAYBILL_WRITTEN_DIRECTORY}/bash/
 # holds its own copy goes on as it was tested. They come in two sets, so that whoever wants the
 # client alone needs neither CAF nor LevelDB.
 set(client_libraries waybill_client waybill_tls waybill_wire waybill_format waybill_nouns waybill_options)
-set(node_libraries waybill_node waybill_http waybill_rpc waybill_loop waybill_service waybill_access waybill_actors
+set(node_libraries waybill_node waybill_http waybill_amqp waybill_amqp_rules waybill_rpc
+                   waybill_loop waybill_service waybill_access waybill_actors
                    waybill_figures waybill_rules waybill_storage waybill_config waybill_limits)
 set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/waybill)
 foreach(set client node)

@@ -89,7 +89,7 @@ struct Policy {
 }
 
 struct GroupRecord {
-  action @0 :UInt8;   # 1 create, 2 update, 3 remove, 4 seek, 5 let go, 6 seen, 7 purge
+  action @0 :UInt8;   # 1 create, 2 update, 3 remove, 4 seek, 5 let go, 6 seen, 7 purge, 8 close
   group @1 :Text;
   policy @2 :Policy;
   start @3 :UInt64;
@@ -316,4 +316,5 @@ struct PartitionState {
   epochs @13 :List(EpochBegin);   # the newest 1,000; indexes ascend
   confirmedSum @14 :UInt64;       # of all messages ever committed, as in GroupSums
   hasSums @15 :Bool;              # false: the partition is older than sums are
+  closed @16 :Bool;               # the partition takes no more messages
 }

@@ -2,6 +2,7 @@
 #include "actors/coordination/embedded_coordinator.hpp"
 
 #include <charconv>
+#include <deque>
 #include <map>
 #include <set>
 
@@ -42,6 +43,8 @@ struct embedded_coordinator_state {
     std::string prefix;
   };
   std::vector<follower> followers;
+  /// For each write under way, in their order: the flushes that wait for it.
+  std::deque<std::vector<caf::typed_response_promise<done>>> writes;
 
   result<void> load() {
     auto stored = node->data->records(std::string{store_prefix});
@@ -89,6 +92,7 @@ struct embedded_coordinator_state {
       return to_error({ec::stopping, "the store is closed"});
     set(key, next);
     auto answer = self->make_response_promise<versioned_record>();
+    writes.emplace_back();
     // Without a time-out: the writer answers, or ends and the node with it.
     self->request(writer, caf::infinite, atom::record_v,
                   record_list{{std::string{store_prefix} + key,
@@ -97,9 +101,25 @@ struct embedded_coordinator_state {
             [this, key, answer, next](done) mutable {
               tell(key, next);
               answer.deliver(next);
+              written();
             },
-            [answer](const caf::error& why) mutable { answer.deliver(why); });
+            [this, answer](const caf::error& why) mutable {
+              answer.deliver(why);
+              written();
+            });
     return answer;
+  }
+
+  void written() {
+    for (auto& each : writes.front())
+      each.deliver(done{});
+    writes.pop_front();
+  }
+
+  caf::result<done> flush() {
+    if (writes.empty())
+      return done{};
+    return writes.back().emplace_back(self->make_response_promise<done>());
   }
 
   done announce(const std::string& key, std::string value) {
@@ -151,6 +171,7 @@ embedded_coordinator(coordinator_actor::stateful_pointer<embedded_coordinator_st
       [&state](atom::follow, const record_follower_actor& who, const std::string& prefix) {
         state.follow(who, prefix);
       },
+      [&state](atom::flush, const std::string&) { return state.flush(); },
       [&state](atom::announce, const std::string& key, std::string& value) {
         return state.announce(key, std::move(value));
       },

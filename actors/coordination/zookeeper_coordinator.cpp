@@ -198,6 +198,7 @@ static zookeeper_coordinator_actor::behavior_type zookeeper_coordinator(
       [&state](atom::follow, const record_follower_actor& who, const std::string& prefix) {
         state.follow(who, prefix);
       },
+      [&state](atom::flush, const std::string& prefix) { return state.flush(prefix); },
       [&state](atom::announce, const std::string& key, std::string& value) {
         return state.announce(key, std::move(value));
       },

@@ -116,6 +116,7 @@ struct zookeeper_coordinator_state {
   void read(const reading_ptr& from, const record_mirror::read& what);
   void on_read(const reading_ptr& to, const record_mirror::read& what,
                const zookeeper_answer& told);
+  caf::result<done> flush(const std::string& prefix);
   void tell();
 
   zookeeper_coordinator_actor::stateful_pointer<zookeeper_coordinator_state> self;
@@ -144,6 +145,8 @@ struct zookeeper_coordinator_state {
   std::list<reading_ptr> readings;
   std::map<caf::actor_addr, record_follower_actor> followers;
   bool flush_armed = false;
+  /// By prefix: flushes that wait until its followers have been told.
+  std::multimap<std::string, request_ptr> flushes;
 };
 
 } // namespace waybill

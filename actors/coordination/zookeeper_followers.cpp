@@ -97,6 +97,24 @@ void zookeeper_coordinator_state::on_read(const reading_ptr& to, const record_mi
     self->send(self, atom::flush_v);
 }
 
+/// ZooKeeper reports fired watches before the answer to a later read. So after that answer the
+/// mirror knows what it has to read.
+caf::result<done> zookeeper_coordinator_state::flush(const std::string& prefix) {
+  auto promise = self->make_response_promise<done>();
+  ask(promise, [this, prefix](const request_ptr& r) {
+    session->catch_up();
+    session->get(path({}), zookeeper_session::watch::no,
+                 [this, r, prefix](const zookeeper_answer& told) {
+                   if (!tells(r, told))
+                     return;
+                   flushes.emplace(prefix, r);
+                   tell();
+                 });
+  });
+  pump();
+  return promise;
+}
+
 void zookeeper_coordinator_state::tell() {
   flush_armed = false;
   for (const auto& each : readings) {
@@ -111,6 +129,13 @@ void zookeeper_coordinator_state::tell() {
     for (const auto& who : each->followers)
       self->send(who, atom::changed_v, each->mirror.prefix(), news);
   }
+  std::erase_if(flushes, [this](const auto& flush) {
+    if (std::ranges::none_of(readings, [&flush](const reading_ptr& each) {
+          return !each->once && each->mirror.prefix() == flush.first && !each->mirror.is_complete();
+        }))
+      answer(flush.second, done{});
+    return flush.second->over;
+  });
 }
 
 } // namespace waybill

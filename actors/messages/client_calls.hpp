@@ -28,8 +28,11 @@ using consumer_session_actor = receiver_actor::extend<
     // From the connection: partition, and what to do; `question` is unused here.
     caf::reacts_to<atom::settle, call_id, std::uint32_t, settle_request>,
     caf::reacts_to<atom::credit, call_id, std::uint32_t, std::uint64_t>,
-    caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
-    caf::reacts_to<atom::tick>>;
+    // No further message comes until the next `credit`; answered when every leader knows.
+    caf::reacts_to<atom::pause, call_id>,
+    // One message of any partition, whatever the credit; answered `taken_message`.
+    caf::reacts_to<atom::take, call_id>, caf::reacts_to<atom::close, call_id>,
+    caf::reacts_to<atom::vanished>, caf::reacts_to<atom::tick>>;
 
 struct create_topic_call {
   std::string name;
@@ -45,6 +48,18 @@ struct describe_topic_call {
 };
 struct delete_topic_call {
   std::string name;
+  topic_id id{}; ///< the topic must have it; 0: whichever has the name
+};
+/// Answered with the sum over all partitions.
+struct count_group_call {
+  std::string topic;
+  count_wish wish;
+};
+struct close_partition_call {
+  std::string topic;
+  std::uint32_t partition = 0;
+  close_wish wish{};
+  topic_id id{}; ///< as in `delete_topic_call`
 };
 struct find_leaders_call {
   std::string topic;
@@ -81,6 +96,7 @@ struct list_letters_call {
   std::uint32_t partition = 0;
   message_offset from;
   std::uint32_t most = 0;
+  bool is_by_person = true; ///< then the alarm of growing dead letters is over
 };
 enum class letters_action : std::uint8_t { redrive, purge, transfer, release };
 struct redrive_call {
@@ -144,7 +160,8 @@ using admin_call =
                  delete_group_call, seek_group_call, purge_topic_call, explain_group_call,
                  saw_dropped_call, list_letters_call, redrive_call, audit_call, verify_call,
                  list_alarms_call, node_stats_call, list_nodes_call, move_partition_call,
-                 force_leader_call, adopt_call, trace_call, find_messages_call, browse_call>;
+                 force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
+                 count_group_call, close_partition_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
@@ -207,7 +224,8 @@ using client_answer =
                  settle_outcome, std::vector<topic_details>, std::vector<group_details>,
                  letters_page, redrive_result, seek_result, purge_result, findings, audit_answer,
                  verify_result, alarms_answer, figures_ptr, node_list, forced_leader, adoption_ptr,
-                 topic_ptr, story_ptr, found_messages, browsed_ptr>;
+                 topic_ptr, story_ptr, found_messages, browsed_ptr, taken_message, group_count,
+                 close_result>;
 
 /// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
 /// none blocks; after the connection is gone they do nothing.
@@ -244,6 +262,8 @@ struct subscribe_call {
   std::uint32_t credit_messages = 0;
   std::uint64_t credit_bytes = 0;
   bool accepts_compressed = false; ///< else the node decompresses for it
+  bool is_paused = false;          ///< from the start: messages come by `take` alone
+  bool is_sole = false;            ///< as in `join_request`
 };
 
 /// SESSION SUPERVISOR: spawns and watches sessions; the way in for connections.

@@ -62,6 +62,8 @@ using partition_leader_actor = audited_actor::extend<
     caf::replies_to<atom::leave, consumer_id, leaving>::with<done>,
     // From a consumer session: its credit here. Answers once no more than that will be out.
     caf::replies_to<atom::credit, consumer_id, std::uint32_t, std::uint64_t>::with<done>,
+    // From a consumer session: one message beyond its credit. Answers after its delivery.
+    caf::replies_to<atom::take, consumer_id>::with<taken_message>,
     // From a consumer session; answered by `settled`.
     caf::reacts_to<atom::settle, settle_request>,
     // From an admin session: create or change a group. Answers once committed.
@@ -77,6 +79,9 @@ using partition_leader_actor = audited_actor::extend<
     // Answers once committed.
     caf::replies_to<atom::alarm, std::string>::with<done>,
     caf::replies_to<atom::describe>::with<partition_view>,
+    caf::replies_to<atom::count, count_wish>::with<group_count>,
+    // From an admin session: the partition takes no more messages, if the wish holds.
+    caf::replies_to<atom::close, close_wish>::with<close_result>,
     // From an admin session: somebody has looked at the dead letters of this group.
     caf::reacts_to<atom::looked, std::string>,
     // Dead letters back to their group, or gone for good. Answers once committed.

@@ -104,6 +104,7 @@ struct chunk {
     std::uint32_t position = 0; ///< in `batch`
     std::uint32_t attempt = 1;
     std::uint32_t bytes = 0; ///< as counted against credit
+    bool is_first = false;   ///< as in `delivery_order`
   };
   std::vector<message> messages;
 };

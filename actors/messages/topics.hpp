@@ -57,6 +57,11 @@ struct topic_update {
   bool allow_single_replica = false; ///< as in `topic_wish`
 };
 
+/// Tells a topic from an earlier or later one of its name.
+struct exact_topic {
+  topic_id id;
+};
+
 /// A node of the cluster, as this one sees it.
 struct node_view {
   std::string name;
@@ -81,6 +86,8 @@ using partition_supervisor_actor = peer_actor::extend_with<record_follower_actor
     caf::replies_to<atom::create, std::string, topic_wish>::with<done>,
     caf::replies_to<atom::retain, std::string, topic_update>::with<done>,
     caf::replies_to<atom::remove, std::string>::with<done>,
+    // Likewise, but only the topic that has this id too.
+    caf::replies_to<atom::remove, std::string, exact_topic>::with<done>,
     caf::replies_to<atom::nodes>::with<node_list>,
     // Answers when it is recorded; replicas catch up and come and go after that.
     caf::replies_to<atom::move, move_wish>::with<done>,

@@ -140,7 +140,8 @@ chunk delivery_pump::make_chunk(const cached_entry& from,
     const auto position =
         static_cast<std::uint32_t>(order->offset.value - from.content.first_offset.value);
     positions.push_back(position);
-    result.messages.push_back({order->offset, position, order->attempt, from.sizes[position]});
+    result.messages.push_back(
+        {order->offset, position, order->attempt, from.sizes[position], order->is_first});
     wanted += from.sizes[position];
   }
   // Most of the batch: as it lies there, without a copy. Less: only what goes out, which is plain.

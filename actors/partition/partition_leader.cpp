@@ -68,6 +68,9 @@ private:
   using offsets = const std::vector<message_offset>&;
 
   partition_leader_actor::behavior_type messages();
+  auto messages_of_clients();
+  auto messages_of_people();
+  auto messages_of_nodes();
 
   [[nodiscard]] leader& lead() { return served_.lead(); }
   [[nodiscard]] moment now() const { return scope_.now(); }
@@ -175,9 +178,8 @@ private:
   lookup_desk lookups_{scope_, served_, gauges_};
 };
 
-partition_leader_actor::behavior_type partition_leader_state::messages() {
-  return {
-      // Producers and consumers.
+auto partition_leader_state::messages_of_clients() {
+  return std::tuple{
       [this](atom::publish, const publisher_actor& from, const publish_request& request) {
         served_.producers(now()).publish(request, clients_.receipts_for(from));
       },
@@ -194,6 +196,20 @@ partition_leader_actor::behavior_type partition_leader_state::messages() {
         return credit(who, messages, bytes);
       },
       [this](atom::settle, const settle_request& request) { settle(request); },
+      [this](atom::take, consumer_id who) {
+        return by<taken_message>(served_.consumers(now()), &consumer_desk::take, who);
+      },
+      [this](atom::count, const count_wish& wish) {
+        return by<group_count>(served_.closing(now()), &close_desk::count, wish);
+      },
+      [this](atom::close, const close_wish& wish) {
+        return by<close_result>(served_.closing(now()), &close_desk::close, wish);
+      },
+  };
+}
+
+auto partition_leader_state::messages_of_people() {
+  return std::tuple{
       // Groups.
       [this](atom::group, text group, const policy_update& change) {
         return by<void>(served_.groups(now()), &group_desk::set, group, change);
@@ -246,7 +262,12 @@ partition_leader_actor::behavior_type partition_leader_state::messages() {
       [this](atom::verify, message_offset offset, const log_position& at) {
         return books_.verify(offset, at);
       },
-      // Followers, and the supervisor.
+  };
+}
+
+/// Of followers, and of the supervisor.
+auto partition_leader_state::messages_of_nodes() {
+  return std::tuple{
       [this](atom::stored, const replica_answer& answer) { lead().answered(answer, now()); },
       [this](atom::mark, const replica_mark& theirs) { books_.marked(theirs); },
       [this](atom::peer, const peer_news& news) { hear(news); },
@@ -258,6 +279,11 @@ partition_leader_actor::behavior_type partition_leader_state::messages() {
       [this](atom::tick) { lead().tick(now()); },
       [this](atom::stop) { return stop(); },
   };
+}
+
+partition_leader_actor::behavior_type partition_leader_state::messages() {
+  return std::make_from_tuple<partition_leader_actor::behavior_type>(
+      std::tuple_cat(messages_of_clients(), messages_of_people(), messages_of_nodes()));
 }
 
 static partition_leader_actor::behavior_type partition_leader(

@@ -179,6 +179,9 @@ partition_supervisor_actor::behavior_type messages_of(supervisor& all) {
       [&all](atom::remove, text name) {
         return by_desk<void>(all, all.desk, &topic_desk::remove, name);
       },
+      [&all](atom::remove, text name, exact_topic which) {
+        return by_desk<void>(all, all.desk, &topic_desk::remove_exactly, name, which);
+      },
       [&all](atom::move, const move_wish& wish) {
         return by_desk<void>(all, all.moves, &move_desk::move, wish);
       },

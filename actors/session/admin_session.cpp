@@ -2,6 +2,8 @@
 #include "actors/session/admin_session.hpp"
 
 #include "actors/process_figures.hpp"
+#include "actors/session/admin_letter_calls.hpp"
+#include "actors/session/count_sum.hpp"
 #include "actors/topic_leaders.hpp"
 
 #include <algorithm>
@@ -12,64 +14,21 @@ namespace waybill {
 
 namespace {
 
-constexpr std::uint32_t letters_max = 1'000;
-constexpr std::size_t offsets_max = 1'000;
 constexpr std::uint32_t found_max = 1'000;
 constexpr milliseconds follow_patience_max{60'000};
 /// A leader describes itself from memory. One that does not answer by then has ended, perhaps with
 /// its node.
 constexpr milliseconds describe_patience{3'000};
 
-failure no_partition(const topic_view& topic, std::uint32_t partition) {
-  return {ec::unknown_partition, "topic \"" + topic.name + "\" has partitions 0 to " +
-                                     std::to_string(topic.partitions.size() - 1) + ", not " +
-                                     std::to_string(partition)};
-}
-
 } // namespace
 
-struct admin_session_state {
+struct admin_session_state : admin_letter_calls {
   static inline const char* name = "admin-session";
 
-  admin_session_actor::stateful_pointer<admin_session_state> self;
-  admin_session_args args;
+  using admin_letter_calls::operator();
+
   std::map<call_id, caf::actor_addr> audits; ///< under way, with the leader that runs each
   std::set<caf::actor_addr> watched;         ///< leaders
-
-  [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
-  [[nodiscard]] partition_supervisor_actor partitions() const {
-    return find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
-  }
-
-  void answer(call_id call, client_answer what) { args.port->answer(call, std::move(what)); }
-  void refuse(call_id call, const caf::error& why) { answer(call, to_failure(why)); }
-
-  /// Goes on with the topic, or answers why not.
-  void with_topic(call_id call, const std::string& topic,
-                  std::function<void(const topic_view&)> then) {
-    look_up_topic(self, args.node, topic,
-                  [this, call, then](const topic_ptr& found, const failure* why) {
-                    if (why)
-                      answer(call, *why);
-                    else
-                      then(*found);
-                  });
-  }
-
-  /// Goes on with a partition's leader, or answers why not.
-  void with_leader(call_id call, const std::string& topic, std::uint32_t partition,
-                   std::function<void(partition_id, const partition_leader_actor&)> then) {
-    with_topic(call, topic, [this, call, partition, then](const topic_view& found) {
-      if (partition >= found.partitions.size())
-        return answer(call, no_partition(found, partition));
-      const auto& place = found.partitions[partition];
-      if (place.out_of_service) // a person has to act: repeating the call does not help
-        return answer(call, failure{ec::damaged, place.why.detail});
-      if (!place.leader)
-        return answer(call, place.why);
-      then({found.id, partition}, place.leader);
-    });
-  }
 
   // ---- Topics -----------------------------------------------------------------------------------
 
@@ -82,7 +41,22 @@ struct admin_session_state {
         call, self->request(partitions(), patience() * 4, atom::retain_v, what.name, what.change));
   }
   void operator()(call_id call, const delete_topic_call& what) {
-    answer_done(call, self->request(partitions(), patience() * 4, atom::remove_v, what.name));
+    if (what.id == topic_id{})
+      answer_done(call, self->request(partitions(), patience() * 4, atom::remove_v, what.name));
+    else
+      answer_done(call, self->request(partitions(), patience() * 4, atom::remove_v, what.name,
+                                      exact_topic{what.id}));
+  }
+  void operator()(call_id call, const close_partition_call& what) {
+    with_leader(call, what.topic, what.partition,
+                [this, call, what](partition_id id, const partition_leader_actor& leader) {
+                  if (what.id != topic_id{} && what.id != id.topic)
+                    return answer(call, failure{ec::unknown_topic, "the topic \"" + what.topic +
+                                                                       "\" is another one by now"});
+                  self->request(leader, patience(), atom::close_v, what.wish)
+                      .then([this, call](const close_result& result) { answer(call, result); },
+                            [this, call](const caf::error& why) { refuse(call, why); });
+                });
   }
 
   template <class Response>
@@ -287,6 +261,24 @@ struct admin_session_state {
     });
   }
 
+  void operator()(call_id call, const count_group_call& what) {
+    with_topic(call, what.topic, [this, call, what](const topic_view& found) {
+      for (const auto& place : found.partitions)
+        if (!place.leader)
+          return answer(call, place.why);
+      const auto sum = std::make_shared<count_sum>(found.partitions.size());
+      const auto told = [this, call, sum](const result<group_count>& one) {
+        if (auto all = sum->add(one))
+          answer(call, *std::move(all));
+      };
+      for (const auto& place : found.partitions)
+        self->request(place.leader, std::min(patience(), describe_patience), atom::count_v,
+                      what.wish)
+            .then([told](const group_count& one) { told(one); },
+                  [told](const caf::error& why) { told(to_failure(why)); });
+    });
+  }
+
   void operator()(call_id call, const purge_topic_call& what) {
     with_leader(call, what.topic, what.partition,
                 [this, call, what](partition_id, const partition_leader_actor& leader) {
@@ -328,76 +320,6 @@ struct admin_session_state {
                     one_less();
                   });
     });
-  }
-
-  // ---- Dead letters -----------------------------------------------------------------------------
-
-  void operator()(call_id call, const list_letters_call& what) {
-    with_topic(call, what.topic, [this, call, what](const topic_view& found) {
-      if (what.partition >= found.partitions.size())
-        return answer(call, no_partition(found, what.partition));
-      const partition_id id{found.id, what.partition};
-      const auto& leader = found.partitions[what.partition].leader;
-      if (!leader) // the dead letters may be in this node's store all the same
-        return read_letters(call, id, what);
-      self->request(leader, patience(), atom::transfers_v, what.group)
-          .then(
-              [this, call, leader, what](const transfers_ptr& transfers) {
-                self->request(leader, patience(), atom::letters_v, what.group, what.from,
-                              most_of(what))
-                    .then(
-                        [this, call, leader, what, transfers](const letter_list& letters) {
-                          answer_letters(call, what, letters, transfers);
-                          self->send(leader, atom::looked_v, what.group);
-                        },
-                        [this, call](const caf::error& why) { refuse(call, why); });
-              },
-              [this, call](const caf::error& why) { refuse(call, why); });
-    });
-  }
-
-  [[nodiscard]] static std::uint32_t most_of(const list_letters_call& what) {
-    return std::clamp(what.most, std::uint32_t{1}, letters_max);
-  }
-
-  void answer_letters(call_id call, const list_letters_call& what, const letter_list& letters,
-                      const transfers_ptr& transfers) {
-    letters_page page{letters, what.from, !letters->empty(), transfers};
-    if (page.more)
-      page.next = message_offset{letters->back().offset.value + 1};
-    answer(call, page);
-  }
-
-  void read_letters(call_id call, partition_id partition, const list_letters_call& what) {
-    const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
-    self->request(reader, patience(), atom::letters_v, partition, what.group, what.from,
-                  most_of(what))
-        .then([this, call,
-               what](const letter_list& letters) { answer_letters(call, what, letters, nullptr); },
-              [this, call](const caf::error& why) { refuse(call, why); });
-  }
-
-  void operator()(call_id call, const redrive_call& what) {
-    if (what.offsets.size() > offsets_max)
-      return answer(call, failure{ec::bad_argument, "more than 1,000 dead letters in one call"});
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  const auto ask = [&](auto what_to_do, auto... more) {
-                    self->request(leader, patience(), what_to_do, what.group, what.offsets, more...)
-                        .then([this, call](const redrive_result& result) { answer(call, result); },
-                              [this, call](const caf::error& why) { refuse(call, why); });
-                  };
-                  switch (what.what) {
-                  case letters_action::redrive:
-                    return ask(atom::redrive_v);
-                  case letters_action::purge:
-                    return ask(atom::purge_v);
-                  case letters_action::transfer:
-                    return ask(atom::transfer_v, what.to);
-                  case letters_action::release:
-                    return ask(atom::release_v);
-                  }
-                });
   }
 
   // ---- The books --------------------------------------------------------------------------------

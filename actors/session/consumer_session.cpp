@@ -3,6 +3,7 @@
 
 #include "actors/rules/delivery/credit_shares.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
+#include "actors/session/consumer_checks.hpp"
 #include "actors/topic_leaders.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
@@ -15,7 +16,6 @@ namespace waybill {
 
 namespace {
 
-constexpr std::size_t consumer_name_bytes_max = 256;
 constexpr milliseconds rebalance_interval{50};
 /// The interval after a credit smaller than the number of partitions has gone round in vain.
 constexpr milliseconds idle_rebalance_interval{250};
@@ -64,6 +64,8 @@ struct consumer_session_state {
   milliseconds look_up_pause = look_up_again;
   std::uint32_t granted = 0;        ///< credit: messages
   std::size_t fruitless_rounds = 0; ///< rebalancing rounds since the last delivery
+  bool is_paused = false;           ///< no leader has credit
+  std::uint32_t takes_from = 0;     ///< the partition that the next take asks first
 
   [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
   [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
@@ -72,7 +74,8 @@ struct consumer_session_state {
 
   void start(consumer_session_args a) {
     args = std::move(a);
-    if (const auto why = bad_call())
+    is_paused = what().is_paused;
+    if (const auto why = bad_subscription(what(), args.node->bounds.delivery))
       return refuse(*why);
     look_up_topic(self, args.node, what().topic,
                   [this](const topic_ptr& found, const failure* why) {
@@ -81,31 +84,6 @@ struct consumer_session_state {
                     else
                       join_everywhere(*found);
                   });
-  }
-
-  [[nodiscard]] std::optional<failure> bad_call() const {
-    const auto& limits = args.node->bounds.delivery;
-    for (const auto& each : {what().topic, what().group})
-      if (!is_valid_name(each))
-        return failure{ec::bad_name, "\"" + each +
-                                         "\" is no name: 1 to 128 of a-z A-Z 0-9 . _ -, "
-                                         "not beginning with a dot"};
-    if (what().consumer.size() > consumer_name_bytes_max)
-      return failure{ec::bad_name, "a consumer's name has 256 bytes at most"};
-    return bad_credit(what().credit_messages, what().credit_bytes, limits);
-  }
-
-  [[nodiscard]] static std::optional<failure>
-  bad_credit(std::uint32_t messages, std::uint64_t bytes, const delivery_limits& limits) {
-    if (messages < 1 || bytes < 1)
-      return failure{ec::bad_argument, "a consumer's credit is 1 message and 1 byte at least"};
-    if (messages > limits.credit_messages_max || bytes > limits.credit_bytes_max)
-      return failure{ec::limit_reached, "a consumer's credit is " +
-                                            std::to_string(limits.credit_messages_max) +
-                                            " messages (delivery.credit-messages-max) and " +
-                                            std::to_string(limits.credit_bytes_max) +
-                                            " bytes (delivery.credit-bytes-max) at most"};
-    return std::nullopt;
   }
 
   void refuse(const failure& why) {
@@ -140,10 +118,10 @@ struct consumer_session_state {
     places[number].leader = leader;
     numbers[leader.address()] = number;
     self->monitor(leader);
-    const auto share = shares->share(number);
-    self->request(
-            leader, patience(), atom::join_v, caf::actor_cast<receiver_actor>(self),
-            join_request{what().group, args.consumer, what().consumer, share.messages, share.bytes})
+    const auto share = is_paused ? credit_share{} : shares->share(number);
+    self->request(leader, patience(), atom::join_v, caf::actor_cast<receiver_actor>(self),
+                  join_request{what().group, args.consumer, what().consumer, share.messages,
+                               share.bytes, what().is_sole && !is_paused})
         .then(
             [this, number, leader](milliseconds group_lease) {
               if (places[number].leader == leader) // else the leader has ended meanwhile
@@ -219,19 +197,9 @@ struct consumer_session_state {
   void settle(call_id call, std::uint32_t partition, settle_request& request) {
     heard();
     if (partition >= places.size())
-      return args.port->answer(call, failure{ec::unknown_partition,
-                                             "topic \"" + what().topic + "\" has partitions 0 to " +
-                                                 std::to_string(places.size() - 1) + ", not " +
-                                                 std::to_string(partition)});
-    for (const auto& range : request.ranges)
-      if (range.end <= range.first)
-        return args.port->answer(call, failure{ec::bad_argument, "a range of offsets is empty"});
-    if (const auto longest = args.node->bounds.delivery.lease_max;
-        request.span && *request.span > longest)
-      return args.port->answer(
-          call, failure{ec::bad_argument, "no lease and no delay is longer than " +
-                                              to_string(limit_value{longest}) +
-                                              " (delivery.lease-max): ask for less"});
+      return args.port->answer(call, beyond_partitions(what().topic, places.size(), partition));
+    if (const auto why = bad_settlement(request, args.node->bounds.delivery))
+      return args.port->answer(call, *why);
     auto& p = places[partition];
     if (!p.joined || ending || request.ranges.empty()) // a leader that was left does not answer
       return args.port->answer(call, settle_outcome{0, {ec::none, {}}, request.ranges});
@@ -314,18 +282,47 @@ struct consumer_session_state {
     heard();
     granted = messages;
     shares->resize(messages, bytes);
-    if (places.size() == 1)
-      tell(0, {messages, bytes});
+    if (std::exchange(is_paused, false) || places.size() == 1)
+      for (std::uint32_t number = 0; number < places.size(); ++number)
+        tell(number, shares->share(number));
     rebalance();
     arm_tick();
     args.port->answer(call, done{});
+  }
+
+  void pause(call_id call) {
+    is_paused = true;
+    ask_every_leader([this, call] { args.port->answer(call, done{}); }, atom::credit_v,
+                     args.consumer, std::uint32_t{0}, std::uint64_t{0});
+  }
+
+  /// Asks one partition after the other, until one has a message.
+  /// @param none the answer if none has: "no message" holds only if every leader says so
+  void take(call_id call, std::size_t left, client_answer none) {
+    if (left == 0)
+      return args.port->answer(call, std::move(none));
+    const auto number = takes_from++ % places.size();
+    const auto& p = places[number];
+    if (!p.joined || ending)
+      return take(call, left - 1,
+                  failure{ec::not_leader, "a partition of \"" + what().topic +
+                                              "\" has no leader at this moment; repeat"});
+    self->request(p.leader, patience(), atom::take_v, args.consumer)
+        .then(
+            [this, call, left, none](const taken_message& told) {
+              if (told.offset)
+                args.port->answer(call, told);
+              else
+                take(call, left - 1, none);
+            },
+            [this, call](const caf::error& why) { args.port->answer(call, to_failure(why)); });
   }
 
   /// One tick serves all deadlines.
   void arm_tick() {
     if (ending)
       return;
-    if (!rebalances_at && !opening && places.size() > 1 && shares->wanting())
+    if (!rebalances_at && !opening && !is_paused && places.size() > 1 && shares->wanting())
       rebalances_at = now_of(*self).steady + (fruitless_rounds * granted > 4 * places.size()
                                                   ? idle_rebalance_interval
                                                   : rebalance_interval);
@@ -344,7 +341,9 @@ struct consumer_session_state {
       tell(static_cast<std::uint32_t>(change.partition), change.share);
   }
 
-  void tell(std::uint32_t number, const credit_share& share) {
+  void tell(std::uint32_t number, credit_share share) {
+    if (is_paused)
+      share = {};
     const auto leader = places[number].leader;
     if (!places[number].joined)
       return shares->confirmed(number); // the leader is told at the join
@@ -460,9 +459,14 @@ struct consumer_session_state {
 
   // ---- The end ----------------------------------------------------------------------------------
 
-  /// Leaves every leader; calls `then` when all have answered, or are gone.
   void leave(leaving how, std::function<void()> then) {
     ending = true;
+    ask_every_leader(std::move(then), atom::leave_v, args.consumer, how);
+  }
+
+  /// Calls `then` when all leaders have answered, or are gone.
+  template <class... Words>
+  void ask_every_leader(std::function<void()> then, Words... words) {
     const auto left = std::make_shared<std::size_t>(1);
     const auto one_less = [left, then] {
       if (--*left == 0)
@@ -471,7 +475,7 @@ struct consumer_session_state {
     for (const auto& p : places)
       if (p.leader) {
         ++*left;
-        self->request(p.leader, patience(), atom::leave_v, args.consumer, how)
+        self->request(p.leader, patience(), words...)
             .then([one_less](done) { one_less(); }, [one_less](const caf::error&) { one_less(); });
       }
     one_less();
@@ -530,6 +534,10 @@ consumer_session(consumer_session_actor::stateful_pointer<consumer_session_state
       },
       [&state](atom::credit, call_id call, std::uint32_t messages, std::uint64_t bytes) {
         state.credit(call, messages, bytes);
+      },
+      [&state](atom::pause, call_id call) { state.pause(call); },
+      [&state](atom::take, call_id call) {
+        state.take(call, state.places.size(), taken_message{});
       },
       [&state](atom::close, call_id call) { state.close(call); },
       [&state, self](atom::vanished) { state.leave(leaving::vanished, [self] { self->quit(); }); },

@@ -19,7 +19,7 @@ namespace {
 bool is_in_cluster(const node_settings& of) { return !of.coordinator.servers.empty(); }
 
 bool faces_other_machines(const node_settings& of) {
-  return !of.net.listen.is_loopback() || (is_in_cluster(of) && !of.node.actor_listen.is_loopback());
+  return door_to_others(of) || (is_in_cluster(of) && !of.node.actor_listen.is_loopback());
 }
 
 /// All names by which a client may dial this machine, as far as the machine knows them.
@@ -90,7 +90,7 @@ result<std::unique_ptr<key_watch>> key_watch::open(const node_settings& settings
                        " (tls.directory) cannot be used: " + loaded.error().detail};
   const auto keys = made->ring_->now();
   const bool lacks_some = (!settings.node.actor_listen.is_loopback() && !keys->for_nodes) ||
-                          (!settings.net.listen.is_loopback() && !keys->for_clients);
+                          (door_to_others(settings) && !keys->for_clients);
   if (is_in_cluster(settings) && lacks_some)
     return failure{
         ec::bad_argument,
@@ -103,8 +103,7 @@ result<std::unique_ptr<key_watch>> key_watch::open(const node_settings& settings
 }
 
 result<void> key_watch::make_own_if_needed() {
-  if (settings_.net.listen.is_loopback() || settings_.net.allow_insecure ||
-      ring_->now()->for_clients)
+  if (!door_to_others(settings_) || settings_.net.allow_insecure || ring_->now()->for_clients)
     return {};
   const auto authority = own_authority(settings_.node.data_dir / "tls", settings_.node.id);
   if (!authority)

@@ -9,7 +9,9 @@
 #include "actors/node/node_supervisor.hpp"
 #include "apps/node/http_front.hpp"
 #include "apps/node/security.hpp"
+#include "net/amqp/gateway.hpp"
 #include "net/rpc/rpc_server.hpp"
+#include "net/tls/keys.hpp"
 #include "storage/store.hpp"
 
 #include <algorithm>
@@ -206,7 +208,7 @@ struct node::impl {
     const auto& settings = config.values();
     connections.emplace(alarms_to_desk(*system), "net.connections-max", "",
                         near_limit{config.bounds().net.connections_max});
-    auto started = rpc::rpc_server::start({
+    rpc::server_options serving{
         to_string(settings.net.listen),
         settings.node.id,
         context->development,
@@ -221,10 +223,29 @@ struct node::impl {
         settings.net.socket,
         config.bounds().users,
         closed->access(),
-    });
+    };
+    const auto& asked = settings.amqp;
+    amqp::add_gateway(serving, *system, context,
+                      {asked.product, asked.nack_counts, asked.keep_expired});
+    if (asked.listen)
+      serving.gateway_doors.push_back({"amqp.listen", to_string(*asked.listen)});
+    if (asked.tls_listen)
+      serving.gateway_doors.push_back({"amqp.tls-listen", to_string(*asked.tls_listen), true});
+    if (asked.tls_listen && !serving.access.keys->now()->for_clients)
+      return failure{ec::bad_argument,
+                     "amqp.tls-listen needs certificates: make them with `waybill "
+                     "certs new`, and name their folder in tls.directory"};
+    auto started = rpc::rpc_server::start(serving);
     if (!started)
       return started.error();
     server = *std::move(started);
+    for (std::size_t at = 0; at < serving.gateway_doors.size(); ++at) {
+      const bool is_tls_only = serving.gateway_doors[at].is_tls_only;
+      auto address = is_tls_only ? *asked.tls_listen : *asked.listen;
+      address.port = server->gateway_ports()[at];
+      options.log(log_level::info, std::string{"AMQP clients connect to "} +
+                                       (is_tls_only ? "amqps://" : "amqp://") + to_string(address));
+    }
     return {};
   }
 
@@ -343,6 +364,10 @@ result<std::unique_ptr<node>> node::start(node_config& config, node_options opti
 node::~node() { impl_->stop(); }
 
 std::uint16_t node::port() const { return impl_->server->port(); }
+
+std::uint16_t node::amqp_port() const {
+  return impl_->config.values().amqp.listen ? impl_->server->gateway_ports().front() : 0;
+}
 
 void node::reload() { impl_->closed->reload(); }
 

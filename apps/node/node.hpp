@@ -38,6 +38,8 @@ public:
   ~node();
 
   [[nodiscard]] std::uint16_t port() const;
+  /// The port of `amqp.listen`; 0: that is not set.
+  [[nodiscard]] std::uint16_t amqp_port() const;
   /// Checks the certificates now instead of within ten seconds. Any thread, while the node runs.
   void reload();
   /// A clean stop. No new connections are taken. Requests in flight are answered or left for the

@@ -2,6 +2,7 @@
 #include "net/rpc/connection.hpp"
 
 #include "net/rpc/convert.hpp"
+#include "net/rpc/let_go.hpp"
 
 #include <kj/debug.h>
 
@@ -11,17 +12,6 @@ namespace {
 
 constexpr std::size_t unanswered_max = 8;              ///< deliveries; as the contract says
 constexpr std::uint64_t delivery_bytes_max = 1u << 20; ///< of one call, beyond its first chunk
-
-/// Tells a new session that its client has vanished meanwhile. Otherwise the session would hold its
-/// resources for ever.
-void let_go(const client_answer& what) {
-  if (const auto* in = std::get_if<logged_in>(&what))
-    caf::anon_send(in->session, atom::vanished_v);
-  if (const auto* opened = std::get_if<opened_producer>(&what))
-    caf::anon_send(opened->session, atom::vanished_v);
-  if (const auto* joined = std::get_if<subscribed>(&what))
-    caf::anon_send(joined->session, atom::vanished_v);
-}
 
 } // namespace
 

@@ -31,7 +31,7 @@ private:
   std::shared_ptr<connection*> alive_; ///< read and written on the loop only
 };
 
-class connection final : public kj::TaskSet::ErrorHandler {
+class connection final : public caller, public kj::TaskSet::ErrorHandler {
 public:
   /// `at` outlives the connection, and `line` lives until `end`.
   connection(gate& at, std::shared_ptr<outbox> out, const tls::stream& line);
@@ -39,30 +39,13 @@ public:
   /// capabilities may live a little longer than the connection.
   void end();
 
-  /// A call that waits for its answer. `begin`'s `by` is the session that owes the answer, if any
-  /// yet.
-  struct waiting_call {
-    call_id id;
-    kj::Promise<client_answer> answer;
-  };
-  [[nodiscard]] waiting_call begin(caf::actor_addr by = {});
-  [[nodiscard]] port_ptr port() const { return port_; }
+  [[nodiscard]] waiting_call begin(caf::actor_addr by = {}) override;
+  [[nodiscard]] port_ptr port() const override { return port_; }
   [[nodiscard]] const server_options& options() const { return gate_.options(); }
   [[nodiscard]] gate& at() const { return gate_; }
   [[nodiscard]] visitor& guest() { return guest_; }
   /// A call that was read before the end may still be served after it, when the line is gone.
   [[nodiscard]] bool has_ended() const { return tasks_.get() == nullptr; }
-  /// An answer from another thread. @param ask is given a function, to be called once
-  template <class Answer, class Ask>
-  [[nodiscard]] kj::Promise<Answer> await(Ask ask) {
-    auto call = begin();
-    const auto place = std::make_shared<std::optional<Answer>>();
-    ask([place, port = port_, id = call.id](Answer told) {
-      place->emplace(std::move(told));
-      port->answer(id, done{});
-    });
-    return call.answer.then([place](client_answer&&) { return **std::move(place); });
-  }
 
   /// True if a further producer or subscription fits, counting those being opened.
   [[nodiscard]] bool room_for_session() const {
@@ -95,8 +78,7 @@ public:
   /// Whether a login has succeeded.
   [[nodiscard]] bool is_known() const { return stands_ == login_state::known; }
   [[nodiscard]] bool may_log_in() const { return stands_ == login_state::stranger; }
-  /// Checks no grants; `guest().ask` does.
-  [[nodiscard]] kj::Promise<client_answer> ask_admin(admin_call what);
+  [[nodiscard]] kj::Promise<client_answer> ask_admin(admin_call what) override;
 
 private:
   friend class connection_port;

@@ -465,21 +465,6 @@ void write(wire::ForceLeaderOutcome::Builder to, const client_answer& from) {
   ok.setNextOffset(found->next_offset.value);
 }
 
-void write(capnp::List<wire::Chunk>::Builder to, const chunk* first) {
-  for (kj::uint i = 0; i < to.size(); ++i) {
-    const auto& from = first[i];
-    to[i].setPartition(from.partition);
-    to[i].setBatch(data_of(from.batch.view()));
-    to[i].setPublished(millis(from.published));
-    auto deliveries = to[i].initDeliveries(static_cast<kj::uint>(from.messages.size()));
-    for (kj::uint k = 0; k < deliveries.size(); ++k) {
-      deliveries[k].setOffset(from.messages[k].offset.value);
-      deliveries[k].setPosition(from.messages[k].position);
-      deliveries[k].setAttempt(from.messages[k].attempt);
-    }
-  }
-}
-
 naming read(wire::Naming from) {
   switch (from) {
   case wire::Naming::UNTOLD:

@@ -36,6 +36,8 @@ void write(wire::AdoptOutcome::Builder to, const client_answer& from);
 void write(wire::TraceOutcome::Builder to, const client_answer& from);
 void write(wire::FindMessagesOutcome::Builder to, const client_answer& from);
 void write(wire::BrowseOutcome::Builder to, const client_answer& from);
+void write(wire::TakeOutcome::Builder to, const client_answer& from);
+void write(wire::CloseOutcome::Builder to, const client_answer& from);
 /// Fills the list with one delivery's chunks, from `first` on.
 void write(capnp::List<wire::Chunk>::Builder to, const chunk* first);
 [[nodiscard]] policy_update read(wire::Policy::Reader from);

@@ -85,4 +85,40 @@ void write(wire::ExplainOutcome::Builder to, const client_answer& from) {
   }
 }
 
+void write(capnp::List<wire::Chunk>::Builder to, const chunk* first) {
+  for (kj::uint i = 0; i < to.size(); ++i) {
+    const auto& from = first[i];
+    to[i].setPartition(from.partition);
+    to[i].setBatch(data_of(from.batch.view()));
+    to[i].setPublished(millis(from.published));
+    auto deliveries = to[i].initDeliveries(static_cast<kj::uint>(from.messages.size()));
+    for (kj::uint k = 0; k < deliveries.size(); ++k) {
+      deliveries[k].setOffset(from.messages[k].offset.value);
+      deliveries[k].setPosition(from.messages[k].position);
+      deliveries[k].setAttempt(from.messages[k].attempt);
+      deliveries[k].setFirst(from.messages[k].is_first);
+    }
+  }
+}
+
+void write(wire::TakeOutcome::Builder to, const client_answer& from) {
+  const auto* found = expect<taken_message>(to, from);
+  if (!found)
+    return;
+  if (!found->offset)
+    return to.setNone();
+  auto ok = to.initOk();
+  ok.setPartition(found->partition);
+  ok.setOffset(found->offset->value);
+  ok.setReady(found->ready);
+}
+
+void write(wire::CloseOutcome::Builder to, const client_answer& from) {
+  const auto* found = expect<close_result>(to, from);
+  if (found && found->verdict == close_verdict::closed)
+    to.setClosed();
+  else if (found)
+    to.setNotEmpty();
+}
+
 } // namespace waybill::rpc

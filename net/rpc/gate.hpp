@@ -43,6 +43,10 @@ public:
     return milliseconds{(timer_.now() - kj::origin<kj::TimePoint>()) / kj::MILLISECONDS};
   }
 
+  /// Null: the server has none.
+  [[nodiscard]] const gateway* beside() const { return beside_; }
+  void set_beside(const gateway* which) { beside_ = which; }
+
   [[nodiscard]] user_account& account_of(const std::string& user) { return accounts_[user]; }
   /// The user's own limit, or else the node's; 0: no limit.
   [[nodiscard]] std::uint64_t limit_of(const user& who, user_limit which) const;
@@ -64,6 +68,7 @@ public:
 private:
   const server_options& options_;
   kj::Timer& timer_;
+  const gateway* beside_ = nullptr;
   std::map<std::string, user_account> accounts_;
   std::map<visit_key, visit> visits_;
   std::size_t visits_tidied_ = 0; ///< visits left after the last tidying

@@ -49,6 +49,12 @@ struct terms_by_call {
     return unless(c.wish.only_look,
                   managing(c.topic, "topic purge", c.wish.group + in_partition(c.partition)));
   }
+  call_terms operator()(const count_group_call& c) const {
+    return {{{see_group, c.topic, c.wish.group}}};
+  }
+  call_terms operator()(const close_partition_call& c) const {
+    return managing(c.topic, "topic close", "if empty" + in_partition(c.partition));
+  }
   call_terms operator()(const set_group_call& c) const {
     return managing(c.topic, "group set", c.group);
   }

@@ -127,6 +127,16 @@ public:
     });
   }
 
+  kj::Promise<void> take(TakeContext context) override {
+    if (is_refused(context))
+      return kj::READY_NOW;
+    auto call = over_->begin(session_.address());
+    caf::anon_send(session_, atom::take_v, call.id);
+    return call.answer.then([context](client_answer answer) mutable {
+      write(context.getResults().initOutcome(), answer);
+    });
+  }
+
   kj::Promise<void> close(CloseContext) override {
     over_->guest().let_go(standing_);
     if (std::exchange(closed_, true) || over_->ended(session_.address()))
@@ -151,17 +161,21 @@ private:
     return send(context, partition, settle_request{0, {}, kind, read(ranges), span, {}});
   }
 
+  /// Answers the call if the subscription is over.
+  template <class Context>
+  bool is_refused(Context& context) const {
+    static const failure closed{ec::bad_argument,
+                                "this subscription was closed: what it held is given back"};
+    const auto* why = closed_ ? &closed : over_->ended(session_.address());
+    if (why)
+      write(context.getResults().initOutcome().initError(), *why);
+    return why != nullptr;
+  }
+
   template <class Context>
   kj::Promise<void> send(Context& context, std::uint32_t partition, settle_request what) {
-    if (closed_) {
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::bad_argument, "this subscription was closed: what it held is given back"});
+    if (is_refused(context))
       return kj::READY_NOW;
-    }
-    if (const auto* why = over_->ended(session_.address())) {
-      write(context.getResults().initOutcome().initError(), *why);
-      return kj::READY_NOW;
-    }
     auto call = over_->begin(session_.address());
     caf::anon_send(session_, atom::settle_v, call.id, partition, std::move(what));
     return call.answer.then([context](client_answer answer) mutable {

@@ -2,6 +2,7 @@
 #include "net/rpc/rpc_server.hpp"
 
 #include "net/listening.hpp"
+#include "net/rpc/gateway.hpp"
 #include "net/rpc/outbox.hpp"
 #include "net/rpc/served_client.hpp"
 
@@ -33,6 +34,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
   server_options options;
   std::shared_ptr<outbox> out = std::make_shared<outbox>();
   std::uint16_t bound = 0;
+  std::vector<std::uint16_t> gateway_ports;
   std::thread loop;
 
   // On the loop.
@@ -41,8 +43,9 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
   kj::Own<kj::PromiseFulfiller<void>> end;
   kj::Timer* timer = nullptr;
   std::optional<gate> door;
+  std::unique_ptr<gateway> beside;
   kj::Own<kj::TaskSet> clients, accepting;
-  using by_arrival = std::map<std::uint64_t, served_client*>;
+  using by_arrival = std::map<std::uint64_t, served_line*>;
   by_arrival open, strangers; ///< `strangers` may hold some that have logged in by now
   milliseconds last_login{};  ///< when the last such login was noticed
   std::uint64_t arrivals = 0;
@@ -61,22 +64,26 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     auto outgoing = out->run(*io.lowLevelProvider).eagerlyEvaluate([this](kj::Exception&& e) {
       options.log("the way from actors to connections broke: " + describe(e));
     });
+    if (options.make_gateway)
+      beside = options.make_gateway(*door, out);
+    door->set_beside(beside.get());
     const auto listening = listen(io);
     started.set_value(listening);
     if (listening)
       ended.promise.exclusiveJoin(look_again()).wait(io.waitScope);
     accepting = nullptr;
     clients = nullptr; // ends every connection; their sessions are told
+    beside.reset();
     end = nullptr;
   }
 
   result<void> listen(kj::AsyncIoContext& io) {
-    const auto listen_at = [&](const std::string& address) {
+    const auto listen_at = [&](const std::string& address, const gateway_door* of = nullptr) {
       auto at =
           io.provider->getNetwork().parseAddress(address.c_str(), 0).wait(io.waitScope)->listen();
       auto& receiver = *at;
       accepting->add(
-          kj::evalLater([this, &receiver] { return accept(receiver); }).attach(kj::mv(at)));
+          kj::evalLater([this, &receiver, of] { return accept(receiver, of); }).attach(kj::mv(at)));
       return &receiver;
     };
     try {
@@ -84,6 +91,13 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     } catch (const kj::Exception& e) {
       return cannot_listen("net.listen", options.listen, e);
     }
+    for (const auto& each : options.gateway_doors)
+      try {
+        gateway_ports.push_back(
+            static_cast<std::uint16_t>(listen_at(each.listen, &each)->getPort()));
+      } catch (const kj::Exception& e) {
+        return cannot_listen(each.key, each.listen, e);
+      }
     if (options.socket.empty())
       return {};
     try {
@@ -111,34 +125,38 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
            }) == nullptr;
   }
 
-  kj::Promise<void> accept(kj::ConnectionReceiver& from) {
+  /// @param of null: the clients speak the contract
+  kj::Promise<void> accept(kj::ConnectionReceiver& from, const gateway_door* of) {
     if (!make_room_for_stranger())
-      return timer->afterDelay(room_again).then([this, &from] { return accept(from); });
+      return timer->afterDelay(room_again).then([this, &from, of] { return accept(from, of); });
     // `evalNow`: an accept that fails at once throws, and returns no promise.
     return kj::evalNow([&from] { return from.accept(); })
         .then(
-            [this, &from](kj::Own<kj::AsyncIoStream> stream) {
+            [this, &from, of](kj::Own<kj::AsyncIoStream> stream) {
               deaf = false;
               if (open.size() < options.limits.connections_max) {
                 full = false;
-                clients->add(serve(kj::mv(stream)));
+                clients->add(serve(kj::mv(stream), of));
               } else if (!std::exchange(full, true))
                 options.log("connections are refused: net.connections-max (" +
                             std::to_string(options.limits.connections_max) + ") are open");
-              return accept(from);
+              return accept(from, of);
             },
             // Most likely no file descriptor is left. That passes, and new connections wait
             // meanwhile.
-            [this, &from](kj::Exception&& e) {
+            [this, &from, of](kj::Exception&& e) {
               if (!std::exchange(deaf, true))
                 options.log("no connection can be accepted at this moment: " + describe(e) +
                             "; is the limit of open files (ulimit -n) too low?");
-              return timer->afterDelay(accept_again).then([this, &from] { return accept(from); });
+              return timer->afterDelay(accept_again).then([this, &from, of] {
+                return accept(from, of);
+              });
             });
   }
 
-  kj::Promise<void> serve(kj::Own<kj::AsyncIoStream> stream) {
-    auto served = kj::heap<served_client>(*door, out, kj::mv(stream));
+  kj::Promise<void> serve(kj::Own<kj::AsyncIoStream> stream, const gateway_door* of) {
+    auto served = of ? beside->serve(kj::mv(stream), *of)
+                     : kj::Own<served_line>{kj::heap<served_client>(*door, out, kj::mv(stream))};
     const auto number = ++arrivals;
     open[number] = strangers[number] = served.get();
     count_connections();
@@ -267,6 +285,10 @@ rpc_server::~rpc_server() {
 
 std::uint16_t rpc_server::port() const noexcept { return impl_->bound; }
 
+const std::vector<std::uint16_t>& rpc_server::gateway_ports() const noexcept {
+  return impl_->gateway_ports;
+}
+
 bool rpc_server::answers(std::chrono::milliseconds patience) const {
   const auto turned = std::make_shared<std::promise<void>>();
   impl_->out->push([turned] { turned->set_value(); });
@@ -274,7 +296,11 @@ bool rpc_server::answers(std::chrono::milliseconds patience) const {
 }
 
 void rpc_server::stop_accepting() {
-  impl_->out->push([i = impl_.get()] { i->accepting = nullptr; });
+  impl_->out->push([i = impl_.get()] {
+    i->accepting = nullptr;
+    if (i->beside)
+      i->beside->stop();
+  });
 }
 
 } // namespace waybill::rpc

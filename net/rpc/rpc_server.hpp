@@ -21,6 +21,17 @@ class key_ring;
 
 namespace waybill::rpc {
 
+class gate;
+class gateway;
+class outbox;
+
+/// Where the clients of a gateway connect.
+struct gateway_door {
+  std::string key;    ///< of the setting
+  std::string listen; ///< HOST:PORT; port 0: any free one
+  bool is_tls_only = false;
+};
+
 /// The rules and means of admission. All objects pointed to outlive the server.
 struct server_access {
   const tls::key_ring* keys = nullptr;
@@ -48,6 +59,9 @@ struct server_options {
   std::string socket{}; ///< the path of an additional Unix socket; empty: none
   waybill::user_limits user_limits{};
   server_access access{};
+  /// Called once, on the server's thread, before anything listens; empty: there is no gateway.
+  std::function<std::unique_ptr<gateway>(gate&, std::shared_ptr<outbox>)> make_gateway{};
+  std::vector<gateway_door> gateway_doors{};
 };
 
 /// One loop serves all connections. Bounds: `net.*`; beyond `connection_bytes_max` of unanswered
@@ -62,9 +76,11 @@ public:
   ~rpc_server();
   /// The port that it listens on.
   [[nodiscard]] std::uint16_t port() const noexcept;
+  /// Likewise, for each of `gateway_doors`.
+  [[nodiscard]] const std::vector<std::uint16_t>& gateway_ports() const noexcept;
   /// True if the loop runs a task, posted now, within `patience`.
   [[nodiscard]] bool answers(std::chrono::milliseconds patience) const;
-  /// No new connections; the open ones go on.
+  /// No new connections; the open ones go on, but for those of a gateway.
   void stop_accepting();
 
 private:

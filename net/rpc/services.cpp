@@ -1,7 +1,9 @@
 // The capabilities `Depot` and `Session`: login, opening, and the administrative calls.
 #include "net/rpc/services.hpp"
 
+#include "actors/rules/amqp/names.hpp"
 #include "net/rpc/convert.hpp"
+#include "net/rpc/gateway.hpp"
 #include "net/rpc/opened_services.hpp"
 #include "net/rpc/user_calls.hpp"
 
@@ -58,6 +60,12 @@ public:
       write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
+    if (read(params.getName()).starts_with(amqp::producer_prefix)) {
+      write(context.getResults().initOutcome().initError(),
+            failure{ec::not_allowed, "nodes publish for AMQP clients under names that begin with " +
+                                         std::string{amqp::producer_prefix} + ": choose another"});
+      return kj::READY_NOW;
+    }
     const need on{need::kind::publish, read(params.getTopic())};
     if (!over_->guest().may({&on, 1}))
       return refuse_unless(on, context, &session_service::openProducer);
@@ -102,7 +110,8 @@ public:
     caf::anon_send(supervisor, atom::subscribe_v, over_->port(), call.id,
                    subscribe_call{id, read(params.getTopic()), read(params.getGroup()),
                                   read(params.getConsumer()), params.getCreditMessages(),
-                                  params.getCreditBytes(), params.getAcceptsCompressed()});
+                                  params.getCreditBytes(), params.getAcceptsCompressed(),
+                                  params.getOnRequest(), params.getExclusive()});
     return call.answer.then([this, context, id, on](client_answer what) mutable {
       auto outcome = context.getResults().initOutcome();
       const auto* found = std::get_if<subscribed>(&what);
@@ -178,6 +187,19 @@ public:
                                          params.getPartition(),
                                          {read(params.getGroup()),
                                           message_offset{params.getBefore()}, params.getDryRun()}});
+  }
+  kj::Promise<void> closeIfEmpty(CloseIfEmptyContext context) override {
+    const auto params = context.getParams();
+    return ask(context, close_partition_call{read(params.getTopic()), params.getPartition()});
+  }
+  kj::Promise<void> describeAmqp(DescribeAmqpContext context) override {
+    const need on{need::kind::oversee};
+    if (!over_->guest().may({&on, 1}))
+      return refuse_unless(on, context, &session_service::describeAmqp);
+    auto ok = context.getResults().initOutcome().initOk();
+    if (const auto* const beside = over_->at().beside())
+      beside->describe(ok);
+    return kj::READY_NOW;
   }
   kj::Promise<void> sawDropped(SawDroppedContext context) override {
     const auto params = context.getParams();

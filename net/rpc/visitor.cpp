@@ -1,7 +1,6 @@
 // A visitor's login, the checks of its grants and limits, and the sessions that need a grant.
 #include "net/rpc/visitor.hpp"
 
-#include "net/rpc/connection.hpp"
 #include "net/rpc/needs.hpp"
 
 #include <unistd.h>
@@ -22,7 +21,7 @@ std::uint64_t partitions_managed(const client_answer& listed, std::span<const gr
 
 } // namespace
 
-visitor::visitor(gate& at, connection& over, const tls::stream& line)
+visitor::visitor(gate& at, caller& over, const tls::stream& line)
     : gate_{at}, over_{over}, line_{line}, peer_{tls::peer_of(line.socket())} {}
 
 // ---- Logging in
@@ -225,6 +224,7 @@ std::uint64_t visitor::stand_on(const need& what, std::function<void(const failu
 bool visitor::review(const user_table& table, wall_time now) {
   if (!visit_)
     return true;
+  ++reviews_;
   const auto* record = standing_of(table, users().how(), *who_, now);
   if (!record) {
     gate_.tell(peer_.address, "the login of " + who_->user + " holds no more");

@@ -3,13 +3,12 @@
 #pragma once
 
 #include "actors/access/login_desk.hpp"
+#include "net/rpc/caller.hpp"
 #include "net/rpc/gate.hpp"
 #include "net/tls/socket_peer.hpp"
 #include "net/tls/stream.hpp"
 
 namespace waybill::rpc {
-
-class connection;
 
 /// The access log's line for a call under way. The line is always written, because a call may take
 /// effect after its client has left.
@@ -44,7 +43,7 @@ class visitor {
 public:
   /// `line` lives until `leave`, and has finished any handshake. `at` and `over` outlive the
   /// visitor.
-  visitor(gate& at, connection& over, const tls::stream& line);
+  visitor(gate& at, caller& over, const tls::stream& line);
 
   /// True if the connection has TLS or needs none. Otherwise its login is not looked at.
   [[nodiscard]] bool is_private_enough() const;
@@ -67,12 +66,18 @@ public:
   /// @param what as the command line would say it
   [[nodiscard]] kj::Own<access_line> begin_line(const std::string& what) const;
 
+  /// Whether the visitor is a user with a record, and neither the owner nor anonymous.
+  [[nodiscard]] bool has_name() const;
+
   /// A producer or a subscription was opened; `end` is called once, if its grant goes.
   /// @returns its number, for `let_go`
   [[nodiscard]] std::uint64_t stand_on(const need& what, std::function<void(const failure&)> end);
   void let_go(std::uint64_t number) { standing_.erase(number); }
   /// Ends the sessions that have lost their grant. @returns false: the connection has to end
   [[nodiscard]] bool review(const user_table& users, wall_time now);
+
+  /// Rises whenever the grants may have changed.
+  [[nodiscard]] std::uint64_t reviews() const { return reviews_; }
 
   /// These bytes were published. @returns how long their receipt has to wait
   [[nodiscard]] milliseconds charge_published(std::uint64_t bytes) {
@@ -95,7 +100,6 @@ private:
   };
   [[nodiscard]] visitor_origin origin(bool has_token) const;
   [[nodiscard]] result<void> enter(const identity& as, const std::string& client);
-  [[nodiscard]] bool has_name() const;
   void take_limits(const user& from);
   /// The visitor's present grants; none once its login is over.
   [[nodiscard]] std::span<const grant> grants_in(const user_table& users) const;
@@ -103,7 +107,7 @@ private:
   [[nodiscard]] user_store& users() const { return *gate_.options().access.users; }
 
   gate& gate_;
-  connection& over_;
+  caller& over_;
   const tls::stream& line_;
   const tls::socket_peer peer_;
   std::optional<identity> who_;
@@ -112,6 +116,7 @@ private:
   std::uint64_t publish_pace_ = 0, deliver_pace_ = 0; ///< bytes a second; 0: any
   std::map<std::uint64_t, standing> standing_;
   std::uint64_t last_standing_ = 0;
+  std::uint64_t reviews_ = 0;
   std::string browsed_; ///< the topic of the last look: its pages share a line in the access log
 };
 

@@ -80,8 +80,23 @@ struct kept_times {
   format::MessageTimes::Reader times;
 };
 
+void fill(format::MessageTimes::Builder out, const kept_times& from) {
+  out.setPosition(from.position);
+  out.setDeliverAt(from.times.getDeliverAt());
+  out.setDelayMs(from.times.getDelayMs());
+  out.setExpires(from.times.getExpires());
+  out.setTtlMs(from.times.getTtlMs());
+}
+
+void fill(format::MessageTimes::Builder out, const message_spans& from) {
+  out.setPosition(from.position);
+  out.setDelayMs(static_cast<std::uint64_t>(from.delay.count()));
+  out.setTtlMs(static_cast<std::uint64_t>(from.time_to_live.count()));
+}
+
+template <class Times = kept_times>
 std::string batch_of(const std::vector<message_view>& messages,
-                     const std::vector<kept_times>& times = {}) {
+                     const std::vector<Times>& times = {}) {
   std::size_t words = 16 + 5 * times.size(); // the root and its pointers, the lists' tags; a time
   for (const auto& each : messages)
     words += words_of(each);
@@ -92,13 +107,8 @@ std::string batch_of(const std::vector<message_view>& messages,
     fill(list[i], messages[i]);
   if (!times.empty()) {
     auto out = root.initTimes(static_cast<unsigned>(times.size()));
-    for (unsigned i = 0; i < out.size(); ++i) {
-      out[i].setPosition(times[i].position);
-      out[i].setDeliverAt(times[i].times.getDeliverAt());
-      out[i].setDelayMs(times[i].times.getDelayMs());
-      out[i].setExpires(times[i].times.getExpires());
-      out[i].setTtlMs(times[i].times.getTtlMs());
-    }
+    for (unsigned i = 0; i < out.size(); ++i)
+      fill(out[i], times[i]);
   }
   return flatten(builder);
 }
@@ -264,7 +274,12 @@ std::string batch_of_bodies(const std::vector<std::string_view>& bodies) {
   std::vector<message_view> messages;
   for (const auto each : bodies)
     messages.push_back({{}, {}, each});
-  return batch_of(messages, {});
+  return batch_of(messages);
+}
+
+std::string batch_of_messages(const std::vector<message_view>& messages,
+                              const std::vector<message_spans>& spans) {
+  return batch_of(messages, spans);
 }
 
 result<std::string> cut_batch(std::string_view batch, const std::vector<std::uint32_t>& positions) {

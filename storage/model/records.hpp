@@ -99,8 +99,9 @@ enum class group_action : std::uint8_t {
   seek = 4,
   /// Messages that seeks skipped unread, and kept until then, cannot come back any more.
   let_go = 5,
-  seen = 6, ///< a person has seen that retention dropped messages unread
-  purge = 7 ///< settles messages that no consumer held
+  seen = 6,  ///< a person has seen that retention dropped messages unread
+  purge = 7, ///< settles messages that no consumer held
+  close = 8  ///< the partition takes no more messages, for good; names no group
 };
 
 /// Body of a `group` entry.
@@ -362,6 +363,7 @@ struct partition_snapshot {
   std::vector<epoch_begin> epochs;         ///< the newest epochs that wrote something, ascending
   /// False: the partition was created before tallies had sums, so only their counts are valid.
   bool has_sums = true;
+  bool is_closed = false; ///< by `group_action::close`
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

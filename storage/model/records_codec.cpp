@@ -11,6 +11,7 @@
 namespace waybill {
 namespace {
 
+using detail::action_of;
 using detail::bad_content;
 using detail::bytes_of;
 using detail::data_of;
@@ -40,12 +41,6 @@ failed_because why_of(std::uint8_t number) {
   if (number < 1 || number > 5)
     throw bad_content{"why number " + std::to_string(number) + " is not known here"};
   return static_cast<failed_because>(number);
-}
-
-group_action action_of(std::uint8_t number) {
-  if (number < 1 || number > 7)
-    throw bad_content{"group action number " + std::to_string(number) + " is not known here"};
-  return static_cast<group_action>(number);
 }
 
 naming naming_of(std::uint8_t number) {
@@ -407,8 +402,9 @@ void put(format::GroupRecord::Builder out, const group_record& r) {
     put_list([&](unsigned n) { return out.initPurged(n); }, r.purged);
 }
 group_record take(format::GroupRecord::Reader in) {
-  return {.action = action_of(in.getAction()),
-          .group = name_of(in.getGroup()),
+  const auto action = action_of(in.getAction());
+  return {.action = action,
+          .group = action == group_action::close ? std::string{} : name_of(in.getGroup()),
           .policy = take(in.getPolicy()),
           .start = message_offset{in.getStart()},
           .kept_until = time_of(in.getKeptUntil()),
@@ -478,6 +474,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   put_list([&](unsigned n) { return out.initEpochs(n); }, s.epochs);
   out.setConfirmedSum(s.confirmed.sum);
   out.setHasSums(s.has_sums);
+  out.setClosed(s.is_closed);
 }
 partition_snapshot take(format::PartitionState::Reader in) {
   return {.at = take(in.getAt()),
@@ -493,7 +490,8 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .published = take(in.getPublished()),
           .marks = take_list<retention_mark>(in.getMarks()),
           .epochs = take_list<epoch_begin>(in.getEpochs()),
-          .has_sums = in.getHasSums()};
+          .has_sums = in.getHasSums(),
+          .is_closed = in.getClosed()};
 }
 
 template <class Schema, class T>

@@ -81,6 +81,14 @@ struct checked_batch {
 [[nodiscard]] result<std::string>
 join_messages(const std::vector<std::string>& messages,
               const std::vector<std::vector<std::pair<std::string, std::string>>>& added);
+/// The spans of the message at `position` of a batch, counted from its entry's stamp; 0: none.
+struct message_spans {
+  std::uint32_t position = 0;
+  milliseconds delay{}, time_to_live{};
+};
+/// A batch of these messages. @pre `spans` ascend by position, and each sets one span at least
+[[nodiscard]] std::string batch_of_messages(const std::vector<message_view>& messages,
+                                            const std::vector<message_spans>& spans);
 /// A batch of messages with these bodies, without keys and headers.
 [[nodiscard]] std::string batch_of_bodies(const std::vector<std::string_view>& bodies);
 /// The batch with new headers for the messages at the given places. All else stays, times too.

@@ -25,6 +25,12 @@ inline std::string name_of(capnp::Text::Reader t) {
   return name;
 }
 
+inline group_action action_of(std::uint8_t number) {
+  if (number < 1 || number > 8)
+    throw bad_content{"group action number " + std::to_string(number) + " is not known here"};
+  return static_cast<group_action>(number);
+}
+
 inline void put(format::OffsetRange::Builder out, const offset_range& r) {
   out.setFirst(r.first.value);
   out.setEnd(r.end.value);

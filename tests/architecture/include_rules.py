@@ -38,6 +38,7 @@ PARTS = {
     "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/"),
     "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
     "actors/rules/access/": rooms("delivery/"),
+    "actors/rules/amqp/": RULES,
     "actors/rules/books/": rooms("alarms/", "delivery/"),
     "actors/rules/alarms/": rooms("delivery/"),
     "actors/rules/delivery/": rooms("books/books_marks.hpp"),  # a plain value that includes no other room
@@ -49,10 +50,13 @@ PARTS = {
     "config/": NOUNS | {"actors/messages.hpp", "actors/extensions.hpp", "actors/extension_board.hpp",
                         "actors/links/system_name.hpp", "actors/rules/delivery/placement.hpp"},
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp"},
+    "net/amqp/": STORE | SCHEMA | {"net/rpc/", "net/tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
+                                   "actors/coordination/cluster_records.hpp", "actors/rules/"},
     "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"net/tls/"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "config/"},
     "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
-                                              "actors/access/", "actors/rules/access/", "config/"},
+                                              "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
+                                              "config/"},
     "net/tls/": NOUNS,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
     "net/plain_words.hpp": set(),
@@ -64,7 +68,7 @@ PARTS = {
 
 # Library: the headers that it is known by, and who may include them.
 LIBRARIES = {
-    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http)/|tests/"),
+    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http|amqp)/|tests/"),
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),

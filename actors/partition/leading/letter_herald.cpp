@@ -8,7 +8,15 @@ namespace waybill {
 /// Only letters that commit under this leader are told: replayed ones were told before.
 void letter_herald::applied(const entry&, const applied_entry& changes, const own_entry&) {
   auto& extensions = scope_.node->extensions;
-  if (changes.letters.empty() || leader_.is_recovering() || extensions.slots().empty())
+  if (changes.letters.empty() || leader_.is_recovering())
+    return;
+  std::optional<message_offset> first;
+  for (const auto& each : changes.letters)
+    if (const auto* const put = std::get_if<dead_letter_put>(&each))
+      first = std::min(first.value_or(put->letter.offset), put->letter.offset);
+  if (first)
+    scope_.node->bell.ring(scope_.topic, *first);
+  if (extensions.slots().empty())
     return;
   const auto to = find_role<extension_supervisor_actor>(scope_.self->system(), role::extensions);
   for (const auto& each : changes.letters) {

@@ -11,6 +11,7 @@ public:
   letter_herald(const leader_scope& scope, const leader& lead) : scope_{scope}, leader_{lead} {}
 
 private:
+  void leads() override { scope_.node->bell.ring(scope_.topic, {}); }
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
 
   const leader_scope& scope_;

@@ -314,6 +314,14 @@ void topic_desk::remove(const std::string& name, answer_to<void> answer) {
       });
 }
 
+void topic_desk::remove_exactly(const std::string& name, exact_topic which,
+                                answer_to<void> answer) {
+  const auto found = all_.topics.all().find(name);
+  if (found == all_.topics.all().end() || found->second.record.id != which.id)
+    return answer(all_.topics.unknown(name));
+  remove(name, std::move(answer));
+}
+
 void topic_desk::forgotten(topic_id id, const std::string& name) {
   begun_.erase(id);
   if (const auto creator = creators_.extract(name))

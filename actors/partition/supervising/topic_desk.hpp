@@ -25,6 +25,8 @@ public:
   void set(const std::string& name, const topic_update& change, answer_to<void> answer);
   /// Answers when this node's copies and the record are gone.
   void remove(const std::string& name, answer_to<void> answer);
+  /// @errors `unknown_topic`, also if the name is another topic's
+  void remove_exactly(const std::string& name, exact_topic which, answer_to<void> answer);
 
   /// Changes the topic's record as the coordinator has it now, and again if another node was
   /// faster.

@@ -198,6 +198,17 @@ constexpr std::array kinds{
     alarm_kind{"access-log-behind",
                "The topic waybill.access does not take this node's lines, until it does.",
                "Do what its words say; the lines stand in the node's log as well."},
+    alarm_kind{"amqp-unroutable",
+               "An exchange has dropped a message for the first time: no queue was bound for it, "
+               "and its publisher did not set mandatory.",
+               "Bind a queue, or give the exchange an alternate-exchange; `waybill amqp exchanges` "
+               "counts such messages.",
+               event},
+    alarm_kind{"amqp-letters-waiting",
+               "A queue has dead letters for which its dead-letter exchange has no way on, until "
+               "none is left.",
+               "Bind a queue to that exchange; `waybill dlq list` shows the letters, and `waybill "
+               "dlq purge` removes them."},
     alarm_kind{"sink-behind",
                "A listener was not told of everything, since it is too slow or fails, until it has "
                "caught up.",

@@ -188,7 +188,7 @@ void storyteller::settle(part& of, const group_changes& changes, const struct en
 }
 
 void storyteller::read(const group_record& r, const struct entry& e) {
-  if (!is_for(r.group))
+  if (r.action == group_action::close || !is_for(r.group))
     return;
   auto& of = parts_[r.group];
   const bool has_gone_back = of.is_settled && !of.holds_letter && r.start <= asked_.offset;
@@ -204,6 +204,7 @@ void storyteller::read(const group_record& r, const struct entry& e) {
   case group_action::update:
   case group_action::let_go:
   case group_action::seen:
+  case group_action::close:
     return;
   case group_action::purge:
     if (!of.is_settled && std::ranges::any_of(r.purged, [this](const offset_range& each) {

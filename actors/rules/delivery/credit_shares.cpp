@@ -34,9 +34,8 @@ void credit_shares::alter(std::size_t partition, Change change) {
   count(p, 1);
 }
 
+/// Never 0: by that a leader tells a share without messages from a consumer that pauses.
 std::uint64_t credit_shares::bytes_of(std::uint32_t messages) const {
-  if (messages == 0)
-    return 0;
   const auto whole = static_cast<unsigned __int128>(bytes_) * messages / messages_;
   return std::max<std::uint64_t>(1, static_cast<std::uint64_t>(whole));
 }

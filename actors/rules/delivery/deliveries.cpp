@@ -97,6 +97,14 @@ void deliveries::set_credit(consumer_id who, std::uint32_t messages, std::uint64
     member->leading.set_credit(who, messages, bytes);
 }
 
+void deliveries::set_taking(consumer_id who, taking now) {
+  impl_->consumers.at(who)->leading.set_taking(who, now);
+}
+
+bool deliveries::may_get_soon(consumer_id who) const {
+  return impl_->consumers.at(who)->leading.may_get_soon(who);
+}
+
 void deliveries::leave(consumer_id who, leaving how, const moment& told, double random) {
   const auto now = impl_->timely(told);
   if (auto* const member = impl_->of(who)) {
@@ -195,11 +203,15 @@ std::optional<milliseconds> deliveries::next_tick() const {
 }
 
 void deliveries::appended(const group_record& r) {
+  if (r.action == group_action::close)
+    impl_->is_closing = true;
   if (r.action == group_action::seek || r.action == group_action::purge)
     ++impl_->seeks_appended;
   if (auto* const member = impl_->find(r.group); member && r.action == group_action::purge)
     member->leading.pause();
 }
+
+bool deliveries::is_closing() const { return impl_->is_closing; }
 
 bool deliveries::may_propose() const { return impl_->seeks_appended == 0; }
 
@@ -208,8 +220,10 @@ std::optional<proposal> deliveries::propose(const moment& told, double random) {
   if (!may_propose())
     return std::nullopt;
   for (auto& [name, each] : impl_->groups) {
-    if (!impl_->begun)
+    if (!impl_->begun) {
+      each.leading.inherit(impl_->state.next);
       each.leading.begin(each.state, impl_->gathered, now, spread{random});
+    }
     each.leading.prepare(each.state, impl_->gathered, now);
   }
   impl_->begun = true;

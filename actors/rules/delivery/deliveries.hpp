@@ -49,6 +49,11 @@ public:
                                   std::uint32_t credit_messages, std::uint64_t credit_bytes);
   /// Credit is cut to what a consumer may have. An unknown consumer changes nothing.
   void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
+  /// A consumer that takes gets the next ready message, whatever its credit, and then takes no
+  /// more. @pre the consumer has joined, for this and for `may_get_soon`
+  void set_taking(consumer_id who, taking now);
+  /// After `deliver`: whether a message for the consumer only waits for a read or a commit.
+  [[nodiscard]] bool may_get_soon(consumer_id who) const;
   /// @param random 0 .. 1, for the jitter of messages that a vanished consumer held
   void leave(consumer_id who, leaving how, const moment& now, double random = 0.5);
   /// Leases that ran out since the last call. Their consumers must be told: deliveries still on
@@ -84,6 +89,8 @@ public:
   /// This leader has appended the record. A seek or a purge stops proposals until it is applied. A
   /// purge also stops its group's deliveries, so that no consumer holds what it takes.
   void appended(const group_record& r);
+  /// This leader has appended the record that closes the partition.
+  [[nodiscard]] bool is_closing() const;
   /// False while a seek or a purge is not applied: a proposal could reach a message that the seek
   /// opens again. A proposal that came out earlier waits as well.
   [[nodiscard]] bool may_propose() const;
@@ -107,6 +114,10 @@ public:
   /// What a purge of the messages before `before` would take.
   [[nodiscard]] std::optional<purge_effect> purge_of(std::string_view group,
                                                      message_offset before) const;
+  /// Without `unused_for`, which the leader fills in.
+  [[nodiscard]] std::optional<group_count> count_of(std::string_view group) const;
+  /// The group of a consumer. @pre it has joined
+  [[nodiscard]] const std::string& group_of(consumer_id who) const;
   [[nodiscard]] std::optional<group_fill> fill_of(std::string_view group) const;
   [[nodiscard]] std::vector<consumer_view> consumers_of(std::string_view group,
                                                         const moment& now) const;

@@ -23,6 +23,7 @@ struct deliveries::impl final : groups_listener {
   const groups_state::content& state;
   std::map<std::string, member, std::less<>> groups; ///< a member never moves
   bool begun = false;
+  bool is_closing = false;
   gathering gathered;
   std::map<consumer_id, member*> consumers;
   std::vector<consumer_id> ended;

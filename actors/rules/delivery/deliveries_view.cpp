@@ -30,6 +30,23 @@ std::optional<purge_effect> deliveries::purge_of(std::string_view group,
   return effect;
 }
 
+std::optional<group_count> deliveries::count_of(std::string_view group) const {
+  const auto* const member = impl_->find(group);
+  if (!member)
+    return std::nullopt;
+  const auto& [state, leading] = *member;
+  const auto unsettled = state.unsettled(impl_->state.next);
+  return group_count{.ready = unsettled - leading.out_count() - leading.delayed_count(),
+                     .unsettled = unsettled,
+                     .dead_held = state.dead_held(),
+                     .receiving = leading.receiving_count(),
+                     .is_closed = impl_->state.is_closed};
+}
+
+const std::string& deliveries::group_of(consumer_id who) const {
+  return impl_->consumers.at(who)->state.name();
+}
+
 std::optional<group_fill> deliveries::fill_of(std::string_view group) const {
   const auto* const member = impl_->find(group);
   if (!member)

@@ -50,7 +50,13 @@ struct delivery_order {
   consumer_id consumer;
   message_offset offset;
   std::uint32_t attempt = 1;
-  friend bool operator==(const delivery_order&, const delivery_order&) = default;
+  /// No consumer of the group can have had the message. A first attempt may lack this: the message
+  /// was given back, a seek opened it again, or an earlier leader may have sent it.
+  bool is_first = false;
+  /// Equal orders send one message to one consumer, in one attempt.
+  friend bool operator==(const delivery_order& a, const delivery_order& b) {
+    return a.consumer == b.consumer && a.offset == b.offset && a.attempt == b.attempt;
+  }
 };
 
 struct proposal {
@@ -70,6 +76,9 @@ using message_lookup = std::function<std::optional<message_facts>(message_offset
 /// A proposal is closed beyond this size, the messages of its dead letters counted; a single change
 /// that is larger comes alone.
 inline constexpr std::uint64_t proposal_bytes_max = 1 << 20;
+
+/// Whether a consumer gets one message beyond its credit.
+enum class taking : std::uint8_t { no, one };
 
 /// How a consumer ends.
 enum class leaving : std::uint8_t {
@@ -139,6 +148,17 @@ struct lapsed_leases {
   consumer_id consumer;
   offset_range messages;
   friend bool operator==(const lapsed_leases&, const lapsed_leases&) = default;
+};
+
+/// What a group has before it, as a queue would say it.
+struct group_count {
+  std::uint64_t ready = 0;     ///< with nobody, and due
+  std::uint64_t unsettled = 0; ///< with those that are out, or wait for a time
+  std::uint64_t dead_held = 0;
+  std::uint32_t receiving = 0; ///< consumers with credit
+  /// How long the partition has had no such consumer and no other use, under this leader.
+  milliseconds unused_for{};
+  bool is_closed = false; ///< the partition takes no more messages
 };
 
 /// How full a group is, for alarms; cheap to ask for.

@@ -16,69 +16,6 @@ double spread::next() {
   return drawn;
 }
 
-// ---- taking over --------------------------------------------------------------------------------
-
-void dispatch::begin(const group& g, gathering& out, const moment& now, spread random) {
-  WAYBILL_ASSERT(!begun_);
-  begun_ = true;
-  recheck_ = false;
-  cursor_ = g.floor();
-  ordered_ = g.policy().ordered;
-  for (const auto& [offset, state] : g.attempts()) {
-    if (state.started > state.failed)
-      fail_recorded(g, out, offset, state, now, random);
-    else if (state.failed >= g.policy().attempts_max)
-      give_up(g, out, offset, state, now);
-    else
-      place(g, offset, now);
-  }
-  for (const auto& [offset, times] : *timed_) {
-    if (g.settled().contains(offset))
-      continue;
-    watch_expiry(offset, times, now);
-    if (!g.attempts().contains(offset))
-      place(g, offset, now);
-  }
-}
-
-/// It was out with a leader that is no more. The last words about it are kept.
-void dispatch::fail_recorded(const group& g, gathering& out, message_offset offset,
-                             const attempts_state& state, const moment& now, spread& random) {
-  settling_.add(just(offset));
-  if (state.started >= g.policy().attempts_max) {
-    attempts_state last = state;
-    last.failed = state.started;
-    last.why = failed_because::leader_changed;
-    give_up(g, out, offset, last, now);
-    return;
-  }
-  out.fail(g.name(),
-           {.offset = offset,
-            .attempt = state.started,
-            .why = failed_because::leader_changed,
-            .reason = state.reason,
-            .consumer = state.consumer,
-            .first_delivered = state.first_delivered,
-            .not_before = now.wall + delay_after(g.policy(), state.started, random.next())});
-}
-
-void dispatch::give_up(const group& g, gathering& out, message_offset offset,
-                       const attempts_state& state, const moment& now) {
-  constexpr std::uint64_t size_unknown = 64 << 10; // it is not held, so nobody looked its size up
-  settling_.add(just(offset));
-  out.bury(g.name(),
-           {.offset = offset,
-            .attempts = state.failed,
-            .why = state.why,
-            .reason = state.reason,
-            .consumer = state.consumer,
-            .first_delivered = state.first_delivered,
-            .published = {},
-            .died = now.wall,
-            .message = {}},
-           size_unknown);
-}
-
 // ---- consumers ----------------------------------------------------------------------------------
 
 result<void> dispatch::join(const group& g, consumer_id who, std::string name,
@@ -166,8 +103,7 @@ std::vector<consumer_id> dispatch::consumers() const {
 }
 
 void dispatch::refresh(consumer_id who, const consumer& c) {
-  if (c.held + c.reserved < c.credit_messages && (c.held == 0 || c.bytes < c.credit_bytes) &&
-      !silent_.contains(who))
+  if (c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) && !silent_.contains(who))
     open_.insert(who);
   else
     open_.erase(who);
@@ -359,6 +295,7 @@ void dispatch::end_leases(const group& g, gathering& out, const moment& now, spr
 /// No longer with anybody, and not counted.
 void dispatch::make_ready(const group& g, offset_range range) {
   returned_.add(range);
+  seen_.add(range);
   for (const auto& late : overdue_.inside(range)) {
     returned_.remove(late);
     expired_.add(late);
@@ -437,6 +374,7 @@ void dispatch::settled(offset_range range) {
     return;
   expiring_.remove(range);
   overdue_.remove(range);
+  seen_.remove(range);
   if (ordered_)
     settle_keys(range);
   if (settling_.remove(range) == range.end.value - range.first.value)

@@ -53,6 +53,8 @@ public:
   /// Takes over from `g`: what an earlier leader had out counts as failed.
   void begin(const group& g, gathering& out, const moment& now, spread random);
   [[nodiscard]] bool begun() const noexcept { return begun_; }
+  /// An earlier leader may have delivered the messages before `end`.
+  void inherit(message_offset end) noexcept { inherited_end_ = end; }
 
   // ---- consumers
   [[nodiscard]] result<void> join(const group& g, consumer_id who, std::string name,
@@ -60,6 +62,9 @@ public:
   void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
   void leave(const group& g, gathering& out, consumer_id who, leaving how, const moment& now,
              spread random);
+  /// @pre the consumer has joined, for these two
+  void set_taking(consumer_id who, taking now);
+  [[nodiscard]] bool may_get_soon(consumer_id who) const;
   [[nodiscard]] std::vector<consumer_id> consumers() const;
   [[nodiscard]] std::vector<silent_consumer> silent() const;
   [[nodiscard]] std::vector<lapsed_leases> take_lapsed();
@@ -125,6 +130,8 @@ public:
   [[nodiscard]] std::uint32_t consumer_count() const noexcept {
     return static_cast<std::uint32_t>(consumers_.size());
   }
+  /// Consumers with credit.
+  [[nodiscard]] std::uint32_t receiving_count() const;
   [[nodiscard]] bool held_back(const group& g) const;
   /// Those by which it is, by name.
   [[nodiscard]] std::vector<std::string> passed_limits(const group& g) const;
@@ -157,6 +164,15 @@ private:
     std::uint64_t reserved = 0;             ///< attempts begun for it that are not out yet
     wall_time settled{};                    ///< it settled something then, last
     std::map<message_offset, lease> leases; ///< by end
+    taking takes = taking::no;
+
+    /// How many more messages the consumer may get, whatever their size.
+    [[nodiscard]] std::uint64_t room() const {
+      if (takes == taking::one && reserved == 0)
+        return 1;
+      return credit_messages - std::min(credit_messages, held + reserved);
+    }
+    [[nodiscard]] bool takes_any_size() const { return held == 0 || takes == taking::one; }
   };
   struct failing {
     failed_because why = failed_because::nack;
@@ -249,6 +265,9 @@ private:
   std::set<std::tuple<milliseconds, consumer_id, message_offset>> deadlines_; ///< by lease's end
   /// This leader has made no first delivery at or above it.
   message_offset cursor_;
+  message_offset inherited_end_;
+  offset_set seen_;            ///< unsettled, and were out before without a failed attempt
+  bool lacks_message_ = false; ///< the last `deliver` waits for a read
   offset_set returned_; ///< may go out as it is: a first delivery, or an attempt that is recorded
   offset_set come_;     ///< ready for a first delivery: its time has come, or a seek went back
   offset_set to_start_; ///< ready, once its next attempt is recorded

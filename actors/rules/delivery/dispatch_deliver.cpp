@@ -117,8 +117,33 @@ consumer_id dispatch::next_open() const {
 }
 
 bool dispatch::fits(const consumer& c, std::uint64_t size) {
-  return c.held + c.reserved < c.credit_messages &&
-         (c.held == 0 || c.bytes + size <= c.credit_bytes);
+  return c.room() > 0 && (c.takes_any_size() || c.bytes + size <= c.credit_bytes);
+}
+
+void dispatch::set_taking(consumer_id who, taking now) {
+  auto& c = consumers_.at(who);
+  c.takes = now;
+  if (now == taking::one)
+    hear(who);
+  else if (c.credit_messages == 0)
+    leave_keys(who); // its keys do not wait for another take
+  refresh(who, c);
+}
+
+bool dispatch::may_get_soon(consumer_id who) const {
+  if (!begun_ || pauses_ > 0 || lacks_message_ || consumers_.at(who).reserved > 0)
+    return true;
+  const auto last = suspected_.find(who);
+  if (!suspects_.empty() && (last == suspected_.end() || !has(who, last->second)) &&
+      suspect_for(who))
+    return true;
+  if (!ordered_)
+    return !to_start_.empty();
+  for (const auto& range : to_start_.ranges()) // some may belong to another consumer's key
+    for (auto offset = range.first; offset < range.end; offset = after(offset))
+      if (!keys_.turn_of(offset) || keys_.holder(offset).value_or(who) == who)
+        return true;
+  return false;
 }
 
 /// The first in turn that has room for a message of this size.
@@ -147,8 +172,11 @@ void dispatch::hand_over(run& making, consumer_id who, message_offset offset, st
     making.sums = {0};
   }
   making.sums.push_back(making.sums.back() + size);
-  making.orders.push_back({.consumer = who, .offset = offset, .attempt = attempt});
+  const bool is_first = attempt == 1 && offset >= inherited_end_ && !seen_.contains(offset);
+  making.orders.push_back(
+      {.consumer = who, .offset = offset, .attempt = attempt, .is_first = is_first});
   auto& c = consumers_.at(who);
+  c.takes = taking::no;
   ++c.held;
   ++held_;
   c.bytes += size;
@@ -311,12 +339,15 @@ void dispatch::deliver(const group& g, message_offset next, const moment& now,
              .sums = {}};
   const bool any_out_of_order = ordered_ || !reserved_.empty();
   std::size_t room = most;
-  if (deliver_reserved(look, room, making, g, wanted)) {
+  std::set<message_offset> missing;
+  if (deliver_reserved(look, room, making, g, missing)) {
     if (ordered_)
-      deliver_in_order(g, next, now, look, room, making, wanted);
+      deliver_in_order(g, next, now, look, room, making, missing);
     else
-      deliver_ready(g, next, look, room, making, wanted);
+      deliver_ready(g, next, look, room, making, missing);
   }
+  lacks_message_ = !missing.empty();
+  wanted.merge(missing);
   close_run(making);
   if (any_out_of_order)
     std::ranges::sort(orders.begin() + before, orders.end(), {}, &delivery_order::offset);

@@ -216,8 +216,7 @@ void dispatch::deliver_in_order(const group& g, message_offset next, const momen
                                 std::set<message_offset>& wanted) {
   for (auto& [who, some] : kept_) {
     const auto& c = consumers_.at(who);
-    for (auto free = c.credit_messages - std::min(c.credit_messages, c.held + c.reserved);
-         free > 0 && !some.empty() && open_.contains(who); --free) {
+    for (auto free = c.room(); free > 0 && !some.empty() && open_.contains(who); --free) {
       const auto offset = some.first();
       some.remove(just(offset));
       returned_.add(just(offset));

@@ -9,6 +9,8 @@ namespace waybill {
 /// A lease of it ran out. What was meant for it is anybody's, and so are its keys; what else it has
 /// in hand stays with it until that runs out too.
 void dispatch::falls_silent(consumer_id who, consumer& c, const moment& now) {
+  if (c.takes == taking::one) // it waits for an answer, so it is there
+    return;
   if (!silent_.emplace(who, now.steady).second)
     return;
   unreserve(who);

@@ -74,6 +74,7 @@ void dispatch::arrived(const group& g, message_offset offset, const moment& now)
 void dispatch::reopened(const group& g, offset_range range, const moment& now) {
   if (!begun_)
     return; // a leader that begins finds them
+  seen_.add(range);
   come_.add({range.first, std::min(range.end, std::max(range.first, cursor_))});
   for (auto at = timed_->lower_bound(range.first); at != timed_->end() && at->first < range.end;
        ++at) {

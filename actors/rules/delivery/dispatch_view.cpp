@@ -6,6 +6,12 @@ std::uint64_t dispatch::out_count() const {
   return held_ + settling_.count() + starting_.size() + reserved_.size();
 }
 
+/// A credit that goes round among partitions leaves a byte in each. A pause leaves none.
+std::uint32_t dispatch::receiving_count() const {
+  return static_cast<std::uint32_t>(std::ranges::count_if(
+      consumers_, [](const auto& each) { return each.second.credit_bytes > 0; }));
+}
+
 void dispatch::worked(consumer_id who, wall_time now) {
   if (const auto found = consumers_.find(who); found != consumers_.end())
     found->second.settled = now;

@@ -19,6 +19,7 @@ struct groups_state::content {
   offset_set settled_by_all;
   timed_messages timed;
   std::optional<message_offset> kept_from; ///< retention keeps settled messages from here on
+  bool is_closed = false;
 
   [[nodiscard]] group* find(std::string_view name) {
     const auto found = groups.find(name);

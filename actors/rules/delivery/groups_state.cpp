@@ -16,6 +16,7 @@ groups_state::groups_state(const delivery_limits& limits, const partition_snapsh
   content_->settled_by_all = offset_set{from.settled_by_all};
   content_->timed = from.timed;
   content_->kept_from = from.kept_from;
+  content_->is_closed = from.is_closed;
   for (const auto& each : from.groups)
     content_->groups.emplace(each.group, group{each});
 }
@@ -150,6 +151,7 @@ void groups_state::content::purge(group& g, const group_record& r, groups_listen
 void groups_state::content::change(group& g, const group_record& r, groups_listener* listener) {
   switch (r.action) {
   case group_action::create:
+  case group_action::close:
     return; // an existing group stays as it is
   case group_action::update:
     g.set_policy(r.policy);
@@ -173,7 +175,9 @@ void groups_state::content::change(group& g, const group_record& r, groups_liste
 void groups_state::apply(const group_record& r, groups_listener* listener) {
   if (listener && (r.action == group_action::seek || r.action == group_action::purge))
     listener->seek_begins(r);
-  if (auto* const found = content_->find(r.group))
+  if (r.action == group_action::close)
+    content_->is_closed = true;
+  else if (auto* const found = content_->find(r.group))
     content_->change(*found, r, listener);
   else if (r.action == group_action::create)
     content_->create(r, listener);
@@ -274,6 +278,7 @@ void groups_state::snapshot(partition_snapshot& into) const {
   into.settled_by_all = content_->settled_by_all.ranges();
   into.timed = content_->timed;
   into.kept_from = content_->kept_from;
+  into.is_closed = content_->is_closed;
 }
 
 std::vector<offset_range> groups_state::needed() const {

@@ -68,7 +68,7 @@ public:
   std::vector<message_offset> apply(const transfer_record& r, log_index at);
 
   // ---- The partition
-  /// Fills groups, addressed, settled_by_all, timed and kept_from of a snapshot.
+  /// Fills groups, addressed, settled_by_all, timed, kept_from and is_closed of a snapshot.
   void snapshot(partition_snapshot& into) const;
   /// Of each group, by name: see `group::digest`.
   [[nodiscard]] std::vector<books_mark::part> digests(bool has_sums) const;
@@ -85,6 +85,10 @@ public:
   [[nodiscard]] std::optional<message_offset> kept_from() const;
   /// When skipped messages are to be let go next, and of which group; none: nothing is kept.
   [[nodiscard]] std::optional<std::pair<wall_time, std::string_view>> next_let_go() const;
+  /// The partition takes no more messages.
+  [[nodiscard]] bool is_closed() const;
+  /// Every group has settled all messages; without a group, none is kept for one.
+  [[nodiscard]] bool is_empty() const;
   [[nodiscard]] std::size_t group_count() const;
   [[nodiscard]] std::vector<std::string> group_names() const;
   /// Whether a group may be created while so many `others` are being created. An existing group

@@ -59,6 +59,16 @@ std::vector<std::string> groups_state::group_names() const {
   return names;
 }
 
+bool groups_state::is_closed() const { return content_->is_closed; }
+
+bool groups_state::is_empty() const {
+  if (content_->groups.empty())
+    return needed().empty();
+  return std::ranges::all_of(content_->groups, [this](const auto& each) {
+    return each.second.unsettled(content_->next) == 0;
+  });
+}
+
 std::vector<books_mark::part> groups_state::digests(bool has_sums) const {
   std::vector<books_mark::part> all;
   for (const auto& [name, each] : content_->groups)

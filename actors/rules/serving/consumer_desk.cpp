@@ -15,6 +15,11 @@ constexpr std::size_t deliver_most = 5'000; ///< messages of one round
 /// Proposals that are appended and not committed. Later changes gather in the next one.
 constexpr std::size_t proposals_max = 2;
 
+failure has_exclusive(const std::string& group, const leader& lead) {
+  return {ec::not_allowed, "group \"" + group + "\" of " + lead.subject() +
+                               " has an exclusive consumer: wait until it has left"};
+}
+
 } // namespace
 
 // ---- Joining and leaving ------------------------------------------------------------------------
@@ -34,12 +39,32 @@ void consumer_desk::join(const join_request& request, answer_to<milliseconds> an
   });
 }
 
+std::optional<failure> consumer_desk::objection_to(const join_request& request) const {
+  if (auto why = context_.closed())
+    return why;
+  if (const auto sole = sole_.find(request.group); sole != sole_.end()) {
+    if (sole->second == request.consumer || request.credit_bytes == 0)
+      return std::nullopt; // a join may be repeated, and a consumer that pauses takes no turn
+    return has_exclusive(request.group, context_.lead());
+  }
+  const auto count = request.is_sole ? context_.leases().count_of(request.group) : std::nullopt;
+  if (count && count->receiving > 0)
+    return failure{ec::not_allowed, "group \"" + request.group + "\" of " +
+                                        context_.lead().subject() +
+                                        " has consumers, so none can be exclusive now"};
+  return std::nullopt;
+}
+
 void consumer_desk::enter(const join_request& request, const answer_to<milliseconds>& answer) {
+  if (const auto why = objection_to(request))
+    return answer(*why);
   const auto joined = context_.leases().join(request.group, request.consumer, request.name,
                                              request.credit_messages, request.credit_bytes);
   if (!joined)
     return answer(joined.error());
   consumers_.insert(request.consumer);
+  if (request.is_sole)
+    sole_[request.group] = request.consumer;
   context_.tell(&partition_observer::joined, request);
   answer(context_.groups().policy_of(request.group)->lease);
 }
@@ -56,14 +81,65 @@ void consumer_desk::leave(consumer_id who, leaving how) {
 
 void consumer_desk::forget(consumer_id who) {
   consumers_.erase(who);
+  std::erase_if(sole_, [who](const auto& each) { return each.second == who; });
+  if (const auto waiting = takes_.extract(who))
+    waiting.mapped()(failure{ec::not_leader, "the consumer has left its group; repeat"});
   context_.tell(&partition_observer::left, who);
 }
 
 void consumer_desk::set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
-  if (!context_.lead().is_leading())
+  if (!context_.lead().is_leading() || !has_joined(who))
     return;
+  if (const auto sole = sole_.find(context_.leases().group_of(who)); sole != sole_.end()) {
+    const bool pauses = bytes == 0;
+    if (sole->second == who && pauses) {
+      sole_.erase(sole);
+    } else if (sole->second != who && !pauses) {
+      clients_.end_subscription(who, has_exclusive(sole->first, context_.lead()));
+      return leave(who, leaving::closed);
+    }
+  }
   context_.leases().set_credit(who, messages, bytes);
+  context_.tell(&partition_observer::used);
   context_.turn();
+}
+
+// ---- Taking one message -------------------------------------------------------------------------
+
+void consumer_desk::take(consumer_id who, answer_to<taken_message> answer) {
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
+  if (!has_joined(who))
+    return answer(failure{ec::not_leader, "the consumer has not joined this leader; repeat"});
+  if (takes_.contains(who))
+    return answer(failure{ec::bad_argument, "this consumer is taking a message already: wait for "
+                                            "the answer"});
+  takes_.emplace(who, std::move(answer));
+  context_.leases().set_taking(who, taking::one);
+  context_.tell(&partition_observer::used);
+  context_.turn();
+}
+
+void consumer_desk::answer_takes(const std::vector<delivery_order>& orders) {
+  if (takes_.empty())
+    return;
+  for (const auto& each : orders)
+    if (takes_.contains(each.consumer))
+      answer_take(each.consumer, each.offset);
+}
+
+void consumer_desk::end_fruitless_takes() {
+  for (auto each = takes_.begin(); each != takes_.end();)
+    if (const auto who = (each++)->first; !context_.leases().may_get_soon(who))
+      answer_take(who, std::nullopt);
+}
+
+void consumer_desk::answer_take(consumer_id who, std::optional<message_offset> offset) {
+  auto& leases = context_.leases();
+  leases.set_taking(who, taking::no);
+  const auto ready = leases.count_of(leases.group_of(who))->ready;
+  takes_.extract(who).mapped()(
+      taken_message{offset, ready, context_.lead().terms().partition.number});
 }
 
 // ---- Settling -----------------------------------------------------------------------------------
@@ -185,7 +261,11 @@ void consumer_desk::deliver() {
       break;
     context_.tell(&partition_observer::delivered, orders);
     messages_.hand_out(orders);
+    answer_takes(orders);
   }
+  if (!takes_.empty())
+    propose(); // an ordered group finds its retries only while it delivers
+  end_fruitless_takes();
   for (const auto offset : leases.wanted())
     read(offset);
 }
@@ -253,6 +333,8 @@ void consumer_desk::ends(const failure& told) {
     each.outcome.why = told;
     each.answer(std::move(each.outcome));
   }
+  for (const auto& [who, answer] : std::exchange(takes_, {}))
+    answer(told);
   clients_.send_settlements();
   if (told.code == ec::unknown_topic)
     for (const auto who : consumers_)

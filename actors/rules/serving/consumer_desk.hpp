@@ -30,9 +30,13 @@ public:
 
   // ---- Calls of consumers
   /// Makes the group if there is none. Answers the group's lease, before the first delivery.
+  /// @errors `not_allowed`: this consumer or another one wants the group for itself
   void join(const join_request& request, answer_to<milliseconds> answer);
   void leave(consumer_id who, leaving how);
   void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
+  /// Delivers one ready message whatever the consumer's credit, and then answers. One call at a
+  /// time. @errors `not_leader`: the consumer has not joined; `bad_argument`: another call waits
+  void take(consumer_id who, answer_to<taken_message> answer);
   /// Answers once the outcome is committed. @pre the consumer `has_joined`
   void settle(const settle_request& request, settlement_to answer);
   /// Likewise for a nack that a policy has judged. No turn follows: the consumer may be leaving.
@@ -57,7 +61,11 @@ private:
   void ends(const failure& told) override;
 
   void enter(const join_request& request, const answer_to<milliseconds>& answer);
+  [[nodiscard]] std::optional<failure> objection_to(const join_request& request) const;
   void forget(consumer_id who);
+  void answer_takes(const std::vector<delivery_order>& orders);
+  void end_fruitless_takes();
+  void answer_take(consumer_id who, std::optional<message_offset> offset);
   [[nodiscard]] settling settling_of(const settle_request& request);
   void answer_when_committed(std::uint64_t question, settling done, settlement_to answer);
   [[nodiscard]] bool fill_letters();
@@ -69,6 +77,8 @@ private:
   client_host& clients_;
   message_host& messages_;
   std::set<consumer_id> consumers_;
+  std::map<std::string, consumer_id> sole_; ///< by group
+  std::map<consumer_id, answer_to<taken_message>> takes_;
   std::multimap<proposal_number, settlement> settlements_; ///< wait for their proposal's commit
   std::optional<proposal> filling_;   ///< waits for the messages of its dead letters
   std::size_t proposals_waiting_ = 0; ///< appended and not committed

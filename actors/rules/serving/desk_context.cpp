@@ -27,6 +27,16 @@ std::optional<failure> desk_context::no_room() const {
   return std::nullopt;
 }
 
+/// Only a committed record makes the refusal final: another leader may never see this one.
+std::optional<failure> desk_context::closed() const {
+  if (groups().is_closed())
+    return failure{ec::unknown_topic, leader_.subject() + " was closed to be deleted, and takes "
+                                                          "nothing more: delete the topic"};
+  if (leases().is_closing())
+    return failure{ec::partition_offline, leader_.subject() + " is being closed; repeat"};
+  return std::nullopt;
+}
+
 std::optional<failure> desk_context::no_group(const std::string& group) const {
   if (groups().has_group(group))
     return std::nullopt;

@@ -54,6 +54,8 @@ void group_desk::set(const std::string& group, const policy_update& change,
     return answer(fine);
   if (existing)
     return context_.append(entry_kind::group, record, answering(std::move(answer)));
+  if (const auto why = context_.closed()) // the group would get what the topic keeps
+    return answer(*why);
   if (const auto room = context_.groups().check_create(record, creating_.size()); !room)
     return answer(room);
   creating_[group].push_back(std::move(answer));
@@ -119,6 +121,8 @@ void group_desk::seek(const std::string& group, const seek_target& target,
 void group_desk::append_seek(const std::string& group, message_offset place,
                              const seek_target& target, const answer_to<seek_result>& answer) {
   const auto& bounds = context_.bounds().delivery;
+  if (const auto why = context_.closed())
+    return answer(*why);
   group_record record{group_action::seek, group, {}, place};
   if (!target.for_good)
     record.kept_until = skipped_until(context_.lead().stamp(), bounds.skipped_kept);

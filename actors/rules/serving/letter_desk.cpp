@@ -94,6 +94,8 @@ void letter_desk::append_redrive(const std::string& group, const std::vector<dea
   };
   if (const auto why = lead.refusal())
     return give_up(*why);
+  if (const auto why = context_.closed())
+    return give_up(*why);
   if (letters.empty())
     return answer(told);
   auto batch = redriven_batch(lead.terms().topic, lead.terms().partition.number, letters);

@@ -68,6 +68,8 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
 std::optional<failure> publish_desk::objection_to(const publish_request& request) const {
   if (request.refused.code != ec::none)
     return request.refused;
+  if (auto why = context_.closed())
+    return why;
   if (auto why = never_delivered(request))
     return why;
   if (auto why = context_.no_room())

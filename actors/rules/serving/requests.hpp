@@ -49,6 +49,31 @@ struct join_request {
   std::string name;
   std::uint32_t credit_messages = 0;
   std::uint64_t credit_bytes = 0;
+  bool is_sole = false; ///< no other consumer of the group may have credit meanwhile
+};
+
+/// The answer to a take. The message itself is delivered before it, like any other.
+struct taken_message {
+  std::optional<message_offset> offset; ///< none: no message was ready
+  std::uint64_t ready = 0;              ///< what is left
+  std::uint32_t partition = 0;
+};
+
+/// Whether a look at a group counts as a use of its partition.
+struct count_wish {
+  std::string group;
+  bool is_use = false;
+};
+
+/// When a partition is to be closed; all conditions must hold.
+struct close_wish {
+  bool if_empty = true; ///< no group has an unsettled message
+  /// No consumer has credit, and there has been no other use for so long.
+  std::optional<milliseconds> if_unused_for{};
+};
+enum class close_verdict : std::uint8_t { closed, not_empty, in_use };
+struct close_result {
+  close_verdict verdict = close_verdict::closed;
 };
 
 enum class settle_kind : std::uint8_t {

@@ -18,6 +18,7 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
   observe(producers_);
   observe(consumers_);
   observe(transfers_);
+  observe(closing_);
 }
 
 /// Follows each event that clients may have to hear of. The order is the point:

@@ -2,6 +2,7 @@
 // the simulation run this class, each with its own hosts. Source: docs/architecture.md.
 #pragma once
 
+#include "actors/rules/serving/close_desk.hpp"
 #include "actors/rules/serving/consumer_desk.hpp"
 #include "actors/rules/serving/history_writer.hpp"
 #include "actors/rules/serving/publish_desk.hpp"
@@ -35,6 +36,7 @@ public:
   [[nodiscard]] group_desk& groups(const moment& now) { return at(now, groups_); }
   [[nodiscard]] letter_desk& letters(const moment& now) { return at(now, letters_); }
   [[nodiscard]] transfer_desk& transfers(const moment& now) { return at(now, transfers_); }
+  [[nodiscard]] close_desk& closing(const moment& now) { return at(now, closing_); }
   [[nodiscard]] retention_watch& retention(const moment& now) { return at(now, retention_); }
 
   // ---- For questions
@@ -60,6 +62,7 @@ private:
   consumer_desk consumers_;
   letter_desk letters_;
   transfer_desk transfers_;
+  close_desk closing_{context_};
 };
 
 } // namespace waybill

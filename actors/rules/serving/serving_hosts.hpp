@@ -111,6 +111,8 @@ public:
   virtual void repeated() {}
   virtual void joined(const join_request&) {}
   virtual void left(consumer_id) {}
+  /// A consumer takes a message, or changes its credit.
+  virtual void used() {}
   /// Messages come back without a counted attempt.
   virtual void given_back(consumer_id, std::span<const offset_range>) {}
   virtual void delivered(std::span<const delivery_order>) {}

@@ -1,0 +1,202 @@
+// The known arguments of queues, exchanges and bindings.
+#include "actors/rules/amqp/arguments.hpp"
+
+#include "actors/rules/amqp/field_table.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::int64_t span_ms_max = milliseconds{std::chrono::days{3'650}}.count();
+constexpr std::int64_t attempts_most = 1'000'000; ///< the most that a group may have
+constexpr std::int64_t replicas_most = 100;
+constexpr std::int64_t retry_delay_ms_max = 3'600'000;
+
+constexpr std::array<std::string_view, 4> type_names{"direct", "fanout", "topic", "headers"};
+/// A queue that ignored one of these would break what its owner relies on.
+constexpr std::array<std::string_view, 4> missing_arguments{
+    "x-max-length", "x-max-length-bytes", "x-max-priority", "x-single-active-consumer"};
+constexpr std::array<std::string_view, 7> compared_arguments{
+    "x-message-ttl",    "x-expires",          "x-dead-letter-exchange", "x-dead-letter-routing-key",
+    "x-delivery-limit", "x-consumer-timeout", "x-waybill-delay"};
+
+/// Reads arguments, and keeps the first objection.
+class argument_list {
+public:
+  argument_list(std::string_view table, std::string whose)
+      : table_{table}, whose_{std::move(whose)} {
+    if (table.size() > arguments_bytes_max)
+      why_ = {reply::precondition_failed, "the arguments for " + whose_ + " have more than " +
+                                              std::to_string(arguments_bytes_max) + " bytes"};
+  }
+
+  void object(std::string_view name, const std::string& words) {
+    if (!why_)
+      why_ = {reply::precondition_failed,
+              "invalid arg '" + std::string{name} + "' for " + whose_ + ": " + words};
+  }
+  std::optional<std::int64_t> integer(std::string_view name,
+                                      std::pair<std::int64_t, std::int64_t> range) {
+    const auto value = find_integer(table_, name);
+    if (value && *value >= range.first && *value <= range.second)
+      return value;
+    if (find_field(table_, name))
+      object(name, "give a whole number from " + std::to_string(range.first) + " to " +
+                       std::to_string(range.second));
+    return std::nullopt;
+  }
+  std::optional<milliseconds> span(std::string_view name, std::int64_t least) {
+    const auto value = integer(name, {least, span_ms_max});
+    return value ? std::optional{milliseconds{*value}} : std::nullopt;
+  }
+  std::optional<std::string> text(std::string_view name) {
+    const auto value = find_text(table_, name);
+    if (value && value->size() <= short_text_max)
+      return std::string{*value};
+    if (find_field(table_, name))
+      object(name, "give a text of 255 bytes at most");
+    return std::nullopt;
+  }
+  [[nodiscard]] const verdict& objection() const { return why_; }
+
+private:
+  std::string_view table_;
+  std::string whose_;
+  verdict why_;
+};
+
+refusal inequivalent(std::string_view name, const std::string& whose, const std::string& received,
+                     const std::string& current) {
+  return {reply::precondition_failed, "inequivalent arg '" + std::string{name} + "' for " + whose +
+                                          ": received " + received + " but current is " + current};
+}
+
+struct flag_pair {
+  std::string_view name;
+  bool current = false, received = false;
+};
+
+verdict flags_differ(const std::string& whose, std::initializer_list<flag_pair> flags) {
+  const auto word = [](bool value) { return value ? "'true'" : "'false'"; };
+  for (const auto& each : flags)
+    if (each.current != each.received)
+      return inequivalent(each.name, whose, word(each.received), word(each.current));
+  return std::nullopt;
+}
+
+template <class Record>
+verdict argument_differs(std::string_view name, const std::string& whose, const Record& current,
+                         const Record& received) {
+  const auto there = find_field(current.arguments, name);
+  const auto asked = find_field(received.arguments, name);
+  if (there && asked ? there->canonical() == asked->canonical() : !there && !asked)
+    return std::nullopt;
+  const auto word = [](const auto& value) { return value ? "'" + value->shown() + "'" : "none"; };
+  return inequivalent(name, whose, word(asked), word(there));
+}
+
+std::optional<exchange_type> type_named(std::string_view name) {
+  const auto* const found = std::ranges::find(type_names, name);
+  if (found == type_names.end())
+    return std::nullopt;
+  return static_cast<exchange_type>(found - type_names.begin());
+}
+
+} // namespace
+
+verdict read_terms(queue_record& of) {
+  argument_list given{of.arguments, named("queue", of.name)};
+  auto& terms = of.terms;
+  terms.message_ttl = given.span("x-message-ttl", 0);
+  terms.expires = given.span("x-expires", 1);
+  terms.consumer_timeout = given.span("x-consumer-timeout", 1);
+  terms.dead_letter_exchange = given.text("x-dead-letter-exchange");
+  terms.dead_letter_routing_key = given.text("x-dead-letter-routing-key");
+  if (terms.dead_letter_routing_key && !terms.dead_letter_exchange)
+    given.object("x-dead-letter-routing-key", "routing_key_but_no_dlx_defined");
+  // RabbitMQ's limit counts redeliveries, and a group's counts deliveries.
+  if (const auto limit = given.integer("x-delivery-limit", {-1, INT64_MAX}))
+    terms.attempts = static_cast<std::uint32_t>(
+        *limit < 0 ? attempts_most : std::min(*limit, attempts_most - 1) + 1);
+  terms.retry_delay =
+      milliseconds{given.integer("x-waybill-delay", {0, retry_delay_ms_max}).value_or(0)};
+  terms.replicas = static_cast<std::uint32_t>(
+      given.integer("x-quorum-initial-group-size", {1, replicas_most}).value_or(0));
+  for (const auto name : missing_arguments)
+    if (const auto found = find_field(of.arguments, name); found && found->shown() != "false")
+      given.object(name, "Waybill does not have this; declare the queue without it");
+  const auto type = given.text("x-queue-type").value_or("classic");
+  if (type == "stream")
+    return refusal{reply::not_implemented,
+                   "Waybill has no stream queues: consume TOPIC/GROUP of a topic with --keep"};
+  if (type != "classic" && type != "quorum")
+    given.object("x-queue-type", "give classic or quorum");
+  return given.objection();
+}
+
+verdict read_terms(exchange_record& of) {
+  argument_list given{of.arguments, named("exchange", of.name)};
+  of.alternate = given.text("alternate-exchange");
+  const bool is_delayed = of.type == delayed_type;
+  const auto routes = type_named(is_delayed ? given.text("x-delayed-type").value_or("") : of.type);
+  if (routes)
+    of.routes = *routes;
+  else if (is_delayed)
+    given.object("x-delayed-type", "give direct, fanout, topic or headers");
+  else
+    return refusal{reply::command_invalid, "unknown exchange type '" + escaped(of.type) + "'"};
+  return given.objection();
+}
+
+verdict check_binding(const exchange_record& source, std::string_view arguments) {
+  argument_list given{arguments, "a binding of " + named("exchange", source.name)};
+  if (source.routes == exchange_type::headers)
+    if (const auto how = given.text("x-match").value_or("all");
+        how != "all" && how != "any" && how != "all-with-x" && how != "any-with-x")
+      given.object("x-match", "give all, any, all-with-x or any-with-x");
+  return given.objection();
+}
+
+refusal locked(const queue_record& queue) {
+  return {reply::resource_locked,
+          "cannot obtain exclusive access to locked " + named("queue", queue.name) +
+              ". It could be originally declared on another connection or the exclusive property "
+              "value does not match that of the original declaration."};
+}
+
+verdict difference(const queue_record& current, const queue_record& received) {
+  if (current.owner != received.owner)
+    return locked(current);
+  const auto whose = named("queue", current.name);
+  auto why = flags_differ(whose, {{"durable", current.durable, received.durable},
+                                  {"auto_delete", current.auto_delete, received.auto_delete}});
+  for (const auto name : compared_arguments)
+    if (!why)
+      why = argument_differs(name, whose, current, received);
+  return why;
+}
+
+verdict difference(const exchange_record& current, const exchange_record& received) {
+  const auto whose = named("exchange", current.name);
+  if (current.type != received.type)
+    return inequivalent("type", whose, "'" + received.type + "'", "'" + current.type + "'");
+  auto why = flags_differ(whose, {{"durable", current.durable, received.durable},
+                                  {"auto_delete", current.auto_delete, received.auto_delete},
+                                  {"internal", current.internal, received.internal}});
+  for (const auto* const name : {"alternate-exchange", "x-delayed-type"})
+    if (!why)
+      why = argument_differs(name, whose, current, received);
+  return why;
+}
+
+std::string shown_arguments(std::string_view table) {
+  std::string text;
+  for (const auto& each : fields_of(table))
+    text += (text.empty() ? "" : " ") + escaped(each.name) + "=" + escaped(each.shown());
+  return text;
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,28 @@
+// What the arguments of a declaration mean, and when two declarations are the same. Errors begin
+// as RabbitMQ's do, because people search for those words. Source: docs/amqp-reference.md.
+#pragma once
+
+#include "actors/rules/amqp/records.hpp"
+#include "actors/rules/amqp/refusal.hpp"
+
+namespace waybill::amqp {
+
+/// Of a declaration or a binding; its record has to fit the coordinator.
+inline constexpr std::size_t arguments_bytes_max = 16'384;
+
+/// Fills in what follows from the arguments. Unknown arguments are kept, and have no effect.
+/// @returns why they are refused
+[[nodiscard]] verdict read_terms(queue_record& of);
+[[nodiscard]] verdict read_terms(exchange_record& of);
+[[nodiscard]] verdict check_binding(const exchange_record& source, std::string_view arguments);
+
+/// How a declaration differs from what is there. Arguments without an effect are not compared.
+[[nodiscard]] verdict difference(const queue_record& current, const queue_record& received);
+[[nodiscard]] verdict difference(const exchange_record& current, const exchange_record& received);
+/// The refusal for a connection that an exclusive queue does not belong to.
+[[nodiscard]] refusal locked(const queue_record& queue);
+
+/// For people: `x-message-ttl=5000 x-queue-type=quorum`.
+[[nodiscard]] std::string shown_arguments(std::string_view table);
+
+} // namespace waybill::amqp

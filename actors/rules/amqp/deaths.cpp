@@ -1,0 +1,110 @@
+// `x-death` has one table for each queue and reason, the newest first.
+#include "actors/rules/amqp/deaths.hpp"
+
+#include "actors/rules/amqp/field_table.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::string_view deaths_header = "x-death";
+
+struct death {
+  std::string_view queue, reason;
+  const opened_message& message;
+  const properties& given;
+  wall_time at;
+};
+
+std::vector<std::string> deaths_in(std::string_view headers) {
+  std::vector<std::string> all;
+  if (const auto found = find_field(headers, deaths_header); found && found->type == 'A')
+    for (const auto& each : items_of(found->value))
+      if (each.type == 'F')
+        all.emplace_back(each.value);
+  return all;
+}
+
+std::string first_entry(const death& what) {
+  const auto keys = routing_keys(what.message.routing_key, what.given.headers());
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(what.at.time_since_epoch());
+  table_builder entry;
+  entry.integer("count", 1)
+      .text("reason", what.reason)
+      .text("queue", what.queue)
+      .timestamp("time", static_cast<std::uint64_t>(seconds.count()))
+      .text("exchange", what.message.exchange)
+      .array("routing-keys", 'S', {keys.begin(), keys.end()});
+  if (const auto& expiration = what.given[property::expiration])
+    entry.text("original-expiration", *expiration);
+  return entry.bytes();
+}
+
+std::vector<std::string> deaths_with(const death& what) {
+  auto all = deaths_in(what.given.headers());
+  auto entry = first_entry(what);
+  std::erase_if(all, [&](const std::string& each) {
+    if (find_text(each, "queue") != what.queue || find_text(each, "reason") != what.reason)
+      return false;
+    const auto count = find_integer(each, "count").value_or(0);
+    entry = table_builder{}.integer("count", count < INT64_MAX ? count + 1 : count).bytes() +
+            without_field(each, "count");
+    return true;
+  });
+  all.insert(all.begin(), std::move(entry));
+  return all;
+}
+
+std::string headers_with(const death& what) {
+  auto rest = without_field(what.given.headers(), deaths_header);
+  for (const auto* const name : {"exchange", "queue", "reason"})
+    rest = without_field(rest, std::string{"x-last-death-"} + name);
+  const bool is_first = !find_field(rest, "x-first-death-queue");
+  table_builder headers{std::move(rest)};
+  headers.array(deaths_header, 'F', deaths_with(what));
+  for (const std::string prefix : {"x-first-death-", "x-last-death-"})
+    if (is_first || prefix == "x-last-death-")
+      headers.text(prefix + "exchange", what.message.exchange)
+          .text(prefix + "queue", what.queue)
+          .text(prefix + "reason", what.reason);
+  return headers.bytes();
+}
+
+} // namespace
+
+std::string_view reason_of(const dead_letter& letter, const queue_terms& in) {
+  if (letter.why == failed_because::expired)
+    return "expired";
+  return letter.reason == rejected_reason || letter.attempts < in.attempts ? "rejected"
+                                                                           : "delivery_limit";
+}
+
+envelope dead_lettered(const dead_letter& letter, const message_view& stored,
+                       const queue_record& from) {
+  const opened_message message{stored, from.topic, 1};
+  auto given = *properties::read(message.properties);
+  auto headers =
+      headers_with({from.name, reason_of(letter, from.terms), message, given, letter.died});
+  const auto& key = from.terms.dead_letter_routing_key;
+  if (key)
+    headers = without_field(headers, "CC");
+  given[property::headers] = headers;
+  given[property::expiration].reset(); // it would expire again in every further queue
+  envelope made{*from.terms.dead_letter_exchange,
+                key ? std::string_view{*key} : message.routing_key};
+  made.properties = given.write();
+  made.body = message.body;
+  return made;
+}
+
+bool is_cycle(std::string_view headers, std::string_view queue) {
+  for (const auto& each : deaths_in(headers)) {
+    if (find_text(each, "reason") == "rejected")
+      return false;
+    if (find_text(each, "queue") == queue)
+      return true;
+  }
+  return false;
+}
+
+} // namespace waybill::amqp

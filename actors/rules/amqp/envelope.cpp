@@ -1,0 +1,148 @@
+// The two headers of a stored message, and the properties that mean something to the broker.
+#include "actors/rules/amqp/envelope.hpp"
+
+#include "actors/rules/amqp/field_table.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::string_view properties_header = "amqp";
+constexpr std::string_view address_header = "amqp-to";
+constexpr std::string_view count_header = "x-delivery-count";
+constexpr std::array<std::string_view, 2> copy_headers{"CC", "BCC"};
+constexpr milliseconds span_longest = std::chrono::days{3'650};
+/// A time to live of 0 means "only for a consumer that waits". The commit takes its time first.
+constexpr milliseconds at_once{50};
+
+/// None: the text is no whole number of milliseconds.
+std::optional<milliseconds> expiration_of(std::string_view text) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  if (error != std::errc{} || end != text.end() ||
+      number > static_cast<std::uint64_t>(span_longest.count()))
+    return std::nullopt;
+  return milliseconds{number};
+}
+
+/// The broker's own headers are not a client's to set.
+bool is_own_header(std::string_view name) {
+  return name == properties_header || name == address_header || name.starts_with("waybill-");
+}
+
+std::optional<std::string_view> header_of(const message_view& message, std::string_view name) {
+  for (const auto& [each, value] : message.headers)
+    if (each == name)
+      return value;
+  return std::nullopt;
+}
+
+std::string table_of(const message_view& native) {
+  table_builder headers;
+  if (!native.key.empty())
+    headers.text(key_header, native.key);
+  for (const auto& [name, value] : native.headers)
+    headers.text(name, value);
+  return headers.bytes();
+}
+
+} // namespace
+
+envelope::envelope(std::string_view exchange, std::string_view routing_key) {
+  wire_writer{address_}.short_text(exchange).bytes(routing_key);
+}
+
+std::size_t envelope::overhead() const {
+  return properties_header.size() + address_header.size() + address_.size();
+}
+
+std::string_view envelope::exchange() const { return wire_reader{address_}.short_text(); }
+
+std::string_view envelope::routing_key() const {
+  return std::string_view{address_}.substr(1 + exchange().size());
+}
+
+message_view envelope::stored() const {
+  message_view view{{}, {{properties_header, properties}, {address_header, address_}}, body};
+  if (exchange() != topics_exchange)
+    return view;
+  for (const auto& each : fields_of(amqp::properties::read(properties)->headers()))
+    if (each.text() && each.name == key_header)
+      view.key = each.value;
+    else if (each.text() && !is_own_header(each.name))
+      view.headers.emplace_back(each.name, each.value);
+  return view;
+}
+
+std::vector<std::string_view> routing_keys(std::string_view key, std::string_view headers) {
+  std::vector<std::string_view> keys{key};
+  for (const auto name : copy_headers)
+    if (const auto found = find_field(headers, name); found && found->type == 'A')
+      for (const auto& each : items_of(found->value))
+        if (each.text() && each.value.size() <= short_text_max)
+          keys.push_back(each.value);
+  return keys;
+}
+
+verdict check_properties(const properties& given, std::string_view user) {
+  if (const auto& text = given[property::expiration]; text && !expiration_of(*text))
+    return refusal{reply::precondition_failed,
+                   "invalid expiration '" + escaped(*text) +
+                       "': give a whole number of milliseconds, ten years at most"};
+  if (const auto& claimed = given[property::user_id]; claimed && *claimed != user)
+    return refusal{reply::precondition_failed, "user_id property set to '" + escaped(*claimed) +
+                                                   "' but authenticated user was '" +
+                                                   escaped(user) + "'"};
+  for (const auto name : copy_headers)
+    if (const auto found = find_field(given.headers(), name); found && found->type != 'A')
+      return refusal{reply::precondition_failed, "invalid message: the header " +
+                                                     std::string{name} +
+                                                     " must be an array of routing keys"};
+  return std::nullopt;
+}
+
+milliseconds delay_of(const properties& given) {
+  const milliseconds asked{find_integer(given.headers(), "x-delay").value_or(0)};
+  return std::clamp(asked, milliseconds{0}, span_longest / 2);
+}
+
+message_spans spans_of(const properties& given, const queue_terms& in, milliseconds delay) {
+  auto life = in.message_ttl;
+  if (const auto& text = given[property::expiration])
+    if (const auto own = expiration_of(*text))
+      life = std::min(*own, life.value_or(*own));
+  if (!life)
+    return {0, delay, {}};
+  return {0, delay, std::min(delay + (*life == milliseconds{0} ? at_once : *life), span_longest)};
+}
+
+opened_message::opened_message(const message_view& stored, std::string_view topic,
+                               std::uint32_t attempt)
+    : exchange{topics_exchange}, routing_key{topic}, body{stored.body} {
+  // Any producer may have set these two headers, so neither is trusted.
+  const auto given = header_of(stored, properties_header);
+  auto found = given ? amqp::properties::read(*given) : std::nullopt;
+  wire_reader address{header_of(stored, address_header).value_or("")};
+  if (const auto name = address.short_text(); found && address.good()) {
+    exchange = name;
+    routing_key = address.rest();
+  }
+  if (found && attempt <= 1) {
+    properties = *given;
+    return;
+  }
+  table_builder headers{found ? without_field(found->headers(), count_header) : table_of(stored)};
+  if (attempt > 1)
+    headers.integer(count_header, attempt - 1);
+  if (!found)
+    found.emplace()[property::delivery_mode] = "\2"; // persistent
+  if (!headers.bytes().empty())
+    (*found)[property::headers] = headers.bytes();
+  properties = rewritten_ = found->write();
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,62 @@
+// An AMQP message as a message of a topic, and back. The body stays as it is. The header `amqp` has
+// the properties byte for byte, and `amqp-to` the exchange and the routing key.
+// Source: docs/amqp-reference.md.
+#pragma once
+
+#include "actors/rules/amqp/properties.hpp"
+#include "actors/rules/amqp/records.hpp"
+#include "actors/rules/amqp/refusal.hpp"
+#include "storage/model/records_codec.hpp"
+
+#include <vector>
+
+namespace waybill::amqp {
+
+/// A message on its way into queues. Views stay valid while it is not changed.
+class envelope {
+public:
+  envelope(std::string_view exchange, std::string_view routing_key);
+  /// The bytes that a queue stores beside properties and body.
+  [[nodiscard]] std::size_t overhead() const;
+
+  [[nodiscard]] std::string_view exchange() const;
+  [[nodiscard]] std::string_view routing_key() const;
+  /// As the topic stores it. A message to `waybill.topics` also gets its key, and its headers that
+  /// are texts.
+  [[nodiscard]] message_view stored() const;
+
+  std::string properties; ///< well-formed
+  std::string body;
+
+private:
+  std::string address_; ///< the exchange behind its length, and the routing key
+};
+
+/// The routing key, and those of the headers `CC` and `BCC`.
+[[nodiscard]] std::vector<std::string_view> routing_keys(std::string_view key,
+                                                         std::string_view headers);
+/// Why a client may not publish with these properties. @param user the name of its login
+[[nodiscard]] verdict check_properties(const properties& given, std::string_view user);
+/// When the message is due in this queue, and when it expires; `position` is 0.
+/// @param delay of an exchange that delays
+[[nodiscard]] message_spans spans_of(const properties& given, const queue_terms& in,
+                                     milliseconds delay);
+/// The header `x-delay`; 0: there is none.
+[[nodiscard]] milliseconds delay_of(const properties& given);
+
+/// A topic's message as an AMQP client sees it. It points into the message, and into itself.
+class opened_message {
+public:
+  /// A message that no AMQP client has published shows its headers and its key as a table.
+  /// @param topic outlives this @param attempt from the second on, `x-delivery-count` is added
+  opened_message(const message_view& stored, std::string_view topic, std::uint32_t attempt);
+  opened_message(const opened_message&) = delete;
+  opened_message& operator=(const opened_message&) = delete;
+
+  std::string_view exchange, routing_key, properties, body;
+
+private:
+  std::string rewritten_;
+};
+
+} // namespace waybill::amqp

@@ -1,0 +1,43 @@
+// The names that AMQP reserves, and the topic that holds a queue. Source: docs/amqp-reference.md.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace waybill::amqp {
+
+/// The one group of a queue's topic.
+inline constexpr std::string_view queue_group = "queue";
+/// The exchange whose routing key is the name of a topic.
+inline constexpr std::string_view topics_exchange = "waybill.topics";
+/// The header that is a message's key.
+inline constexpr std::string_view key_header = "waybill-key";
+inline constexpr std::string_view reply_queue = "amq.rabbitmq.reply-to";
+/// Nodes alone publish under names that begin so.
+inline constexpr std::string_view producer_prefix = "waybill.amqp.";
+
+/// The name itself if a topic may have it; otherwise `amqp.`, its letters and digits, and a hash.
+/// Grants name a queue or an exchange by this.
+[[nodiscard]] std::string topic_of(std::string_view name);
+/// The producer under which a node publishes for all of its clients.
+[[nodiscard]] std::string producer_of(std::string_view node);
+/// Whether clients may not declare the name.
+[[nodiscard]] bool is_reserved(std::string_view name);
+
+struct group_name {
+  std::string topic, group;
+};
+/// None: the name is not `TOPIC/GROUP`.
+[[nodiscard]] std::optional<group_name> split_group(std::string_view name);
+
+/// 32 hexadecimal digits of a hash.
+[[nodiscard]] std::string digest_text(std::string_view bytes);
+/// Printable ASCII stays, but for `%`; other bytes become `%XX`.
+[[nodiscard]] std::string escaped(std::string_view bytes);
+/// None: the text is not one that `escaped` makes.
+[[nodiscard]] std::optional<std::string> unescaped(std::string_view text);
+/// `queue 'jobs' in vhost '/'`, as RabbitMQ's errors have it. Control characters become `?`.
+[[nodiscard]] std::string named(std::string_view kind, std::string_view name);
+
+} // namespace waybill::amqp

@@ -1,0 +1,164 @@
+// A record is one line of `name=value;`, with its kind first. Values are escaped.
+#include "actors/rules/amqp/records.hpp"
+
+#include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/field_table.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <map>
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::array<std::string_view, 3> stage_names{"creating", "ready", "deleting"};
+
+class line_writer {
+public:
+  explicit line_writer(std::string_view kind) { text("kind", kind); }
+  line_writer& text(std::string_view name, std::string_view value) {
+    line_.append(name).push_back('=');
+    for (const char each : escaped(value))
+      line_ += each == ';' ? std::string{"%3b"} : std::string(1, each);
+    line_.push_back(';');
+    return *this;
+  }
+  line_writer& number(std::string_view name, std::uint64_t value) {
+    return text(name, std::to_string(value));
+  }
+  [[nodiscard]] const std::string& line() const { return line_; }
+
+private:
+  std::string line_;
+};
+
+/// What is missing reads as empty or zero.
+class line_reader {
+public:
+  explicit line_reader(std::string_view line) {
+    for (auto end = line.find(';'); end != std::string_view::npos; end = line.find(';')) {
+      const auto equals = std::min(line.find('='), end);
+      if (auto value = unescaped(line.substr(equals, end - equals)); value && equals < end)
+        values_[line.substr(0, equals)] = value->substr(1);
+      line.remove_prefix(end + 1);
+    }
+  }
+  [[nodiscard]] std::string text(std::string_view name) const {
+    const auto found = values_.find(name);
+    return found == values_.end() ? std::string{} : found->second;
+  }
+  [[nodiscard]] std::uint64_t number(std::string_view name) const {
+    const auto digits = text(name);
+    std::uint64_t value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    return value;
+  }
+  [[nodiscard]] bool flag(std::string_view name) const { return number(name) != 0; }
+
+private:
+  std::map<std::string_view, std::string> values_;
+};
+
+any_record parse_exchange(const line_reader& in) {
+  exchange_record found{in.text("name"),     entity_id{in.number("id")}, in.text("type"),
+                        in.flag("durable"),  in.flag("auto-delete"),     in.flag("internal"),
+                        in.text("arguments")};
+  if (found.id == entity_id{} || read_terms(found))
+    return {};
+  return found;
+}
+
+any_record parse_queue(const line_reader& in) {
+  const auto* const stage = std::ranges::find(stage_names, in.text("stage"));
+  queue_record found{.name = in.text("name"),
+                     .id = entity_id{in.number("id")},
+                     .topic = in.text("topic"),
+                     .topic_number = topic_id{in.number("topic-id")},
+                     .stage = static_cast<queue_stage>(stage - stage_names.begin()),
+                     .durable = in.flag("durable"),
+                     .auto_delete = in.flag("auto-delete"),
+                     .was_consumed = in.flag("consumed"),
+                     .arguments = in.text("arguments")};
+  if (!in.text("node").empty())
+    found.owner = {in.text("node"), process_id{in.number("process")}, in.number("connection")};
+  if (stage == stage_names.end() || !found.is_declared() || read_terms(found))
+    return {};
+  return found;
+}
+
+} // namespace
+
+std::string exchange_key(std::string_view name) {
+  return std::string{record_prefix} + "exchanges/" + digest_text(name);
+}
+
+std::string queue_key(std::string_view name) {
+  return std::string{record_prefix} + "queues/" + digest_text(name);
+}
+
+std::string key_of(const binding_record& what) {
+  std::string bytes;
+  wire_writer{bytes}
+      .u64(what.source.value)
+      .u64(what.destination.value)
+      .short_text(what.routing_key)
+      .bytes(canonical_table(what.arguments));
+  return std::string{record_prefix} + "bindings/" + digest_text(bytes);
+}
+
+std::string to_text(const exchange_record& what) {
+  return line_writer{"exchange"}
+      .text("name", what.name)
+      .number("id", what.id.value)
+      .text("type", what.type)
+      .number("durable", what.durable)
+      .number("auto-delete", what.auto_delete)
+      .number("internal", what.internal)
+      .text("arguments", what.arguments)
+      .line();
+}
+
+std::string to_text(const queue_record& what) {
+  line_writer to{"queue"};
+  to.text("name", what.name)
+      .number("id", what.id.value)
+      .text("topic", what.topic)
+      .number("topic-id", what.topic_number.value)
+      .text("stage", stage_names[static_cast<std::size_t>(what.stage)])
+      .number("durable", what.durable)
+      .number("auto-delete", what.auto_delete)
+      .number("consumed", what.was_consumed);
+  if (what.owner)
+    to.text("node", what.owner->node)
+        .number("process", what.owner->process.value)
+        .number("connection", what.owner->connection);
+  return to.text("arguments", what.arguments).line();
+}
+
+std::string to_text(const binding_record& what) {
+  return line_writer{"binding"}
+      .number("source", what.source.value)
+      .number("destination", what.destination.value)
+      .text("key", what.routing_key)
+      .text("arguments", what.arguments)
+      .line();
+}
+
+any_record parse_record(std::string_view text) {
+  const line_reader in{text};
+  const auto kind = in.text("kind");
+  if (!is_table(in.text("arguments")))
+    return {};
+  if (kind == "exchange")
+    return parse_exchange(in);
+  if (kind == "queue")
+    return parse_queue(in);
+  if (kind != "binding")
+    return {};
+  return binding_record{entity_id{in.number("source")}, entity_id{in.number("destination")},
+                        in.text("key"), in.text("arguments")};
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,96 @@
+// Exchanges, queues and bindings as the coordinator keeps them: their keys and their text.
+// Source: docs/format.md.
+//
+// Each exchange and queue has a random id, and a binding names ids. So a binding is void as soon as
+// either end is deleted, and never holds for a later one of the same name.
+#pragma once
+
+#include "actors/rules/amqp/names.hpp"
+#include "storage/model/types.hpp"
+
+#include <chrono>
+#include <memory>
+#include <variant>
+
+namespace waybill::amqp {
+
+using std::chrono::milliseconds;
+
+inline constexpr std::string_view record_prefix = "amqp/";
+using entity_id = tagged<struct entity_tag>;
+
+enum class exchange_type : std::uint8_t { direct, fanout, topic, headers };
+inline constexpr std::string_view delayed_type = "x-delayed-message";
+
+struct exchange_record {
+  std::string name;
+  entity_id id;
+  std::string type{}; ///< as it was declared
+  bool durable = true, auto_delete = false, internal = false;
+  std::string arguments{}; ///< a table
+
+  // What follows from type and arguments; `read_terms` fills it in.
+  exchange_type routes = exchange_type::direct;
+  std::optional<std::string> alternate{};
+};
+using exchange_ptr = std::shared_ptr<const exchange_record>;
+
+/// The connection that an exclusive queue belongs to.
+struct queue_owner {
+  std::string node;
+  process_id process;
+  std::uint64_t connection = 0;
+  friend bool operator==(const queue_owner&, const queue_owner&) = default;
+};
+
+/// What a queue's arguments ask for.
+struct queue_terms {
+  std::optional<milliseconds> message_ttl{}, expires{}, consumer_timeout{};
+  std::optional<std::string> dead_letter_exchange{}, dead_letter_routing_key{};
+  std::uint32_t attempts = 20;
+  milliseconds retry_delay{0};
+  std::uint32_t replicas = 0; ///< 0: as the cluster does
+};
+
+/// Making and deleting take several steps, each of which may be repeated. Whoever finds a record in
+/// the middle of them carries on.
+enum class queue_stage : std::uint8_t { creating, ready, deleting };
+
+/// Without an id it stands for a topic or a group that nobody has declared as a queue.
+struct queue_record {
+  std::string name;
+  entity_id id{};
+  std::string topic{};
+  std::string group{queue_group};
+  topic_id topic_number{}; ///< known from `ready` on
+  queue_stage stage = queue_stage::creating;
+  bool durable = true, auto_delete = false;
+  bool was_consumed = false; ///< kept for `auto_delete` alone
+  std::optional<queue_owner> owner{};
+  std::string arguments{}; ///< a table
+  queue_terms terms{};     ///< `read_terms` fills it in
+
+  [[nodiscard]] bool is_declared() const { return id != entity_id{}; }
+};
+using queue_ptr = std::shared_ptr<const queue_record>;
+
+struct binding_record {
+  entity_id source, destination;
+  std::string routing_key{};
+  std::string arguments{}; ///< a table
+};
+
+[[nodiscard]] std::string exchange_key(std::string_view name);
+[[nodiscard]] std::string queue_key(std::string_view name);
+/// Equal bindings have one key.
+[[nodiscard]] std::string key_of(const binding_record& what);
+
+[[nodiscard]] std::string to_text(const exchange_record& what);
+[[nodiscard]] std::string to_text(const queue_record& what);
+[[nodiscard]] std::string to_text(const binding_record& what);
+
+/// `monostate`: the text is no record that this version knows.
+using any_record = std::variant<std::monostate, exchange_record, queue_record, binding_record>;
+[[nodiscard]] any_record parse_record(std::string_view text);
+
+} // namespace waybill::amqp

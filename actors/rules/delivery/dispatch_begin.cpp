@@ -1,0 +1,69 @@
+// A leader takes a group over from the committed state. See dispatch.hpp.
+#include "actors/rules/delivery/dispatch.hpp"
+
+#include "storage/model/assert.hpp"
+
+namespace waybill {
+
+void dispatch::begin(const group& g, gathering& out, const moment& now, spread random) {
+  WAYBILL_ASSERT(!begun_);
+  begun_ = true;
+  recheck_ = false;
+  cursor_ = g.floor();
+  ordered_ = g.policy().ordered;
+  for (const auto& [offset, state] : g.attempts()) {
+    if (state.started > state.failed)
+      fail_recorded(g, out, offset, state, now, random);
+    else if (state.failed >= g.policy().attempts_max)
+      give_up(g, out, offset, state, now);
+    else
+      place(g, offset, now);
+  }
+  for (const auto& [offset, times] : *timed_) {
+    if (g.settled().contains(offset))
+      continue;
+    watch_expiry(offset, times, now);
+    if (!g.attempts().contains(offset))
+      place(g, offset, now);
+  }
+}
+
+/// It was out with a leader that is no more. The last words about it are kept.
+void dispatch::fail_recorded(const group& g, gathering& out, message_offset offset,
+                             const attempts_state& state, const moment& now, spread& random) {
+  settling_.add(just(offset));
+  if (state.started >= g.policy().attempts_max) {
+    attempts_state last = state;
+    last.failed = state.started;
+    last.why = failed_because::leader_changed;
+    give_up(g, out, offset, last, now);
+    return;
+  }
+  out.fail(g.name(),
+           {.offset = offset,
+            .attempt = state.started,
+            .why = failed_because::leader_changed,
+            .reason = state.reason,
+            .consumer = state.consumer,
+            .first_delivered = state.first_delivered,
+            .not_before = now.wall + delay_after(g.policy(), state.started, random.next())});
+}
+
+void dispatch::give_up(const group& g, gathering& out, message_offset offset,
+                       const attempts_state& state, const moment& now) {
+  constexpr std::uint64_t size_unknown = 64 << 10; // it is not held, so nobody looked its size up
+  settling_.add(just(offset));
+  out.bury(g.name(),
+           {.offset = offset,
+            .attempts = state.failed,
+            .why = state.why,
+            .reason = state.reason,
+            .consumer = state.consumer,
+            .first_delivered = state.first_delivered,
+            .published = {},
+            .died = now.wall,
+            .message = {}},
+           size_unknown);
+}
+
+} // namespace waybill

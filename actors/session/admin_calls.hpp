@@ -1,0 +1,55 @@
+// What all calls of an admin session share: the way to topics and leaders, and the answer.
+#pragma once
+
+#include "actors/session/admin_session.hpp"
+#include "actors/topic_leaders.hpp"
+
+namespace waybill {
+
+struct admin_calls {
+  admin_session_actor::pointer self = nullptr;
+  admin_session_args args;
+
+  [[nodiscard]] static failure no_partition(const topic_view& topic, std::uint32_t partition) {
+    return {ec::unknown_partition, "topic \"" + topic.name + "\" has partitions 0 to " +
+                                       std::to_string(topic.partitions.size() - 1) + ", not " +
+                                       std::to_string(partition)};
+  }
+
+  [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
+  [[nodiscard]] partition_supervisor_actor partitions() const {
+    return find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
+  }
+
+  void answer(call_id call, client_answer what) { args.port->answer(call, std::move(what)); }
+  void refuse(call_id call, const caf::error& why) { answer(call, to_failure(why)); }
+
+  /// Goes on with the topic, or answers why not.
+  void with_topic(call_id call, const std::string& topic,
+                  std::function<void(const topic_view&)> then) {
+    look_up_topic(self, args.node, topic,
+                  [this, call, then](const topic_ptr& found, const failure* why) {
+                    if (why)
+                      answer(call, *why);
+                    else
+                      then(*found);
+                  });
+  }
+
+  /// Goes on with a partition's leader, or answers why not.
+  void with_leader(call_id call, const std::string& topic, std::uint32_t partition,
+                   std::function<void(partition_id, const partition_leader_actor&)> then) {
+    with_topic(call, topic, [this, call, partition, then](const topic_view& found) {
+      if (partition >= found.partitions.size())
+        return answer(call, no_partition(found, partition));
+      const auto& place = found.partitions[partition];
+      if (place.out_of_service) // a person has to act: repeating the call does not help
+        return answer(call, failure{ec::damaged, place.why.detail});
+      if (!place.leader)
+        return answer(call, place.why);
+      then({found.id, partition}, place.leader);
+    });
+  }
+};
+
+} // namespace waybill

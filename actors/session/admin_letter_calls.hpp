@@ -1,0 +1,84 @@
+// The calls of an admin session that list dead letters, or send them on.
+#pragma once
+
+#include "actors/session/admin_calls.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+struct admin_letter_calls : admin_calls {
+  static constexpr std::uint32_t letters_max = 1'000;
+  static constexpr std::size_t offsets_max = 1'000;
+
+  void operator()(call_id call, const list_letters_call& what) {
+    with_topic(call, what.topic, [this, call, what](const topic_view& found) {
+      if (what.partition >= found.partitions.size())
+        return answer(call, no_partition(found, what.partition));
+      const partition_id id{found.id, what.partition};
+      const auto& leader = found.partitions[what.partition].leader;
+      if (!leader) // the dead letters may be in this node's store all the same
+        return read_letters(call, id, what);
+      self->request(leader, patience(), atom::transfers_v, what.group)
+          .then(
+              [this, call, leader, what](const transfers_ptr& transfers) {
+                self->request(leader, patience(), atom::letters_v, what.group, what.from,
+                              most_of(what))
+                    .then(
+                        [this, call, leader, what, transfers](const letter_list& letters) {
+                          answer_letters(call, what, letters, transfers);
+                          if (what.is_by_person)
+                            self->send(leader, atom::looked_v, what.group);
+                        },
+                        [this, call](const caf::error& why) { refuse(call, why); });
+              },
+              [this, call](const caf::error& why) { refuse(call, why); });
+    });
+  }
+
+  [[nodiscard]] static std::uint32_t most_of(const list_letters_call& what) {
+    return std::clamp(what.most, std::uint32_t{1}, letters_max);
+  }
+
+  void answer_letters(call_id call, const list_letters_call& what, const letter_list& letters,
+                      const transfers_ptr& transfers) {
+    letters_page page{letters, what.from, !letters->empty(), transfers};
+    if (page.more)
+      page.next = message_offset{letters->back().offset.value + 1};
+    answer(call, page);
+  }
+
+  void read_letters(call_id call, partition_id partition, const list_letters_call& what) {
+    const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
+    self->request(reader, patience(), atom::letters_v, partition, what.group, what.from,
+                  most_of(what))
+        .then([this, call,
+               what](const letter_list& letters) { answer_letters(call, what, letters, nullptr); },
+              [this, call](const caf::error& why) { refuse(call, why); });
+  }
+
+  void operator()(call_id call, const redrive_call& what) {
+    if (what.offsets.size() > offsets_max)
+      return answer(call, failure{ec::bad_argument, "more than 1,000 dead letters in one call"});
+    with_leader(call, what.topic, what.partition,
+                [this, call, what](partition_id, const partition_leader_actor& leader) {
+                  const auto ask = [&](auto what_to_do, auto... more) {
+                    self->request(leader, patience(), what_to_do, what.group, what.offsets, more...)
+                        .then([this, call](const redrive_result& result) { answer(call, result); },
+                              [this, call](const caf::error& why) { refuse(call, why); });
+                  };
+                  switch (what.what) {
+                  case letters_action::redrive:
+                    return ask(atom::redrive_v);
+                  case letters_action::purge:
+                    return ask(atom::purge_v);
+                  case letters_action::transfer:
+                    return ask(atom::transfer_v, what.to);
+                  case letters_action::release:
+                    return ask(atom::release_v);
+                  }
+                });
+  }
+};
+
+} // namespace waybill

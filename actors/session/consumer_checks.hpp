@@ -1,0 +1,55 @@
+// What a consumer session refuses before it asks a leader. Each answers why; none: the call is
+// fine.
+#pragma once
+
+#include "actors/messages.hpp"
+#include "config/limits.hpp"
+
+namespace waybill {
+
+[[nodiscard]] inline std::optional<failure> bad_credit(std::uint32_t messages, std::uint64_t bytes,
+                                                       const delivery_limits& limits) {
+  if (messages < 1 || bytes < 1)
+    return failure{ec::bad_argument, "a consumer's credit is 1 message and 1 byte at least"};
+  if (messages > limits.credit_messages_max || bytes > limits.credit_bytes_max)
+    return failure{ec::limit_reached, "a consumer's credit is " +
+                                          std::to_string(limits.credit_messages_max) +
+                                          " messages (delivery.credit-messages-max) and " +
+                                          std::to_string(limits.credit_bytes_max) +
+                                          " bytes (delivery.credit-bytes-max) at most"};
+  return std::nullopt;
+}
+
+[[nodiscard]] inline std::optional<failure> bad_subscription(const subscribe_call& what,
+                                                             const delivery_limits& limits) {
+  constexpr std::size_t consumer_name_bytes_max = 256;
+  for (const auto& each : {what.topic, what.group})
+    if (!is_valid_name(each))
+      return failure{ec::bad_name, "\"" + each +
+                                       "\" is no name: 1 to 128 of a-z A-Z 0-9 . _ -, "
+                                       "not beginning with a dot"};
+  if (what.consumer.size() > consumer_name_bytes_max)
+    return failure{ec::bad_name, "a consumer's name has 256 bytes at most"};
+  return bad_credit(what.credit_messages, what.credit_bytes, limits);
+}
+
+[[nodiscard]] inline std::optional<failure> bad_settlement(const settle_request& request,
+                                                           const delivery_limits& limits) {
+  for (const auto& range : request.ranges)
+    if (range.end <= range.first)
+      return failure{ec::bad_argument, "a range of offsets is empty"};
+  if (request.span && *request.span > limits.lease_max)
+    return failure{ec::bad_argument, "no lease and no delay is longer than " +
+                                         to_string(limit_value{limits.lease_max}) +
+                                         " (delivery.lease-max): ask for less"};
+  return std::nullopt;
+}
+
+[[nodiscard]] inline failure beyond_partitions(const std::string& topic, std::size_t partitions,
+                                               std::uint32_t asked) {
+  return {ec::unknown_partition, "topic \"" + topic + "\" has partitions 0 to " +
+                                     std::to_string(partitions - 1) + ", not " +
+                                     std::to_string(asked)};
+}
+
+} // namespace waybill

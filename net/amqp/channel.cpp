@@ -1,0 +1,329 @@
+// The order of a channel's work, and its two ways to close.
+#include "net/amqp/channel.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+/// What a kept frame costs beside its payload.
+constexpr std::uint64_t kept_frame_bytes = 64;
+
+/// Publishes on the connection's other channels are waited for so long. One queue that is stuck
+/// must not stop every channel.
+constexpr milliseconds others_awaited{50};
+
+bool may_give_a_way(const frame& what) {
+  const auto which = id_of(what);
+  if (which != id::queue_declare)
+    return which == id::queue_bind || which == id::exchange_bind || which == id::exchange_declare;
+  const auto asked = read_method(what.payload);
+  const auto* const declared = std::get_if<queue_declare>(&asked);
+  return declared && !declared->passive;
+}
+
+refusal not_transactional() { return {reply::precondition_failed, "channel is not transactional"}; }
+
+} // namespace
+
+// ---- Frames -------------------------------------------------------------------------------------
+
+void channel::refuse_unless_fine(verdict why, method_id cause) {
+  if (why)
+    scope_.fail({*std::move(why), cause});
+}
+
+bool channel::serve_at_once(const frame& what, frame_place place) {
+  if (publishing_.expects_content()) {
+    refuse_unless_fine(publishing_.take_content(what), id::basic_publish);
+    if (!scope_.failed && !scope_.client.failed && publishing_.is_whole() &&
+        !publishing_.send_at_once(place))
+      unsent_ = place;
+    return true;
+  }
+  if (what.type == frame_type::body && what.payload.empty())
+    return true; // some clients send one for an empty body
+  if (what.type != frame_type::method) {
+    scope_.fail(
+        {{reply::unexpected_frame, "expected method frame, got content without a publish"}});
+    return true;
+  }
+  const auto which = id_of(what);
+  const auto asked = read_method(what.payload);
+  if (const auto* const publish = std::get_if<basic_publish>(&asked))
+    refuse_unless_fine(publishing_.begin(*publish), which);
+  else if (const auto* const settle = std::get_if<basic_settle>(&asked))
+    refuse_unless_fine(consuming_.settle(*settle), which);
+  else if (const auto* const why = std::get_if<refusal>(&asked))
+    scope_.fail({*why, which});
+  else
+    return false;
+  return true;
+}
+
+/// Both sides may close at once. Each then answers the other.
+void channel::take_while_refused(const frame& what) {
+  if (id_of(what) == id::channel_close)
+    scope_.answer(id::channel_close_ok);
+  if (id_of(what) == id::channel_close_ok) {
+    state_ = state::closed;
+    scope_.flush_soon();
+  }
+}
+
+void channel::take(const frame& what, read_mark read) {
+  if (state_ == state::refused)
+    return take_while_refused(what);
+  const frame_place place{read, scope_.client.declarations.mark_if_open()};
+  if (worker_.is_running() || scope_.failed || !serve_at_once(what, place))
+    keep(what, place);
+  if (!backlog_.empty() || unsent_)
+    wake_worker();
+}
+
+void channel::keep(const frame& what, frame_place place) {
+  auto& kept = backlog_.emplace_back(kept_frame{what.type, std::string{what.payload}, place});
+  scope_.client.backlog_bytes += kept_frame_bytes + what.payload.size();
+  if (may_give_a_way(what))
+    kept.declaration = scope_.client.declarations.begin();
+}
+
+void channel::release(const kept_frame& what) {
+  scope_.client.backlog_bytes -= kept_frame_bytes + what.payload.size();
+  if (what.declaration)
+    scope_.client.declarations.end(*what.declaration);
+  scope_.client.wake(); // the connection may read again
+}
+
+void channel::drop_backlog() {
+  for (const auto& each : std::exchange(backlog_, {}))
+    release(each);
+}
+
+// ---- The worker ---------------------------------------------------------------------------------
+
+void channel::wake_worker() {
+  if (worker_.is_running())
+    return;
+  worker_ = work();
+  worker_.start();
+}
+
+task<> channel::work() {
+  while (state_ == state::open) {
+    if (scope_.client.failed) {
+      drop_backlog();
+      unsent_.reset();
+      scope_.failed.reset();
+    }
+    if (scope_.failed) {
+      co_await close_for_fault();
+    } else if (unsent_) {
+      const auto place = *std::exchange(unsent_, std::nullopt);
+      const auto why = co_await publishing_.send(place);
+      refuse_unless_fine(why, id::basic_publish);
+    } else if (!backlog_.empty()) {
+      co_await serve_next();
+    } else if (ending_) {
+      co_await wind_up(*ending_);
+      state_ = state::closed;
+    } else {
+      break;
+    }
+  }
+  if (ending_)
+    state_ = state::closed;
+  drop_backlog();
+  scope_.flush_soon();
+}
+
+task<> channel::serve_next() {
+  const auto kept = std::move(backlog_.front());
+  backlog_.pop_front();
+  const frame what{kept.type, scope_.number, kept.payload};
+  if (!serve_at_once(what, kept.place)) {
+    const auto asked = read_method(what.payload);
+    const auto why = co_await serve(asked);
+    refuse_unless_fine(why, id_of(what));
+  }
+  release(kept);
+}
+
+task<> channel::drain() {
+  consuming_.flush_settlements();
+  co_await scope_.unanswered.ended_before(scope_.unanswered.mark());
+  publishing_.flush();
+}
+
+// ---- Methods ------------------------------------------------------------------------------------
+
+task<verdict> channel::serve(method what) {
+  if (const auto* const plain = std::get_if<plain_method>(&what))
+    co_return co_await serve_plain(plain->which);
+  if (const auto* const asked = std::get_if<exchange_declare>(&what))
+    co_return co_await declaring_.serve(*asked);
+  if (const auto* const asked = std::get_if<exchange_delete>(&what))
+    co_return co_await declaring_.serve(*asked);
+  if (const auto* const asked = std::get_if<binding_change>(&what))
+    co_return co_await declaring_.serve(*asked);
+  if (const auto* const asked = std::get_if<confirm_select>(&what)) {
+    if (scope_.is_transactional)
+      co_return refusal{reply::precondition_failed, "cannot switch from tx to confirm mode"};
+    publishing_.select_confirms();
+    if (!asked->no_wait)
+      scope_.answer(id::confirm_select_ok);
+    co_return std::nullopt;
+  }
+  if (const auto* const asked = std::get_if<basic_qos>(&what)) {
+    auto why = consuming_.set_prefetch(*asked);
+    if (!why)
+      scope_.answer(id::basic_qos_ok);
+    co_return why;
+  }
+  if (!std::holds_alternative<basic_cancel>(what)) { // the answer tells of the queue's messages
+    auto& publishes = scope_.client.publishes;
+    const auto of_others = publishes.mark();
+    co_await drain();
+    co_await publishes.ended_before(of_others, others_awaited);
+  }
+  if (const auto* const asked = std::get_if<queue_declare>(&what))
+    co_return co_await declaring_.serve(*asked);
+  if (const auto* const asked = std::get_if<queue_purge>(&what))
+    co_return co_await declaring_.serve(*asked);
+  if (const auto* const asked = std::get_if<queue_delete>(&what))
+    co_return co_await declaring_.serve(*asked);
+  co_return co_await serve_consumer(what);
+}
+
+task<verdict> channel::serve_consumer(method what) {
+  found_queue found;
+  if (const auto* const asked = std::get_if<basic_consume>(&what)) {
+    if (asked->queue == reply_queue)
+      found = co_await declaring_.make_reply_queue(*asked);
+    else
+      found = co_await declaring_.find(asked->queue, need::kind::consume);
+    if (!found.why)
+      found.why = co_await consuming_.consume(*asked, found.queue);
+  } else if (const auto* const getting = std::get_if<basic_get>(&what)) {
+    found = co_await declaring_.find(getting->queue, need::kind::consume);
+    if (!found.why)
+      found.why = co_await consuming_.get(*getting, found.queue);
+  } else if (const auto* const cancelling = std::get_if<basic_cancel>(&what)) {
+    co_await cancel(*cancelling);
+  } else if (const auto* const recovering = std::get_if<basic_recover>(&what)) {
+    if (!recovering->requeue)
+      co_return refusal{reply::not_implemented, "requeue=false"};
+    consuming_.recover();
+    if (!recovering->no_wait)
+      scope_.answer(id::basic_recover_ok);
+  } else if (const auto* const flow = std::get_if<channel_flow>(&what)) {
+    consuming_.set_flow(*flow);
+    scope_.write(id::channel_flow_ok).u8(flow->active ? 1 : 0);
+  } else {
+    co_return refusal{reply::command_invalid, "a method of the connection came on a channel"};
+  }
+  co_return found.why;
+}
+
+/// What the leaders have sent goes to the client first. Giving it back would mark it as
+/// redelivered.
+task<> channel::cancel(basic_cancel what) {
+  consuming_.end_credit(what.tag);
+  co_await drain();
+  consuming_.flush();
+  const auto queue = consuming_.cancel(what.tag);
+  co_await drain();
+  co_await declaring_.consumer_left(queue);
+  if (!what.no_wait)
+    scope_.write(id::basic_cancel_ok).short_text(what.tag);
+}
+
+/// The publishes come first, and then the acks. A crash in between doubles work, and loses none.
+task<verdict> channel::commit() {
+  co_await drain();
+  scope_.incomplete.reset();
+  publishing_.commit();
+  co_await drain();
+  if (!scope_.incomplete) {
+    consuming_.commit();
+    co_await drain();
+  }
+  if (scope_.incomplete)
+    co_return refusal{reply::precondition_failed,
+                      "partial tx completion: " + scope_.incomplete->detail};
+  scope_.answer(id::tx_commit_ok);
+  co_return std::nullopt;
+}
+
+task<verdict> channel::serve_plain(method_id which) {
+  if (which == id::channel_close) {
+    co_await wind_up(leaving::closed);
+    if (!scope_.failed) { // otherwise a publish has failed, and the client hears of that instead
+      scope_.answer(id::channel_close_ok);
+      state_ = state::closed;
+    }
+  } else if (which == id::tx_select) {
+    if (publishing_.is_confirming())
+      co_return refusal{reply::precondition_failed, "cannot switch from confirm to tx mode"};
+    co_await drain();
+    scope_.is_transactional = true;
+    scope_.answer(id::tx_select_ok);
+  } else if (which == id::tx_commit || which == id::tx_rollback) {
+    if (!scope_.is_transactional)
+      co_return not_transactional();
+    if (which == id::tx_commit)
+      co_return co_await commit();
+    publishing_.drop_gathered();
+    consuming_.roll_back();
+    scope_.answer(id::tx_rollback_ok);
+  } else if (which == id::access_request) {
+    scope_.write(id::access_request_ok).u16(1);
+  } else if (which == id::channel_open) {
+    co_return refusal{reply::channel_error, "second 'channel.open' seen"};
+  } else if (which != id::channel_flow_ok && which != id::basic_cancel_ok &&
+             which != id::channel_close_ok) {
+    co_return refusal{reply::command_invalid, "a method of the connection came on a channel"};
+  }
+  co_return std::nullopt;
+}
+
+// ---- Closing ------------------------------------------------------------------------------------
+
+task<> channel::wind_up(leaving how) {
+  publishing_.drop_gathered();
+  const auto consumed = consuming_.close(how);
+  co_await drain();
+  for (const auto& each : consumed)
+    co_await declaring_.consumer_left(each);
+}
+
+task<> channel::close_for_fault() {
+  const auto what = *scope_.failed;
+  unsent_.reset();
+  co_await wind_up(what.consumers);
+  write_close(scope_.client.out(), scope_.number, what.why, what.cause);
+  state_ = state::refused;
+  for (const auto& each : backlog_)
+    take_while_refused({each.type, scope_.number, each.payload});
+}
+
+void channel::end(leaving how) {
+  ending_ = how;
+  if (state_ == state::refused)
+    state_ = state::closed;
+  if (state_ == state::open)
+    wake_worker();
+}
+
+void channel::flush() {
+  scope_.is_due = false;
+  if (state_ != state::open)
+    return;
+  publishing_.flush();
+  consuming_.flush();
+  if (scope_.failed)
+    wake_worker();
+}
+
+void channel::tick(milliseconds now) { consuming_.tick(now); }
+
+} // namespace waybill::amqp

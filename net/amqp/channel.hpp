@@ -1,0 +1,71 @@
+// One channel: its frames are served strictly in order. Publishes and acks are served at once. Any
+// other method may have to wait for actors, and later frames wait behind it; other channels go on.
+// On the loop. Source: docs/amqp-reference.md.
+#pragma once
+
+#include "net/amqp/consuming.hpp"
+#include "net/amqp/declaring.hpp"
+#include "net/amqp/publishing.hpp"
+
+namespace waybill::amqp {
+
+class channel {
+public:
+  channel(client_scope& client, channel_number number) : scope_{client, number} {}
+  ~channel() { drop_backlog(); }
+  channel(const channel&) = delete;
+  channel& operator=(const channel&) = delete;
+
+  void take(const frame& what, read_mark read);
+  /// Writes confirms and deliveries, sends settlements, and acts on a fault.
+  void flush();
+  [[nodiscard]] bool waits_for_room() const { return consuming_.waits_for_room(); }
+  void tick(milliseconds now);
+  /// The connection ends. The frames that have come are still served, unless it has failed.
+  void end(leaving how);
+
+  /// The node has closed the channel, and waits for `close-ok`.
+  [[nodiscard]] bool awaits_close_ok() const { return state_ == state::refused; }
+  /// Nothing is left to do, and the number is free.
+  [[nodiscard]] bool is_closed() const { return state_ == state::closed; }
+
+private:
+  enum class state : std::uint8_t { open, refused, closed };
+  struct kept_frame {
+    frame_type type;
+    std::string payload;
+    frame_place place;
+    std::optional<open_calls::round> declaration{}; ///< it is one of the connection's
+  };
+  /// @returns false: the frame needs `serve`
+  [[nodiscard]] bool serve_at_once(const frame& what, frame_place place);
+  void take_while_refused(const frame& what);
+  void refuse_unless_fine(verdict why, method_id cause);
+  void keep(const frame& what, frame_place place);
+  void release(const kept_frame& what);
+  void drop_backlog();
+  void wake_worker();
+  [[nodiscard]] task<> work();
+  [[nodiscard]] task<> serve_next();
+  [[nodiscard]] task<verdict> serve(method what);
+  [[nodiscard]] task<verdict> serve_consumer(method what);
+  [[nodiscard]] task<verdict> serve_plain(method_id which);
+  [[nodiscard]] task<> cancel(basic_cancel what);
+  [[nodiscard]] task<verdict> commit();
+  /// Waits until all earlier publishes and settlements are committed, and writes their confirms.
+  [[nodiscard]] task<> drain();
+  [[nodiscard]] task<> wind_up(leaving how);
+  [[nodiscard]] task<> close_for_fault();
+
+  channel_scope scope_;
+  publishing publishing_{scope_};
+  consuming consuming_{scope_};
+  declaring declaring_{scope_};
+  state state_ = state::open;
+  std::deque<kept_frame> backlog_;
+  std::optional<frame_place> unsent_; ///< a whole message needs `publishing::send`
+  std::optional<leaving> ending_;
+  task<> worker_;
+};
+
+} // namespace waybill::amqp

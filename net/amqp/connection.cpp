@@ -1,0 +1,316 @@
+// An open connection: frames to their channels, back-pressure, heartbeats, and its end.
+#include "net/amqp/connection.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+/// Of frames that wait behind a slow method, in all channels. Beyond it nothing is read.
+constexpr std::uint64_t backlog_bytes_max = 1u << 20;
+/// A client is told `connection.blocked` when it has not been read for so long.
+constexpr milliseconds blocked_after{1'000};
+/// For the client's `close-ok`, and for the last bytes to it.
+constexpr milliseconds parting_patience{3'000};
+
+} // namespace
+
+connection::connection(broker& all, guest& who, std::function<void()> wake)
+    : client_{all, who, std::move(wake)}, heard_at_{all.on().now()}, wrote_at_{heard_at_} {}
+
+connection::~connection() {
+  client_.all.queues.leaves(client_.owner);
+  for (const auto& each : client_.exclusive_queues)
+    client_.all.keeper.orphaned(each);
+}
+
+// ---- Input --------------------------------------------------------------------------------------
+
+void connection::heard() {
+  heard_at_ = client_.all.on().now();
+  read_ = client_.all.records.mark();
+}
+
+bool connection::is_overfull() const {
+  const auto most = client_.all.bounds().net.connection_bytes_max;
+  return client_.publishing_bytes >= most || client_.backlog_bytes >= backlog_bytes_max ||
+         client_.unwritten_bytes() >= most;
+}
+
+bool connection::may_read() const {
+  if (state_ == state::header || state_ == state::refused)
+    return true;
+  return state_ != state::login && state_ != state::closing && state_ != state::parted &&
+         !client_.failed && !is_overfull() && client_.all.on().now() >= client_.reads_from;
+}
+
+std::size_t connection::take(std::string_view& input) {
+  while (may_read()) {
+    if (state_ == state::header) {
+      if (input.size() < protocol_header.size())
+        return protocol_header.size();
+      take_header(input);
+      continue;
+    }
+    auto rest = input;
+    const auto cut = cut_frame(rest, client_.frame_max);
+    if (const auto* const partial = std::get_if<partial_frame>(&cut))
+      return partial->bytes;
+    if (const auto* const why = std::get_if<refusal>(&cut)) {
+      if (state_ == state::refused)
+        state_ = state::parted; // no later frame can be found
+      else
+        client_.failed = {*why};
+      client_.wake();
+      break;
+    }
+    const auto& what = std::get<frame>(cut);
+    waits_for_disk_ = state_ == state::open && id_of(what) == id::basic_publish &&
+                      client_.all.sessions.node().disk_full;
+    if (waits_for_disk_)
+      break;
+    input = rest;
+    take_frame(what);
+  }
+  return 0;
+}
+
+void connection::take_frame(const frame& what) {
+  const auto which = id_of(what);
+  if (what.channel == 0 && which == id::connection_close && state_ != state::refused) {
+    state_ = state::closing;
+    return end_channels(leaving::closed);
+  }
+  if (state_ == state::refused) {
+    if (what.channel == 0 && which == id::connection_close)
+      frame_writer{client_.output, 0, id::connection_close_ok}.bytes({});
+    if (what.channel == 0 && (which == id::connection_close || which == id::connection_close_ok)) {
+      state_ = state::parted;
+      client_.wake();
+    }
+    return;
+  }
+  if (auto why = what.channel == 0 ? take_own(what) : take_for_channel(what)) {
+    client_.failed = {*std::move(why), which};
+    client_.wake();
+  }
+}
+
+verdict connection::take_own(const frame& what) {
+  if (what.type == frame_type::heartbeat)
+    return std::nullopt;
+  if (what.type != frame_type::method)
+    return refusal{reply::unexpected_frame, "content came on channel 0"};
+  const auto which = id_of(what);
+  if (state_ == state::open && which == id::update_secret) {
+    frame_writer{client_.out(), 0, id::update_secret_ok}.bytes({});
+    return std::nullopt;
+  }
+  if (state_ == state::open &&
+      (which == id::connection_blocked || which == id::connection_unblocked))
+    return std::nullopt;
+  return take_opening(read_method(what.payload));
+}
+
+verdict connection::take_for_channel(const frame& what) {
+  const auto number = [&what] { return std::to_string(what.channel); };
+  if (state_ != state::open)
+    return refusal{reply::command_invalid, "channel " + number() + " came before connection.open"};
+  if (what.type == frame_type::heartbeat)
+    return refusal{reply::unexpected_frame, "a heartbeat came on channel " + number()};
+  const auto which = id_of(what);
+  const auto found = channels_.find(what.channel);
+  if (found != channels_.end() && !found->second->is_closed() &&
+      !(which == id::channel_open && found->second->awaits_close_ok())) {
+    found->second->take(what, read_);
+    return std::nullopt;
+  }
+  // Libraries settle from other threads, which may not have seen the close yet.
+  if (which == id::channel_close_ok || which == id::basic_ack || which == id::basic_nack ||
+      which == id::basic_reject)
+    return std::nullopt;
+  if (which != id::channel_open)
+    return refusal{reply::channel_error, "expected 'channel.open' on channel " + number()};
+  if (what.channel > channel_max_)
+    return refusal{reply::not_allowed, "channel " + number() + " is beyond the negotiated " +
+                                           "channel_max of " + std::to_string(channel_max_) +
+                                           " (amqp.channels-max)"};
+  channels_[what.channel] = std::make_unique<channel>(client_, what.channel);
+  frame_writer{client_.out(), what.channel, id::channel_open_ok}.long_text({});
+  return std::nullopt;
+}
+
+// ---- Output -------------------------------------------------------------------------------------
+
+/// Channels that found no room come first the next time, so that a busy one starves no other.
+void connection::flush_channels() {
+  auto due = client_.has_room() ? std::exchange(starved_, {}) : std::vector<channel_number>{};
+  due.insert(due.end(), client_.due.begin(), client_.due.end());
+  client_.due.clear();
+  std::vector<channel_number> served;
+  for (const auto number : due) {
+    const auto found = channels_.find(number);
+    if (found == channels_.end())
+      continue;
+    const bool had_room = client_.has_room();
+    found->second->flush();
+    if (found->second->is_closed())
+      channels_.erase(found);
+    else if (found->second->waits_for_room() && std::ranges::count(starved_, number) == 0 &&
+             std::ranges::count(served, number) == 0)
+      (had_room ? served : starved_).push_back(number);
+  }
+  starved_.insert(starved_.end(), served.begin(), served.end());
+}
+
+void connection::flush() {
+  flush_channels();
+  if (client_.failed && state_ != state::header && state_ != state::refused &&
+      state_ != state::parted)
+    close_for_fault();
+  if (is_ending_)
+    finish_ending();
+}
+
+std::string connection::take_output() {
+  client_.writing_bytes = client_.output.size();
+  if (client_.writing_bytes > 0)
+    wrote_at_ = client_.all.on().now();
+  return std::exchange(client_.output, {});
+}
+
+void connection::written() {
+  client_.writing_bytes = 0;
+  if (client_.has_room())
+    client_.room.notify();
+  client_.wake();
+}
+
+// ---- Time ---------------------------------------------------------------------------------------
+
+void connection::tell_blocked(milliseconds now) {
+  const bool is_held =
+      waits_for_disk_ || client_.publishing_bytes >= client_.all.bounds().net.connection_bytes_max;
+  if (!is_held)
+    held_since_.reset();
+  else if (!held_since_)
+    held_since_ = now;
+  const bool is_blocked = waits_for_disk_ || (held_since_ && now - *held_since_ >= blocked_after);
+  if (std::exchange(is_blocked_, is_blocked) == is_blocked || !hears_of_blocks_)
+    return;
+  frame_writer to{client_.out(), 0, is_blocked ? id::connection_blocked : id::connection_unblocked};
+  if (is_blocked)
+    to.short_text(waits_for_disk_ ? "low on disk" : "its messages wait for their queues");
+}
+
+void connection::watch_line(milliseconds now) {
+  if (!may_read() || waits_for_disk_) {
+    heard_at_ = now; // its silence is not the client's
+    client_.wake();
+  }
+  if (heartbeat_.count() > 0 && now - heard_at_ >= 2 * heartbeat_) {
+    client_.who.tell("it has sent nothing for two heartbeats");
+    return vanished();
+  }
+  if (client_.writing_bytes > 0 && now - wrote_at_ >= client_.all.bounds().amqp.consumer_timeout) {
+    client_.who.tell("it has read nothing for amqp.consumer-timeout");
+    return vanished();
+  }
+  if (heartbeat_.count() > 0 && client_.unwritten_bytes() == 0 && now - wrote_at_ >= heartbeat_ / 2)
+    frame_writer{client_.out(), frame_type::heartbeat, 0}.bytes({});
+}
+
+void connection::tick() {
+  const auto now = client_.all.on().now();
+  for (const auto& [number, each] : channels_)
+    each->tick(now);
+  if (state_ == state::open)
+    tell_blocked(now);
+  if (state_ == state::open || state_ == state::closing)
+    watch_line(now);
+  if (is_ending_ || client_.reads_from.count() > 0)
+    client_.wake();
+  if (now >= client_.reads_from)
+    client_.reads_from = {};
+}
+
+// ---- The end ------------------------------------------------------------------------------------
+
+void connection::end_channels(leaving how) {
+  is_ending_ = true;
+  for (const auto& [number, each] : channels_)
+    each->end(how);
+  client_.wake();
+}
+
+void connection::close_for_fault() {
+  const auto& what = *client_.failed;
+  if (what.why.code != reply::connection_forced && what.why.code != reply::access_refused)
+    client_.who.tell(escaped(what.why.text()));
+  write_close(client_.out(), 0, what.why, what.cause);
+  client_.is_mute = true;
+  client_.room.notify();
+  state_ = state::refused;
+  end_channels(what.consumers);
+}
+
+void connection::stop() {
+  if (!client_.failed)
+    client_.failed = {{reply::connection_forced, "the node is stopping: connect to another one"}};
+  client_.wake();
+}
+
+void connection::vanished() {
+  const bool has_said_so = is_ending_;
+  state_ = state::parted;
+  parts_by_ = milliseconds{0};
+  client_.is_mute = true;
+  client_.output.clear();
+  client_.room.notify();
+  if (has_said_so)
+    client_.wake();
+  else
+    end_channels(leaving::vanished);
+}
+
+/// What fails here stays in the set, for the keeper.
+task<> connection::delete_exclusive_queues() {
+  client_.all.queues.leaves(client_.owner);
+  const auto names = client_.all.is_stopping ? std::set<std::string>{} : client_.exclusive_queues;
+  const close_wish anyway{.if_empty = false};
+  for (const auto& name : names) {
+    const auto queue = client_.all.view().find_queue(name);
+    result<close_verdict> removed = close_verdict::closed;
+    if (queue && queue->owner == client_.owner)
+      removed = co_await client_.all.queues.remove(queue, anyway);
+    if (removed)
+      client_.exclusive_queues.erase(name);
+  }
+  client_.wake();
+}
+
+/// `close-ok` comes last: then all of the client's publishes and acks are committed.
+void connection::finish_ending() {
+  std::erase_if(channels_, [](const auto& each) { return each.second->is_closed(); });
+  if (!channels_.empty())
+    return;
+  if (!std::exchange(has_tidied_, true)) {
+    job_ = delete_exclusive_queues();
+    job_.start();
+  }
+  if (job_.is_running())
+    return;
+  if (state_ == state::closing) {
+    frame_writer{client_.out(), 0, id::connection_close_ok}.bytes({});
+    state_ = state::parted;
+  }
+  if (!parts_by_)
+    parts_by_ = client_.all.on().now() + parting_patience;
+}
+
+bool connection::is_over() const {
+  return has_tidied_ && !job_.is_running() && parts_by_ &&
+         ((state_ == state::parted && client_.unwritten_bytes() == 0) ||
+          client_.all.on().now() >= *parts_by_);
+}
+
+} // namespace waybill::amqp

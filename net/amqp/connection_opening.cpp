@@ -1,0 +1,149 @@
+// A connection's handshake: protocol header, login, tuning, and the vhost.
+#include "net/amqp/connection.hpp"
+
+#include "actors/rules/amqp/field_table.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+/// The version of RabbitMQ whose behaviour is spoken. Frameworks choose their ways by it.
+constexpr std::string_view spoken_version = "3.13.0";
+constexpr std::size_t client_name_bytes = 100;
+
+std::string server_properties(const broker& all) {
+  table_builder capabilities;
+  for (const auto* const each :
+       {"publisher_confirms", "exchange_exchange_bindings", "basic.nack", "consumer_cancel_notify",
+        "connection.blocked", "authentication_failure_close", "per_consumer_qos",
+        "direct_reply_to"})
+    capabilities.yes(each);
+  return table_builder{}
+      .table("capabilities", capabilities.bytes())
+      .text("cluster_name", all.sessions.node().node)
+      .text("copyright", "The Waybill authors")
+      .text("information", "Licensed under the Apache License 2.0")
+      .text("platform", "C++")
+      .text("product", all.settings.product)
+      .text("version", spoken_version)
+      .text("waybill_version", WAYBILL_VERSION)
+      .bytes();
+}
+
+bool is_capable(std::string_view client_properties, std::string_view of) {
+  const auto all = find_field(client_properties, "capabilities");
+  const auto found = all && all->type == 'F' ? find_field(all->value, of) : std::nullopt;
+  return found && found->shown() == "true";
+}
+
+refusal above_offer(const std::string& what, std::uint64_t asked, std::uint64_t offered) {
+  return {reply::not_allowed, "negotiated " + what + " = " + std::to_string(asked) +
+                                  " is higher than the maximum allowed value (" +
+                                  std::to_string(offered) + ")"};
+}
+
+} // namespace
+
+/// Any other beginning is answered with the header that is spoken here, as the specification asks.
+void connection::take_header(std::string_view& input) {
+  const bool is_spoken = input.starts_with(protocol_header);
+  input.remove_prefix(protocol_header.size());
+  if (!is_spoken) {
+    client_.who.tell("it does not speak AMQP 0-9-1 at the port of amqp.listen");
+    client_.out().append(protocol_header);
+    state_ = state::parted;
+    return end_channels(leaving::closed);
+  }
+  state_ = state::start;
+  if (client_.failed)
+    return client_.wake(); // before the client sends a secret
+  frame_writer{client_.out(), 0, id::connection_start}
+      .u8(0)
+      .u8(9)
+      .long_text(server_properties(client_.all))
+      .long_text(client_.who.has_certificate() ? "PLAIN AMQPLAIN EXTERNAL" : "PLAIN AMQPLAIN")
+      .long_text("en_US");
+}
+
+verdict connection::take_opening(const method& what) {
+  if (const auto* const why = std::get_if<refusal>(&what))
+    return *why;
+  if (const auto* const login = std::get_if<connection_start_ok>(&what);
+      login && state_ == state::start) {
+    start(*login);
+    return std::nullopt;
+  }
+  if (const auto* const tuned = std::get_if<connection_tune_ok>(&what);
+      tuned && state_ == state::tune)
+    return tune(*tuned);
+  const auto* const opening = std::get_if<connection_open>(&what);
+  if (!opening || state_ != state::vhost)
+    return refusal{reply::command_invalid, "a method came out of its order on channel 0"};
+  if (opening->vhost != "/")
+    return refusal{reply::not_allowed, "vhost " + escaped(opening->vhost) +
+                                           " not found: Waybill has the vhost / alone"};
+  frame_writer{client_.out(), 0, id::connection_open_ok}.short_text({});
+  state_ = state::open;
+  has_opened_ = true;
+  return std::nullopt;
+}
+
+void connection::start(const connection_start_ok& what) {
+  const auto& about = what.client_properties;
+  client_.hears_of_cancels = is_capable(about, "consumer_cancel_notify");
+  hears_of_blocks_ = is_capable(about, "connection.blocked");
+  pending<result<void>> answer{client_.all.on()};
+  if (const auto given = credentials_of(what)) {
+    const auto product = escaped(find_text(about, "product").value_or("client"));
+    client_.user = given->user;
+    answer = client_.who.log_in(*given, "amqp " + product.substr(0, client_name_bytes));
+  } else {
+    answer.give(failure{ec::not_allowed, "log in with the mechanism PLAIN or AMQPLAIN"});
+  }
+  state_ = state::login;
+  job_ = log_in(answer, is_capable(about, "authentication_failure_close"));
+  job_.start();
+}
+
+task<> connection::log_in(pending<result<void>> answer, bool hears_why) {
+  const auto admitted = co_await answer;
+  client_.wake();
+  if (state_ != state::login)
+    co_return;
+  if (!admitted && hears_why) {
+    client_.failed = {refusal_of(admitted.error())};
+  } else if (!admitted) {
+    state_ = state::parted;
+    end_channels(leaving::closed);
+  } else {
+    const auto& bounds = client_.all.bounds().amqp;
+    if (client_.who.visitor().has_name())
+      client_.user = client_.who.visitor().who().user;
+    frame_writer{client_.out(), 0, id::connection_tune}
+        .u16(static_cast<std::uint16_t>(bounds.channels_max))
+        .u32(static_cast<std::uint32_t>(bounds.frame_max))
+        .u16(static_cast<std::uint16_t>(
+            std::chrono::ceil<std::chrono::seconds>(bounds.heartbeat).count()));
+    state_ = state::tune;
+  }
+}
+
+/// 0 asks for no limit, and gets the node's.
+verdict connection::tune(const connection_tune_ok& what) {
+  const auto& bounds = client_.all.bounds().amqp;
+  if (what.channel_max > bounds.channels_max)
+    return above_offer("channel_max", what.channel_max, bounds.channels_max);
+  if (what.frame_max > bounds.frame_max)
+    return above_offer("frame_max", what.frame_max, bounds.frame_max);
+  if (what.frame_max != 0 && what.frame_max < frame_max_least)
+    return refusal{reply::not_allowed, "negotiated frame_max = " + std::to_string(what.frame_max) +
+                                           " is lower than the minimum allowed value (4096)"};
+  channel_max_ =
+      what.channel_max == 0 ? static_cast<channel_number>(bounds.channels_max) : what.channel_max;
+  client_.frame_max = what.frame_max == 0 ? bounds.frame_max : what.frame_max;
+  heartbeat_ = std::chrono::seconds{what.heartbeat_seconds};
+  state_ = state::vhost;
+  return std::nullopt;
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,334 @@
+// Consumers begin and end, messages go out, and tags are settled.
+#include "net/amqp/consuming.hpp"
+
+#include "actors/rules/amqp/deaths.hpp"
+#include "net/tls/authority.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr milliseconds getter_idle_max{30'000};
+constexpr milliseconds take_again{20};
+constexpr std::string_view requeued_reason = "requeued by an AMQP client";
+constexpr std::string_view oversized_reason =
+    "its headers do not fit the frame-max of its consumer";
+
+} // namespace
+
+// ---- Consumers ----------------------------------------------------------------------------------
+
+/// Each consumer may have all of a shared prefetch. What is beyond it waits in the subscription.
+std::uint32_t consuming::credit() const {
+  return prefetch_ == 0 || shared_prefetch_ == 0 ? std::max(prefetch_, shared_prefetch_)
+                                                 : std::min(prefetch_, shared_prefetch_);
+}
+
+task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
+  const auto tag = what.tag.empty() ? "amq.ctag-" + tls::random_text(22) : std::string{what.tag};
+  if (consumers_.contains(tag))
+    co_return refusal{reply::not_allowed, "attempt to reuse consumer tag '" + escaped(tag) + "'"};
+  const auto made = std::make_shared<subscription>(
+      scope_, subscription_terms{queue, tag, what.no_ack, what.exclusive});
+  if (!is_flowing_)
+    made->pause();
+  auto why = co_await made->open(credit());
+  if (why)
+    co_return why;
+  const auto noted = co_await scope_.all.queues.note_consumer(queue);
+  if (!noted) {
+    made->close(leaving::closed);
+    co_return refusal_of(noted.error());
+  }
+  if (!what.no_wait)
+    scope_.write(id::basic_consume_ok).short_text(tag);
+  open_.push_back(consumers_[tag] = made);
+  scope_.flush_soon();
+  co_return std::nullopt;
+}
+
+void consuming::end_credit(std::string_view tag) {
+  flush_settlements(); // earlier acks still bring their messages
+  if (const auto found = consumers_.find(tag); found != consumers_.end())
+    found->second->end_credit();
+}
+
+queue_ptr consuming::cancel(std::string_view tag) {
+  const auto found = consumers_.find(tag);
+  if (found == consumers_.end())
+    return nullptr;
+  const auto gone = consumers_.extract(found).mapped();
+  if (gone->out() > 0)
+    gone->pause();
+  else
+    gone->close(leaving::closed);
+  if (gone->terms().queue->name == scope_.reply_to)
+    scope_.reply_to.clear();
+  return gone->terms().queue;
+}
+
+/// The present consumers follow too. Celery raises the prefetch for each task that waits for its
+/// time, and would stand still otherwise.
+verdict consuming::set_prefetch(const basic_qos& what) {
+  if (what.prefetch_bytes != 0)
+    return refusal{reply::not_implemented,
+                   "prefetch_size!=0 (" + std::to_string(what.prefetch_bytes) + ")"};
+  (what.global ? shared_prefetch_ : prefetch_) = what.prefetch_count;
+  for (const auto& [tag, each] : consumers_)
+    each->set_prefetch(credit());
+  scope_.flush_soon();
+  return std::nullopt;
+}
+
+void consuming::set_flow(channel_flow what) {
+  is_flowing_ = what.active;
+  for (const auto& [tag, each] : consumers_)
+    if (is_flowing_)
+      each->resume();
+    else
+      each->pause();
+  scope_.flush_soon();
+}
+
+void consuming::hear_of_end(const subscription_ptr& which, const failure& why) {
+  const auto& tag = which->terms().tag;
+  const auto found = consumers_.find(tag);
+  if (found == consumers_.end() || found->second != which)
+    return;
+  if (why.code != ec::unknown_topic && why.code != ec::unknown_group)
+    return scope_.fail({refusal_of(why), id::basic_consume});
+  if (scope_.client.hears_of_cancels)
+    scope_.write(id::basic_cancel).short_text(tag).u8(1);
+  cancel(tag);
+}
+
+std::vector<queue_ptr> consuming::close(leaving how) {
+  std::vector<queue_ptr> consumed;
+  for (const auto& [tag, each] : std::exchange(consumers_, {}))
+    consumed.push_back(each->terms().queue);
+  for (const auto& each : std::exchange(open_, {}))
+    each->close(how);
+  getters_.clear();
+  unacked_.clear();
+  uncommitted_.clear();
+  return consumed;
+}
+
+// ---- Deliveries ---------------------------------------------------------------------------------
+
+milliseconds consuming::patience_of(const subscription& from) const {
+  return from.terms().queue->terms.consumer_timeout.value_or(
+      scope_.all.bounds().amqp.consumer_timeout);
+}
+
+bool consuming::deliver(const subscription_ptr& from, bool no_ack,
+                        std::optional<std::uint64_t> ready) {
+  auto& client = scope_.client;
+  bool fits = false;
+  from->pop([&](const held_delivery& which, const message_view& stored) {
+    const opened_message message{stored, from->terms().queue->topic, which.what.attempt};
+    const content what{message.properties, message.body};
+    fits = what.fits(client.frame_max);
+    if (!fits)
+      return from->settle(which, settle_kind::bury, oversized_reason);
+    {
+      auto to = scope_.write(ready ? id::basic_get_ok : id::basic_deliver);
+      if (!ready)
+        to.short_text(from->terms().tag);
+      to.u64(++last_tag_).u8(which.what.is_first ? 0 : 1);
+      to.short_text(message.exchange).short_text(message.routing_key);
+      if (ready)
+        to.u32(static_cast<std::uint32_t>(std::min<std::uint64_t>(*ready, UINT32_MAX)));
+    }
+    write_content(client.out(), scope_.number, what, client.frame_max);
+    client.who.visitor().charge_delivered(which.what.bytes);
+    if (no_ack)
+      return from->settle(which, settle_kind::ack);
+    const auto deadline = scope_.all.on().now() + patience_of(*from);
+    unacked_.emplace_hint(unacked_.end(), last_tag_, unacked{from, which, deadline});
+    first_deadline_ = std::min(first_deadline_, deadline);
+    out_of_consumers_ += ready ? 0 : 1;
+  });
+  return fits;
+}
+
+/// The prefetch is kept here too: tags whose leases ended with a leader still count for the client.
+bool consuming::may_deliver(const subscription& from) const {
+  if (!from.has_waiting() || from.is_paused())
+    return false;
+  return from.terms().no_ack || ((prefetch_ == 0 || from.out() < prefetch_) &&
+                                 (shared_prefetch_ == 0 || out_of_consumers_ < shared_prefetch_));
+}
+
+void consuming::deliver_waiting() {
+  auto& client = scope_.client;
+  waits_for_room_ = false;
+  if (client.is_mute || client.failed || scope_.failed)
+    return;
+  for (std::size_t passed = 0; passed < open_.size();) {
+    const auto& from = open_[next_turn_ % open_.size()];
+    const bool is_due = may_deliver(*from);
+    if (is_due && client.who.visitor().delivery_wait().count() > 0)
+      return; // a tick goes on
+    waits_for_room_ = is_due && !client.has_room();
+    if (waits_for_room_)
+      return;
+    if (is_due)
+      deliver(from, from->terms().no_ack, std::nullopt);
+    passed = is_due ? 0 : passed + 1;
+    ++next_turn_;
+  }
+}
+
+void consuming::flush() {
+  deliver_waiting();
+  flush_settlements();
+}
+
+void consuming::flush_settlements() {
+  for (const auto& each : open_) {
+    if (const auto why = each->take_end())
+      hear_of_end(each, *why);
+    const auto& tag = each->terms().tag;
+    const auto found = consumers_.find(tag);
+    if (!tag.empty() && each->out() == 0 && (found == consumers_.end() || found->second != each))
+      each->close(leaving::closed);
+    each->flush();
+  }
+  std::erase_if(open_, [](const subscription_ptr& each) { return !each->is_open(); });
+}
+
+void consuming::tick(milliseconds now) {
+  for (const auto& each : open_) {
+    each->tick(now);
+    if (!waits_for_room_ && may_deliver(*each))
+      scope_.flush_soon();
+  }
+  std::erase_if(getters_, [now](const auto& each) {
+    const auto& [getter, used] = each.second;
+    const bool is_idle = getter->out() == 0 && now - used >= getter_idle_max;
+    if (is_idle)
+      getter->close(leaving::closed);
+    return is_idle;
+  });
+  if (now < first_deadline_)
+    return;
+  first_deadline_ = milliseconds::max();
+  for (const auto& [tag, each] : unacked_) {
+    first_deadline_ = std::min(first_deadline_, each.deadline);
+    if (each.deadline <= now)
+      return scope_.fail({{reply::precondition_failed,
+                           "delivery acknowledgement on channel " + std::to_string(scope_.number) +
+                               " timed out. Timeout value used: " +
+                               std::to_string(patience_of(*each.from).count()) +
+                               " ms (amqp.consumer-timeout, or the queue's x-consumer-timeout)"},
+                          {},
+                          leaving::vanished});
+  }
+}
+
+// ---- basic.get ----------------------------------------------------------------------------------
+
+task<verdict> consuming::open_getter(queue_ptr queue) {
+  const auto found = getters_.find(queue->name);
+  if (found != getters_.end() && found->second.first->is_open() &&
+      found->second.first->terms().queue->id == queue->id)
+    co_return std::nullopt;
+  const auto made = std::make_shared<subscription>(scope_, subscription_terms{queue});
+  auto why = co_await made->open(1);
+  if (why)
+    co_return why;
+  getters_[queue->name].first = open_.emplace_back(made);
+  co_return std::nullopt;
+}
+
+task<verdict> consuming::get(basic_get what, queue_ptr queue) {
+  auto& sessions = scope_.all.sessions;
+  while (!scope_.client.has_room())
+    co_await scope_.client.room.next();
+  if (const auto wait = scope_.client.who.visitor().delivery_wait(); wait.count() > 0)
+    co_await sessions.sleep(wait);
+  for (const auto until = sessions.deadline(); !scope_.client.is_mute;) {
+    auto why = co_await open_getter(queue);
+    if (why)
+      co_return why;
+    getters_[queue->name].second = until; // it is not idle while it is asked
+    const auto from = getters_[queue->name].first;
+    client_answer told = failure{ec::stopping, "the queue's session has ended; repeat"};
+    if (from->is_open())
+      told = co_await from->take();
+    const auto* const taken = std::get_if<taken_message>(&told);
+    const bool is_empty = taken && !taken->offset;
+    const bool is_written = taken && !is_empty && from->has_waiting() && !scope_.client.is_mute &&
+                            deliver(from, what.no_ack, taken->ready);
+    from->give_back_waiting();
+    if (is_empty)
+      scope_.write(id::basic_get_empty).short_text({});
+    if (is_empty || is_written)
+      break;
+    if (!taken && sessions.on().now() >= until)
+      co_return refusal_of(*failure_in(told));
+    if (!taken)
+      co_await sessions.sleep(take_again);
+  }
+  co_return std::nullopt;
+}
+
+// ---- Settling -----------------------------------------------------------------------------------
+
+consuming::settlement consuming::meaning_of(const basic_settle& what) const {
+  if (what.which == id::basic_ack)
+    return {settle_kind::ack};
+  if (!what.requeue)
+    return {settle_kind::bury, rejected_reason};
+  if (what.which == id::basic_nack && !scope_.all.settings.nack_counts)
+    return {settle_kind::give_back};
+  return {settle_kind::nack, requeued_reason};
+}
+
+void consuming::carry_out(const unacked& what, const settlement& as) {
+  out_of_consumers_ -= what.from->terms().tag.empty() ? 0 : 1;
+  what.from->settle(what.which, as.how, as.reason);
+}
+
+verdict consuming::settle(const basic_settle& what) {
+  auto end = unacked_.end();
+  if (!what.multiple || what.tag != 0) {
+    end = unacked_.find(what.tag);
+    if (end == unacked_.end())
+      return refusal{reply::precondition_failed,
+                     "unknown delivery tag " + std::to_string(what.tag)};
+    ++end;
+  }
+  const auto as = meaning_of(what);
+  for (auto each = what.multiple ? unacked_.begin() : std::prev(end); each != end;) {
+    auto gone = unacked_.extract(each++);
+    if (scope_.is_transactional)
+      uncommitted_.emplace_back(std::move(gone), as);
+    else
+      carry_out(gone.mapped(), as);
+  }
+  scope_.flush_soon();
+  return std::nullopt;
+}
+
+void consuming::recover() {
+  for (const auto& [tag, each] : std::exchange(unacked_, {}))
+    carry_out(each, {settle_kind::give_back});
+  scope_.flush_soon();
+}
+
+void consuming::commit() {
+  for (const auto& [gone, as] : std::exchange(uncommitted_, {}))
+    carry_out(gone.mapped(), as);
+  scope_.flush_soon();
+}
+
+void consuming::roll_back() {
+  for (auto& [gone, as] : std::exchange(uncommitted_, {})) {
+    first_deadline_ = std::min(first_deadline_, gone.mapped().deadline);
+    unacked_.insert(std::move(gone));
+  }
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,78 @@
+// The consumers of one channel, and the messages that the client has not acknowledged: delivery
+// tags, prefetch, and what each way of settling means. On the loop. Source: docs/amqp-reference.md.
+#pragma once
+
+#include "net/amqp/subscription.hpp"
+
+namespace waybill::amqp {
+
+class consuming {
+public:
+  explicit consuming(channel_scope& scope) : scope_{scope} {}
+
+  // ---- Methods. The caller has found the queue, and checked the grant.
+  [[nodiscard]] task<verdict> consume(basic_consume what, queue_ptr queue);
+  [[nodiscard]] task<verdict> get(basic_get what, queue_ptr queue);
+  /// The first step of a cancel: the leaders send the consumer nothing more.
+  void end_credit(std::string_view tag);
+  /// What the consumer has out stays out until it is settled. @returns its queue; null: no such tag
+  queue_ptr cancel(std::string_view tag);
+  [[nodiscard]] verdict set_prefetch(const basic_qos& what);
+  void set_flow(channel_flow what);
+  /// In a transaction it takes effect at `commit`.
+  [[nodiscard]] verdict settle(const basic_settle& what);
+  /// Gives back all that the client has, uncounted.
+  void recover();
+  void commit();
+  void roll_back();
+
+  // ---- The channel
+  /// Writes waiting messages while there is room, and sends settlements and credit.
+  void flush();
+  /// The second half of `flush` alone.
+  void flush_settlements();
+  /// A message waits for room in the output alone.
+  [[nodiscard]] bool waits_for_room() const { return waits_for_room_; }
+  void tick(milliseconds now);
+  /// Ends every subscription. @returns the queues that had consumers
+  std::vector<queue_ptr> close(leaving how);
+
+private:
+  using subscription_ptr = std::shared_ptr<subscription>;
+  struct unacked {
+    subscription_ptr from;
+    held_delivery which;
+    milliseconds deadline;
+  };
+  struct settlement {
+    settle_kind how = settle_kind::ack;
+    std::string_view reason{};
+  };
+  using by_tag = std::map<std::uint64_t, unacked>;
+
+  [[nodiscard]] std::uint32_t credit() const;
+  [[nodiscard]] bool may_deliver(const subscription& from) const;
+  /// @param ready for `basic.get`: how many messages are left @returns false: it was not written
+  bool deliver(const subscription_ptr& from, bool no_ack, std::optional<std::uint64_t> ready);
+  void deliver_waiting();
+  [[nodiscard]] settlement meaning_of(const basic_settle& what) const;
+  void carry_out(const unacked& what, const settlement& as);
+  void hear_of_end(const subscription_ptr& which, const failure& why);
+  [[nodiscard]] task<verdict> open_getter(queue_ptr queue);
+  [[nodiscard]] milliseconds patience_of(const subscription& from) const;
+
+  channel_scope& scope_;
+  std::vector<subscription_ptr> open_; ///< also cancelled ones that have messages out
+  std::map<std::string, subscription_ptr, std::less<>> consumers_;           ///< by tag
+  std::map<std::string, std::pair<subscription_ptr, milliseconds>> getters_; ///< by queue; last use
+  by_tag unacked_;
+  std::vector<std::pair<by_tag::node_type, settlement>> uncommitted_;
+  std::uint64_t last_tag_ = 0;
+  std::uint32_t prefetch_ = 0, shared_prefetch_ = 0; ///< 0: no bound
+  std::uint64_t out_of_consumers_ = 0;               ///< what counts against `shared_prefetch_`
+  std::size_t next_turn_ = 0;
+  milliseconds first_deadline_ = milliseconds::max(); ///< no tag has an earlier one
+  bool is_flowing_ = true, waits_for_room_ = false;
+};
+
+} // namespace waybill::amqp

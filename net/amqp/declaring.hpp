@@ -1,0 +1,60 @@
+// The methods of one channel that make, find and delete exchanges, queues and bindings: their
+// grants, their errors, and their answers. On the loop. Source: docs/amqp-reference.md.
+#pragma once
+
+#include "net/amqp/scope.hpp"
+
+namespace waybill::amqp {
+
+/// A queue, or why the channel may not use it.
+struct found_queue {
+  queue_ptr queue{};
+  verdict why{};
+};
+
+/// A method's frame must live until its task ends.
+class declaring {
+public:
+  explicit declaring(channel_scope& scope)
+      : scope_{scope}, all_{scope.all}, who_{scope.client.who} {}
+
+  [[nodiscard]] task<verdict> serve(exchange_declare what);
+  [[nodiscard]] task<verdict> serve(exchange_delete what);
+  [[nodiscard]] task<verdict> serve(binding_change what);
+  [[nodiscard]] task<verdict> serve(queue_declare what);
+  [[nodiscard]] task<verdict> serve(queue_purge what);
+  [[nodiscard]] task<verdict> serve(queue_delete what);
+
+  /// An empty name is the channel's last queue. Refuses with 403, 404 and 405.
+  [[nodiscard]] task<found_queue> find(std::string_view name, need::kind to);
+  /// Makes the queue behind `amq.rabbitmq.reply-to`.
+  [[nodiscard]] task<found_queue> make_reply_queue(basic_consume what);
+  /// Deletes an auto-delete queue that has no consumer left.
+  [[nodiscard]] task<> consumer_left(queue_ptr queue);
+
+private:
+  [[nodiscard]] task<verdict> create(exchange_record wish);
+  [[nodiscard]] task<found_queue> create(queue_record wish);
+  [[nodiscard]] task<found_queue> find_or_create(queue_record wish);
+  [[nodiscard]] task<verdict> join(queue_ptr group);
+  [[nodiscard]] task<verdict> remove(queue_ptr queue, queue_delete what);
+  /// The id of a binding's destination; none: there is no such thing.
+  [[nodiscard]] task<verdict> find_destination(binding_change what, std::optional<entity_id>& into);
+  [[nodiscard]] task<verdict> change(binding_change what);
+
+  channel_scope& scope_;
+  broker& all_;
+  guest& who_;
+};
+
+/// The grant for a deed to the queue or exchange of that name.
+[[nodiscard]] inline need need_of(need::kind to, std::string_view name) {
+  return {to, topic_of(name), std::string{queue_group}};
+}
+/// None: the change is made.
+template <class T>
+[[nodiscard]] verdict verdict_of(const result<T>& outcome) {
+  return outcome ? verdict{} : refusal_of(outcome.error());
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,150 @@
+// Exchanges and bindings. Whoever lets messages flow somewhere needs the grant to publish there,
+// and whoever binds needs the grant to read the source.
+#include "net/amqp/declaring.hpp"
+
+#include "actors/rules/amqp/arguments.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+refusal not_for_default() {
+  return {reply::access_refused, "operation not permitted on the default exchange"};
+}
+
+refusal no_exchange(std::string_view name) {
+  return {reply::not_found, "no " + named("exchange", name)};
+}
+
+} // namespace
+
+// ---- Exchanges ----------------------------------------------------------------------------------
+
+task<verdict> declaring::create(exchange_record wish) {
+  if (is_reserved(wish.name))
+    co_return refusal{reply::access_refused, "exchange name '" + escaped(wish.name) +
+                                                 "' contains reserved prefix '" +
+                                                 wish.name.substr(0, wish.name.find('.')) + ".*'"};
+  auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
+  if (!why && wish.alternate && wish.alternate->empty())
+    why = not_for_default();
+  if (!why && wish.alternate)
+    why = co_await who_.permit(need_of(need::kind::publish, *wish.alternate));
+  if (!why) {
+    const auto made = co_await all_.exchanges.create(wish);
+    why = made ? difference(**made, wish) : refusal_of(made.error());
+  }
+  who_.note("exchange declare " + escaped(wish.name), why);
+  co_return why;
+}
+
+task<verdict> declaring::serve(exchange_declare what) {
+  if (what.name.empty())
+    co_return not_for_default();
+  exchange_record wish{std::string{what.name},     {},
+                       std::string{what.type},     what.durable,
+                       what.auto_delete,           what.internal,
+                       std::string{what.arguments}};
+  auto why = what.passive ? verdict{} : read_terms(wish);
+  if (why)
+    co_return why;
+  co_await all_.records.catch_up();
+  const auto found = all_.view().find_exchange(what.name);
+  if (what.passive && !found)
+    why = no_exchange(what.name);
+  else if (!found)
+    why = co_await create(wish);
+  else if (!what.passive)
+    why = difference(*found, wish);
+  if (!why && !what.no_wait)
+    scope_.answer(id::exchange_declare_ok);
+  co_return why;
+}
+
+task<verdict> declaring::serve(exchange_delete what) {
+  if (what.name.empty())
+    co_return not_for_default();
+  if (is_reserved(what.name))
+    co_return refusal{reply::access_refused,
+                      "deletion of system " + named("exchange", what.name) + " not allowed"};
+  auto why = co_await who_.permit(need_of(need::kind::manage, what.name));
+  co_await all_.records.catch_up();
+  const auto found = all_.view().find_exchange(what.name);
+  if (!why && found && what.if_unused && !all_.view().bindings_from(found->id).empty())
+    why = refusal{reply::precondition_failed, named("exchange", what.name) + " in use"};
+  if (!why && found) {
+    const auto removed = co_await all_.exchanges.remove(found);
+    why = verdict_of(removed);
+  }
+  who_.note("exchange delete " + escaped(what.name), why);
+  if (!why && !what.no_wait)
+    scope_.answer(id::exchange_delete_ok);
+  co_return why;
+}
+
+// ---- Bindings -----------------------------------------------------------------------------------
+
+task<verdict> declaring::find_destination(binding_change what, std::optional<entity_id>& into) {
+  if (!what.is_to_queue) {
+    auto why = co_await who_.permit(need_of(need::kind::publish, what.destination));
+    co_await all_.records.catch_up();
+    if (const auto found = all_.view().find_exchange(what.destination))
+      into = found->id;
+    else if (!why)
+      why = no_exchange(what.destination);
+    co_return why;
+  }
+  const auto found = co_await find(what.destination, need::kind::manage);
+  if (found.why)
+    co_return found.why;
+  if (!found.queue->is_declared())
+    co_return refusal{reply::access_refused,
+                      named("queue", found.queue->name) + " is a group of a topic, and cannot be " +
+                          "bound: publish through the exchange " + std::string{topics_exchange}};
+  into = found.queue->id;
+  co_return std::nullopt;
+}
+
+task<verdict> declaring::change(binding_change what) {
+  const auto far_end = what.is_to_queue ? what.source : what.destination;
+  if (what.source.empty() || far_end.empty())
+    co_return not_for_default();
+  if (what.source == topics_exchange || far_end == topics_exchange)
+    co_return refusal{reply::access_refused, "the exchange " + std::string{topics_exchange} +
+                                                 " takes no bindings: consume 'TOPIC/GROUP'"};
+  verdict why;
+  if (!who_.may(need_of(need::kind::manage, what.source)))
+    why = co_await who_.permit(need_of(need::kind::read, what.source));
+  std::optional<entity_id> destination;
+  if (!why)
+    why = co_await find_destination(what, destination);
+  const auto source = all_.view().find_exchange(what.source);
+  if (!why && !source)
+    why = no_exchange(what.source);
+  if (why) // what is not there is not bound either
+    co_return !what.binds && why->code == reply::not_found ? verdict{} : why;
+  const bool means_last = what.destination.empty() && what.routing_key.empty();
+  const binding_record binding{source->id, *destination,
+                               means_last ? scope_.last_queue : std::string{what.routing_key},
+                               std::string{what.arguments}};
+  result<void> changed;
+  if (!what.binds)
+    changed = co_await all_.exchanges.unbind(binding);
+  else if (why = check_binding(*source, what.arguments); !why)
+    changed = co_await all_.exchanges.bind(binding);
+  co_return why ? why : verdict_of(changed);
+}
+
+task<verdict> declaring::serve(binding_change what) {
+  auto why = co_await change(what);
+  who_.note((what.binds ? "bind " : "unbind ") + escaped(what.source) + " to " +
+                escaped(what.destination) + " by " + escaped(what.routing_key),
+            why);
+  const auto of_queue = what.binds ? id::queue_bind_ok : id::queue_unbind_ok;
+  const auto of_exchange = what.binds ? id::exchange_bind_ok : id::exchange_unbind_ok;
+  if (!why && !what.no_wait)
+    scope_.answer(what.is_to_queue ? of_queue : of_exchange);
+  co_return why;
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,242 @@
+// Queues: declared ones, and `TOPIC/GROUP`.
+#include "net/amqp/declaring.hpp"
+
+#include "actors/rules/amqp/arguments.hpp"
+#include "net/tls/authority.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::size_t drawn_letters = 22;
+constexpr int declarations_max = 3; ///< of a queue that is deleted again and again meanwhile
+
+std::uint32_t shown_count(std::uint64_t count) {
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(count, UINT32_MAX));
+}
+
+/// Dead letters keep their routing key unless the queue names one. Through the default exchange and
+/// `waybill.topics` they could then reach anything.
+need need_for_letters(const queue_terms& terms) {
+  const auto& exchange = *terms.dead_letter_exchange;
+  const auto& key = terms.dead_letter_routing_key;
+  if (!exchange.empty() && exchange != topics_exchange)
+    return need_of(need::kind::publish, exchange);
+  if (!key)
+    return {need::kind::publish, exchange.empty() ? "*" : "waybill.*"};
+  return {need::kind::publish, exchange.empty() ? topic_of(*key) : *key};
+}
+
+} // namespace
+
+// ---- Finding ------------------------------------------------------------------------------------
+
+task<found_queue> declaring::find(std::string_view name, need::kind to) {
+  const std::string meant{name.empty() ? scope_.last_queue : name};
+  if (meant.empty())
+    co_return found_queue{nullptr, refusal{reply::not_found, "no previously declared queue"}};
+  co_await all_.records.catch_up();
+  const auto found = co_await all_.queues.find(meant);
+  if (!found)
+    co_return found_queue{nullptr, refusal_of(found.error())};
+  const auto queue = *found;
+  const auto needed = queue ? need{to, queue->topic, queue->group} : need_of(to, meant);
+  auto why = co_await who_.permit(needed);
+  if (!why && !queue)
+    why = refusal{reply::not_found, "no " + named("queue", meant)};
+  if (!why && queue->owner && queue->owner != scope_.client.owner)
+    why = locked(*queue);
+  co_return found_queue{why ? nullptr : queue, why};
+}
+
+// ---- Declaring ----------------------------------------------------------------------------------
+
+task<found_queue> declaring::create(queue_record wish) {
+  auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
+  if (!why && wish.terms.dead_letter_exchange)
+    why = co_await who_.permit(need_for_letters(wish.terms));
+  if (why)
+    co_return found_queue{nullptr, why};
+  if (wish.owner)
+    scope_.client.exclusive_queues.insert(wish.name); // first, for the connection may end meanwhile
+  const queue_desk::topic_maker maker = std::bind_front(&guest::ask, &who_);
+  const auto made = co_await all_.queues.create(wish, maker);
+  co_return made ? found_queue{*made, {}} : found_queue{nullptr, refusal_of(made.error())};
+}
+
+/// Declaring a group makes it, so that it gets what is published from now on.
+task<verdict> declaring::join(queue_ptr group) {
+  const need needed{need::kind::consume, group->topic, group->group};
+  auto why = co_await who_.permit(needed);
+  if (why)
+    co_return why;
+  const admin_call call = set_group_call{group->topic, group->group, {}};
+  const auto told = co_await all_.queues.ask(group, call);
+  co_return failure_in(told) ? refusal_of(*failure_in(told)) : verdict{};
+}
+
+task<found_queue> declaring::find_or_create(queue_record wish) {
+  auto found = co_await find(wish.name, need::kind::know);
+  if (found.queue && !found.queue->is_declared()) {
+    found.why = co_await join(found.queue);
+    co_return found;
+  }
+  if (!found.queue && found.why->code == reply::not_found) {
+    if (wish.name.starts_with("amq."))
+      found.why = refusal{reply::access_refused, "queue name '" + escaped(wish.name) +
+                                                     "' contains reserved prefix 'amq.*'"};
+    else
+      found = co_await create(wish);
+  }
+  if (!found.why)
+    found.why = difference(*found.queue, wish);
+  co_return found;
+}
+
+task<verdict> declaring::serve(queue_declare what) {
+  if (what.name == reply_queue) { // some clients declare every queue that they consume
+    scope_.write(id::queue_declare_ok).short_text(what.name).u32(0).u32(1);
+    co_return std::nullopt;
+  }
+  queue_record wish{.name = std::string{what.name},
+                    .durable = what.durable && !what.exclusive,
+                    .auto_delete = what.auto_delete,
+                    .arguments = std::string{what.arguments}};
+  if (what.exclusive)
+    wish.owner = scope_.client.owner;
+  if (auto why = what.passive ? verdict{} : read_terms(wish))
+    co_return why;
+  const count_wish use{.group = {}, .is_use = true};
+  for (int tries = 1;; ++tries) {
+    found_queue found;
+    if (what.passive) {
+      found = co_await find(what.name, need::kind::know);
+    } else if (what.name.empty()) {
+      wish.name = "amq.gen-" + tls::random_text(drawn_letters);
+      found = co_await create(wish);
+    } else {
+      found = co_await find_or_create(wish);
+    }
+    if (found.why)
+      co_return found.why;
+    const auto counted = co_await all_.queues.count(found.queue, use);
+    if (!counted && counted.error().code == ec::unknown_topic && tries < declarations_max)
+      continue;
+    if (!counted)
+      co_return refusal_of(counted.error());
+    scope_.last_queue = found.queue->name;
+    if (!what.no_wait)
+      scope_.write(id::queue_declare_ok)
+          .short_text(found.queue->name)
+          .u32(shown_count(counted->ready))
+          .u32(counted->receiving);
+    co_return std::nullopt;
+  }
+}
+
+task<found_queue> declaring::make_reply_queue(basic_consume what) {
+  if (!what.no_ack || !scope_.reply_to.empty())
+    co_return found_queue{nullptr, refusal{reply::precondition_failed,
+                                           what.no_ack ? "reply consumer already set"
+                                                       : "reply consumer cannot acknowledge"}};
+  // The name has the shape of RabbitMQ's, which some clients look for.
+  const queue_record wish{.name = std::string{reply_queue} + ".q." +
+                                  tls::random_text(drawn_letters) + "==",
+                          .durable = false,
+                          .auto_delete = true,
+                          .owner = scope_.client.owner};
+  auto made = co_await create(wish);
+  if (!made.why)
+    made.why = co_await who_.permit(need_of(need::kind::consume, wish.name));
+  if (!made.why)
+    scope_.reply_to = wish.name;
+  co_return made;
+}
+
+// ---- Purging and deleting -----------------------------------------------------------------------
+
+/// The end of each partition is fixed first. So a purge that is repeated takes nothing newer.
+task<verdict> declaring::serve(queue_purge what) {
+  const auto found = co_await find(what.name, need::kind::manage);
+  if (found.why)
+    co_return found.why;
+  purge_topic_call purge{found.queue->topic, 0, {found.queue->group, {}, false}};
+  std::uint64_t purged = 0;
+  for (;;) {
+    const bool only_looks = purge.wish.only_look = !purge.wish.only_look;
+    if (only_looks)
+      purge.wish.before = message_offset{UINT64_MAX};
+    const admin_call call = purge;
+    const auto told = co_await all_.queues.ask(found.queue, call);
+    const auto* const why = failure_in(told);
+    if (why && (why->code == ec::unknown_partition || why->code == ec::unknown_group))
+      break;
+    if (why)
+      co_return refusal_of(*why);
+    const auto& result = std::get<purge_result>(told);
+    purge.wish.before = result.before;
+    if (!only_looks && !result.groups.empty())
+      purged += result.groups.front().messages;
+    purge.partition += only_looks ? 0 : 1;
+  }
+  who_.note("queue purge " + escaped(found.queue->name), {});
+  if (!what.no_wait)
+    scope_.write(id::queue_purge_ok).u32(shown_count(purged));
+  co_return std::nullopt;
+}
+
+/// Other groups may need a topic, so no leader can close it for one of them. Such a group is
+/// deleted without conditions or not at all.
+task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
+  const auto whose = named("queue", queue->name);
+  if (!queue->is_declared() && (what.if_empty || what.if_unused))
+    co_return refusal{reply::precondition_failed,
+                      whose + " is a group of a topic: delete it without if-empty and if-unused"};
+  if (!queue->is_declared()) {
+    const admin_call call = delete_group_call{queue->topic, queue->group};
+    const auto told = co_await all_.queues.ask(queue, call);
+    const auto* const why = failure_in(told);
+    co_return why && why->code != ec::unknown_group ? refusal_of(*why) : verdict{};
+  }
+  close_wish wish{.if_empty = what.if_empty};
+  if (what.if_unused)
+    wish.if_unused_for = milliseconds{0};
+  const auto removed = co_await all_.queues.remove(queue, wish);
+  if (!removed)
+    co_return refusal_of(removed.error());
+  if (*removed != close_verdict::closed)
+    co_return refusal{reply::precondition_failed,
+                      whose + (*removed == close_verdict::in_use ? " in use" : " not empty")};
+  scope_.client.exclusive_queues.erase(queue->name);
+  co_return std::nullopt;
+}
+
+task<verdict> declaring::serve(queue_delete what) {
+  const auto found = co_await find(what.name, need::kind::manage);
+  if (found.why && found.why->code != reply::not_found)
+    co_return found.why;
+  std::uint64_t ready = 0;
+  if (found.queue) {
+    const count_wish looking;
+    const auto counted = co_await all_.queues.count(found.queue, looking);
+    ready = counted ? counted->ready : 0;
+    auto why = co_await remove(found.queue, what);
+    who_.note("queue delete " + escaped(found.queue->name), why);
+    if (why)
+      co_return why;
+  }
+  if (!what.no_wait)
+    scope_.write(id::queue_delete_ok).u32(shown_count(ready));
+  co_return std::nullopt;
+}
+
+task<> declaring::consumer_left(queue_ptr queue) {
+  if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping)
+    co_return;
+  const close_wish unused{.if_empty = false, .if_unused_for = milliseconds{0}};
+  const auto removed = co_await all_.queues.remove(queue, unused); // else its keeper does it
+  if (removed && *removed == close_verdict::closed)
+    scope_.client.exclusive_queues.erase(queue->name);
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,140 @@
+// One page of dead letters after the other: route, publish, wait, remove.
+#include "net/amqp/letter_forwarder.hpp"
+
+#include "actors/rules/amqp/deaths.hpp"
+#include "actors/rules/amqp/field_table.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::uint32_t page_letters = 1'000;
+
+} // namespace
+
+struct letter_forwarder::page {
+  explicit page(scheduler& on) : changed{on} {}
+  std::size_t open = 0;
+  std::vector<message_offset> gone;
+  std::optional<message_offset> waiting;
+  signal changed;
+
+  void stays(message_offset letter) { waiting = std::min(letter, waiting.value_or(letter)); }
+};
+
+class letter_forwarder::forwarded final : public publish_waiter {
+public:
+  forwarded(envelope what, message_offset letter, std::shared_ptr<page> of)
+      : message{std::move(what)}, letter_{letter}, page_{std::move(of)} {}
+
+  void expect(std::size_t queues) {
+    open_ = queues;
+    ++page_->open;
+  }
+  const envelope message;
+
+private:
+  void stored() override {
+    is_stored_ = true;
+    one_less();
+  }
+  void queue_gone() override { one_less(); }
+  void failed(const failure& /*why*/) override {
+    has_failed_ = true;
+    one_less();
+  }
+  void one_less() {
+    if (--open_ > 0)
+      return;
+    if (is_stored_ && !has_failed_)
+      page_->gone.push_back(letter_);
+    else
+      page_->stays(letter_);
+    if (--page_->open == 0)
+      page_->changed.notify();
+  }
+
+  const message_offset letter_;
+  const std::shared_ptr<page> page_;
+  std::size_t open_ = 0;
+  bool is_stored_ = false, has_failed_ = false;
+};
+
+void letter_forwarder::send(const queue_record& queue, const dead_letter& letter,
+                            const std::shared_ptr<page>& of) {
+  const auto stored = read_message(letter.message);
+  const auto exchange = records_.view().find_exchange(*queue.terms.dead_letter_exchange);
+  if (!stored || !exchange)
+    return of->stays(letter.offset);
+  const auto waiter =
+      std::make_shared<forwarded>(dead_lettered(letter, *stored, queue), letter.offset, of);
+  const auto given = *properties::read(waiter->message.properties);
+  const auto key = waiter->message.routing_key();
+  const auto content = waiter->message.stored();
+  route way;
+  std::uint32_t partition = 0;
+  if (exchange->name != topics_exchange) {
+    way = records_.view().route_of(*exchange, routing_keys(key, given.headers()), given.headers());
+  } else if (const auto* const topic = out_.known_topic(key)) {
+    way.queues.push_back(topic->as_queue);
+    partition = transfer_partition(content.key, 0, topic->partitions);
+  }
+  std::erase_if(way.queues,
+                [&given](const queue_ptr& each) { return is_cycle(given.headers(), each->name); });
+  if (way.queues.empty())
+    return of->stays(letter.offset);
+  waiter->expect(way.queues.size());
+  const auto delay = way.is_delayed ? delay_of(given) : milliseconds{0};
+  for (const auto& each : way.queues)
+    out_.send(each, partition, {waiter, content, spans_of(given, each->terms, delay)});
+}
+
+task<> letter_forwarder::look_up_topics(queue_ptr queue, letter_list letters) {
+  std::set<std::string> topics;
+  for (const auto& each : *letters)
+    if (const auto stored = read_message(each.message))
+      topics.emplace(dead_lettered(each, *stored, *queue).routing_key());
+  for (const auto& each : topics)
+    if (is_valid_name(each) && !out_.known_topic(each))
+      (void)co_await out_.look_up(each); // the letter stays if there is no such topic
+}
+
+task<std::optional<message_offset>> letter_forwarder::forward(queue_ptr queue,
+                                                              message_offset from) {
+  const auto& exchange = queue->terms.dead_letter_exchange;
+  if (!exchange && expired_ == expired_letters::kept)
+    co_return std::nullopt;
+  const auto work = std::make_shared<page>(bridge_.on());
+  for (;;) {
+    const admin_call listing =
+        list_letters_call{queue->topic, queue->group, 0, from, page_letters, false};
+    const auto told = co_await bridge_.ask(listing);
+    const auto* const listed = std::get_if<letters_page>(&told);
+    auto known = freshness::fresh;
+    if (listed && listed->more && exchange)
+      known = co_await records_.catch_up();
+    if (!listed || known != freshness::fresh)
+      work->stays(from);
+    if (!listed || known != freshness::fresh || !listed->more)
+      co_return work->waiting;
+    if (exchange == topics_exchange)
+      co_await look_up_topics(queue, listed->letters);
+    for (const auto& each : *listed->letters)
+      if (exchange)
+        send(*queue, each, work);
+      else if (each.why == failed_because::expired)
+        work->gone.push_back(each.offset);
+    while (work->open > 0)
+      co_await work->changed.next();
+    if (!work->gone.empty()) {
+      const admin_call removal = redrive_call{queue->topic, queue->group, 0,
+                                              std::exchange(work->gone, {}), letters_action::purge};
+      const auto removed = co_await bridge_.persist(removal);
+      if (failure_in(removed))
+        work->stays(from);
+    }
+    from = listed->next;
+  }
+}
+
+} // namespace waybill::amqp

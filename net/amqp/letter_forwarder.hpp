@@ -1,0 +1,34 @@
+// Sends a queue's dead letters on to its dead-letter exchange, and removes those that have expired
+// without one. On the loop. Source: docs/amqp-reference.md.
+//
+// A letter is removed only after every queue on its way has committed it. So none is lost. If this
+// node ends between the two steps, the next leader's node sends it again.
+#pragma once
+
+#include "net/amqp/publisher.hpp"
+
+namespace waybill::amqp {
+
+class letter_forwarder {
+public:
+  enum class expired_letters : std::uint8_t { removed, kept };
+  letter_forwarder(bridge& over, catalog& records, publisher& out, expired_letters expired)
+      : bridge_{over}, records_{records}, out_{out}, expired_{expired} {}
+
+  /// Works through the letters from that offset on.
+  /// @returns the first letter that should go on and could not; none: there is none
+  [[nodiscard]] task<std::optional<message_offset>> forward(queue_ptr queue, message_offset from);
+
+private:
+  struct page;
+  class forwarded;
+  void send(const queue_record& queue, const dead_letter& letter, const std::shared_ptr<page>& of);
+  [[nodiscard]] task<> look_up_topics(queue_ptr queue, letter_list letters);
+
+  bridge& bridge_;
+  catalog& records_;
+  publisher& out_;
+  const expired_letters expired_;
+};
+
+} // namespace waybill::amqp

@@ -1,0 +1,339 @@
+// Gathers a message's frames, routes it, and tells the client what became of it.
+#include "net/amqp/publishing.hpp"
+
+#include "actors/rules/amqp/field_table.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+/// What a message costs beside its bytes, so that empty ones are bounded too.
+constexpr std::uint64_t publication_bytes = 512;
+
+} // namespace
+
+class publishing::publication final : public publish_waiter {
+public:
+  publication(const basic_publish& what, std::shared_ptr<channel_scope*> of)
+      : message{what.exchange, what.routing_key}, is_mandatory_{what.mandatory}, scope_{std::move(
+                                                                                     of)} {}
+
+  /// @param confirms null: nothing is confirmed
+  void expect(std::size_t queues, std::shared_ptr<confirm_window> confirms) {
+    in_channel_ = (*scope_)->unanswered.begin();
+    in_connection_ = (*scope_)->client.publishes.begin();
+    (*scope_)->client.publishing_bytes += weight;
+    confirms_ = std::move(confirms);
+    if (confirms_)
+      number_ = confirms_->begin();
+    open_ = queues;
+    if (open_ == 0)
+      finish();
+  }
+
+  envelope message;
+  std::optional<amqp::properties> given; ///< points into `message`; none before the header
+  std::uint64_t body_bytes = 0, weight = 0;
+  bool is_doubtful = false; ///< this node may not know all bindings
+
+private:
+  void stored() override {
+    is_stored_ = true;
+    one_less();
+  }
+  void queue_gone() override { one_less(); }
+  void failed(const failure& why) override {
+    why_ = why;
+    one_less();
+  }
+  void one_less() {
+    if (--open_ == 0)
+      finish();
+  }
+
+  void finish() {
+    auto* const scope = *scope_;
+    if (!scope)
+      return;
+    if (!is_stored_ && !why_)
+      found_no_queue(*scope);
+    if (why_ && confirms_)
+      scope->client.who.tell("a message gets basic.nack: " + why_->detail);
+    else if (why_ && scope->is_transactional)
+      scope->incomplete = why_;
+    else if (why_) // closing is the only word that such a client hears
+      scope->fail({refusal_of(*why_), id::basic_publish});
+    if (confirms_)
+      confirms_->finish(number_,
+                        why_ ? confirm_window::fate::failed : confirm_window::fate::stored);
+    scope->client.publishing_bytes -= weight;
+    scope->flush_soon();
+    scope->unanswered.end(in_channel_);
+    scope->client.publishes.end(in_connection_);
+  }
+
+  void found_no_queue(channel_scope& scope) {
+    if (is_mandatory_) {
+      scope.write(id::basic_return)
+          .u16(static_cast<std::uint16_t>(reply::no_route))
+          .short_text("NO_ROUTE")
+          .short_text(message.exchange())
+          .short_text(message.routing_key());
+      write_content(scope.client.out(), scope.number, {message.properties, message.body},
+                    scope.client.frame_max);
+    } else if (is_doubtful && (confirms_ || scope.is_transactional)) {
+      why_ = {ec::unreachable, "this node knows no queue for it, and cannot ask the coordinator"};
+    } else {
+      scope.all.count_unroutable(message.exchange());
+    }
+  }
+
+  const bool is_mandatory_;
+  const std::shared_ptr<channel_scope*> scope_;
+  std::shared_ptr<confirm_window> confirms_;
+  std::uint64_t number_ = 0;
+  open_calls::round in_channel_, in_connection_;
+  std::size_t open_ = 0;
+  bool is_stored_ = false;
+  std::optional<failure> why_;
+};
+
+// ---- Frames -------------------------------------------------------------------------------------
+
+verdict publishing::begin(const basic_publish& what) {
+  if (what.immediate)
+    return refusal{reply::not_implemented, "immediate=true"};
+  current_ = std::make_shared<publication>(what, scope_.alive);
+  return std::nullopt;
+}
+
+verdict publishing::take_header(std::string_view payload) {
+  const auto header = read_content_header(payload);
+  auto& message = current_->message;
+  auto& given = current_->given;
+  if (header) {
+    message.properties = header->properties;
+    given = properties::read(message.properties);
+  }
+  if (!given)
+    return refusal{reply::syntax_error, "the content header of a message is malformed"};
+  if (auto why = check_properties(*given, scope_.client.user))
+    return why;
+  if ((*given)[property::reply_to] == reply_queue) {
+    if (scope_.reply_to.empty())
+      return refusal{reply::precondition_failed, "fast reply consumer does not exist"};
+    (*given)[property::reply_to] = scope_.reply_to;
+    message.properties = given->write();
+    given = properties::read(message.properties);
+  }
+  const auto& bounds = scope_.all.bounds().net;
+  const auto beside = message.properties.size() + message.overhead();
+  if (header->body_bytes > bounds.message_bytes_max ||
+      header->body_bytes + beside > bounds.message_bytes_max)
+    return refusal{reply::precondition_failed,
+                   "message size " + std::to_string(header->body_bytes) + " with " +
+                       std::to_string(beside) + " bytes of properties is larger than configured " +
+                       "max size " + std::to_string(bounds.message_bytes_max) +
+                       " (net.message-bytes-max)"};
+  current_->body_bytes = header->body_bytes;
+  current_->weight = publication_bytes + beside + header->body_bytes;
+  if ((scope_.client.gathered_bytes += current_->weight) > bounds.connection_bytes_max)
+    return refusal{reply::precondition_failed,
+                   "this connection's uncommitted transactions and unfinished messages have more "
+                   "than net.connection-bytes-max allows: commit more often"};
+  message.body.reserve(header->body_bytes);
+  return std::nullopt;
+}
+
+verdict publishing::take_content(const frame& what) {
+  if (what.type != (current_->given ? frame_type::body : frame_type::header))
+    return refusal{reply::unexpected_frame, current_->given
+                                                ? "expected content body, got another frame"
+                                                : "expected content header, got another frame"};
+  if (what.type == frame_type::header)
+    return take_header(what.payload);
+  auto& body = current_->message.body;
+  if (what.payload.size() > current_->body_bytes - body.size())
+    return refusal{reply::frame_error, "a message's body is longer than its header says"};
+  body.append(what.payload);
+  return std::nullopt;
+}
+
+bool publishing::is_whole() const {
+  return current_ && current_->given && current_->message.body.size() == current_->body_bytes;
+}
+
+// ---- Routing ------------------------------------------------------------------------------------
+
+/// The default exchange and `waybill.topics` reach everything, so there the target counts.
+std::vector<need> publishing::needs() const {
+  const auto& message = current_->message;
+  if (message.exchange() == topics_exchange)
+    return {{need::kind::publish, std::string{message.routing_key()}}};
+  if (!message.exchange().empty())
+    return {{need::kind::publish, topic_of(message.exchange())}};
+  std::vector<need> all;
+  for (const auto key : routing_keys(message.routing_key(), current_->given->headers()))
+    all.push_back({need::kind::publish, topic_of(key)});
+  return all;
+}
+
+bool publishing::is_permitted() {
+  auto& visitor = scope_.client.who.visitor();
+  const auto asked = needs();
+  if (asked.size() == 1 && permitted_at_ == visitor.reviews() && permitted_ == asked.front().topic)
+    return true;
+  if (!visitor.may(asked))
+    return false;
+  permitted_ = asked.front().topic;
+  permitted_at_ = visitor.reviews();
+  return true;
+}
+
+/// Where the default exchange finds no queue, a topic of that name takes the message. So a queue
+/// still gets its messages after the coordinator has lost its record.
+publishing::way publishing::way_from(const exchange_record& exchange) {
+  const auto key = current_->message.routing_key();
+  const auto headers = current_->given->headers();
+  const bool is_to_topic = exchange.name == topics_exchange;
+  way found;
+  if (!is_to_topic)
+    found = {scope_.all.view().route_of(exchange, routing_keys(key, headers), headers)};
+  if (!is_to_topic &&
+      (!found.queues.empty() || !exchange.name.empty() || scope_.all.view().find_queue(key)))
+    return found;
+  if (const auto* const topic =
+          scope_.all.out.known_topic(is_to_topic ? std::string{key} : topic_of(key))) {
+    const auto own_key = is_to_topic ? find_text(headers, key_header).value_or("") : "";
+    found.queues.push_back(topic->as_queue);
+    found.partition = transfer_partition(own_key, turns_, topic->partitions);
+  }
+  return found;
+}
+
+bool publishing::send_at_once(frame_place place) {
+  if (scope_.client.declarations.has_open_before(place.declarations))
+    return false;
+  const auto exchange = scope_.all.view().find_exchange(current_->message.exchange());
+  if (!exchange || exchange->internal || !is_permitted())
+    return false;
+  auto to = way_from(*exchange);
+  const auto known = scope_.all.records.freshness_at(place.read);
+  if (to.queues.empty() &&
+      (known == freshness::unknown || exchange->name.empty() || exchange->name == topics_exchange))
+    return false;
+  ship(std::move(to), known);
+  return true;
+}
+
+/// A mistyped topic is an error, where a mistyped routing key is none.
+task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
+  const std::string key{current_->message.routing_key()};
+  if (exchange->name.empty()) {
+    const admin_call call = find_leaders_call{topic_of(key)};
+    const auto told = co_await scope_.all.sessions.ask(call);
+    if (!failure_in(told))
+      (void)co_await scope_.all.out.look_up(topic_of(key));
+    co_return std::nullopt;
+  }
+  result<void> found = failure{ec::unknown_topic, {}};
+  if (is_valid_name(key))
+    found = co_await scope_.all.out.look_up(key);
+  if (found)
+    co_return std::nullopt;
+  if (found.error().code != ec::unknown_topic)
+    co_return refusal_of(found.error());
+  co_return refusal{reply::not_found, "no " + named("topic", key) + ": make it with `waybill " +
+                                          "topic create`, or publish through another exchange"};
+}
+
+task<verdict> publishing::send(frame_place place) {
+  co_await scope_.client.declarations.ended_before(place.declarations);
+  const auto asked = needs();
+  for (const auto& each : asked) {
+    auto why = co_await scope_.client.who.permit(each);
+    if (why)
+      co_return why;
+  }
+  const auto known = co_await scope_.all.records.catch_up(place.read);
+  const auto name = current_->message.exchange();
+  const auto exchange = scope_.all.view().find_exchange(name);
+  if (!exchange)
+    co_return refusal{reply::not_found, "no " + named("exchange", name)};
+  if (exchange->internal)
+    co_return refusal{reply::access_refused,
+                      "cannot publish to internal " + named("exchange", name)};
+  if ((name.empty() || name == topics_exchange) && way_from(*exchange).queues.empty()) {
+    auto why = co_await look_up_topic(exchange);
+    if (why)
+      co_return why;
+  }
+  auto to = way_from(*exchange);
+  if (to.queues.empty() && name == topics_exchange)
+    co_return refusal{reply::not_found, "no " + named("topic", current_->message.routing_key())};
+  ship(std::move(to), known);
+  co_return std::nullopt;
+}
+
+void publishing::ship(way to, freshness known) {
+  auto& client = scope_.client;
+  const auto what = std::move(current_);
+  if (to.queues.empty()) {
+    what->is_doubtful = known == freshness::doubtful;
+  } else if (const auto headers = what->given->headers(); find_field(headers, "BCC")) {
+    const auto open_headers = without_field(headers, "BCC");
+    (*what->given)[property::headers] = open_headers;
+    what->message.properties = what->given->write();
+    what->given = properties::read(what->message.properties);
+  }
+  if (const auto wait = client.who.visitor().charge_published(what->body_bytes); wait.count() > 0)
+    client.reads_from = scope_.all.on().now() + wait;
+  if (scope_.is_transactional)
+    uncommitted_.emplace_back(what, std::move(to));
+  else
+    start(what, to, 0);
+}
+
+void publishing::start(const std::shared_ptr<publication>& what, const way& to,
+                       std::uint64_t transaction) {
+  scope_.client.gathered_bytes -= what->weight;
+  what->expect(to.queues.size(), confirms_);
+  if (to.queues.empty())
+    flush(); // its confirm follows its return, before that of the next message
+  const auto delay = to.is_delayed ? delay_of(*what->given) : milliseconds{0};
+  for (const auto& each : to.queues)
+    scope_.all.out.send(
+        each, to.partition,
+        {what, what->message.stored(), spans_of(*what->given, each->terms, delay), transaction});
+}
+
+// ---- The channel --------------------------------------------------------------------------------
+
+void publishing::select_confirms() {
+  if (!confirms_)
+    confirms_ = std::make_shared<confirm_window>();
+}
+
+void publishing::commit() {
+  const auto transaction = ++scope_.all.last_transaction;
+  for (const auto& [what, to] : std::exchange(uncommitted_, {}))
+    start(what, to, transaction);
+}
+
+void publishing::drop_gathered() {
+  if (current_)
+    scope_.client.gathered_bytes -= std::exchange(current_, nullptr)->weight;
+  for (const auto& [what, to] : std::exchange(uncommitted_, {}))
+    scope_.client.gathered_bytes -= what->weight;
+}
+
+void publishing::flush() {
+  ++turns_;
+  if (confirms_)
+    for (const auto& each : confirms_->take_answers())
+      scope_.write(each.what == confirm_window::fate::stored ? id::basic_ack : id::basic_nack)
+          .u64(each.number)
+          .u8(each.multiple ? 1 : 0);
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,63 @@
+// The publishes of one channel: from their frames to their queues, and back to confirms and
+// returns. A message is confirmed when every queue that it was routed to has committed it. On the
+// loop.
+#pragma once
+
+#include "actors/rules/amqp/confirm_window.hpp"
+#include "actors/rules/amqp/envelope.hpp"
+#include "net/amqp/scope.hpp"
+
+namespace waybill::amqp {
+
+class publishing {
+public:
+  explicit publishing(channel_scope& scope) : scope_{scope} {}
+  ~publishing() { drop_gathered(); }
+  publishing(const publishing&) = delete;
+  publishing& operator=(const publishing&) = delete;
+
+  // ---- One message
+  [[nodiscard]] verdict begin(const basic_publish& what);
+  /// Between `begin` and the last frame of the body.
+  [[nodiscard]] bool expects_content() const { return current_ != nullptr; }
+  [[nodiscard]] verdict take_content(const frame& what);
+  [[nodiscard]] bool is_whole() const;
+  /// Sends the whole message if nothing stands in its way. @returns false: `send` is needed
+  /// @param place of its last frame
+  [[nodiscard]] bool send_at_once(frame_place place);
+  [[nodiscard]] task<verdict> send(frame_place place);
+
+  // ---- The channel
+  void select_confirms();
+  [[nodiscard]] bool is_confirming() const { return confirms_ != nullptr; }
+  /// Sends what the transaction has gathered.
+  void commit();
+  /// Forgets the transaction's messages, and one that is not whole.
+  void drop_gathered();
+  /// Writes the confirms that are due.
+  void flush();
+
+private:
+  class publication;
+  struct way : route {
+    std::uint32_t partition = 0;
+  };
+  [[nodiscard]] verdict take_header(std::string_view payload);
+  [[nodiscard]] std::vector<need> needs() const;
+  [[nodiscard]] bool is_permitted();
+  [[nodiscard]] way way_from(const exchange_record& exchange);
+  [[nodiscard]] task<verdict> look_up_topic(exchange_ptr exchange);
+  void ship(way to, freshness known);
+  void start(const std::shared_ptr<publication>& what, const way& to, std::uint64_t transaction);
+
+  channel_scope& scope_;
+  std::shared_ptr<publication> current_;
+  std::vector<std::pair<std::shared_ptr<publication>, way>> uncommitted_;
+  std::shared_ptr<confirm_window> confirms_; ///< null: nothing is confirmed
+  /// The last exchange or queue that the user's grants allowed, and under which review.
+  std::string permitted_;
+  std::optional<std::uint64_t> permitted_at_;
+  std::uint32_t turns_ = 0; ///< messages without a key take the partitions in turn
+};
+
+} // namespace waybill::amqp

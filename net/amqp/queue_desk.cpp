@@ -1,0 +1,259 @@
+// Finding and making queues, and calls to their leaders. Deleting is in queue_removal.cpp.
+#include "net/amqp/queue_desk.hpp"
+
+#include "actors/coordination/cluster_records.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+/// Short, so that a node that hangs loses its messages soon. The gateway extends the leases.
+constexpr milliseconds queue_lease{60'000};
+constexpr milliseconds topic_awaited{10};
+
+bool is_refused_with(const client_answer& what, ec code) {
+  const auto* const why = failure_in(what);
+  return why && why->code == code;
+}
+
+} // namespace
+
+// ---- Owners -------------------------------------------------------------------------------------
+
+queue_owner queue_desk::enters() {
+  connections_.insert(++last_connection_);
+  return {bridge_.node().node, bridge_.node().process, last_connection_};
+}
+
+task<queue_desk::life> queue_desk::life_of(queue_owner who) {
+  const auto& here = bridge_.node();
+  if (who.node == here.node || !here.cluster.is_clustered)
+    co_return who.process == here.process&& connections_.contains(who.connection) ? life::alive
+                                                                                  : life::dead;
+  const auto found = co_await records_.get(node_key(who.node));
+  if (found && found->version == 0)
+    co_return life::absent;
+  if (!found)
+    co_return life::alive;
+  const auto record = parse_node_record(found->value);
+  co_return record && record->process != who.process ? life::dead : life::alive;
+}
+
+// ---- Finding ------------------------------------------------------------------------------------
+
+queue_ptr queue_desk::current(const queue_record& queue) const {
+  auto found = records_.view().find_queue(queue.name);
+  return found && found->id == queue.id ? found : nullptr;
+}
+
+task<result<queue_ptr>> queue_desk::find(std::string name) {
+  for (;;) {
+    const auto queue = records_.view().find_queue(name);
+    if (!queue)
+      co_return co_await find_group(name);
+    result<void> went_on;
+    if (queue->stage != queue_stage::ready) {
+      went_on = co_await finish(queue);
+    } else {
+      auto owner = life::alive;
+      if (queue->owner)
+        owner = co_await life_of(*queue->owner);
+      if (owner == life::alive)
+        co_return queue;
+      went_on = co_await destroy(queue);
+    }
+    if (!went_on)
+      co_return went_on.error();
+  }
+}
+
+/// Programs for RabbitMQ have queues such as `orders` and `orders/retry`. The second is no group.
+task<result<queue_ptr>> queue_desk::find_group(std::string name) {
+  const auto parts = split_group(name);
+  if (!parts || records_.view().queue_of_topic(parts->topic))
+    co_return queue_ptr{};
+  const auto record = co_await records_.get(topic_key(parts->topic));
+  if (record && record->version == 0)
+    co_return queue_ptr{};
+  if (!record) { // without the coordinator this node's knowledge counts
+    const admin_call call = find_leaders_call{parts->topic};
+    const auto known = co_await bridge_.persist(call);
+    if (failure_in(known))
+      co_return record.error();
+  }
+  co_return std::make_shared<const queue_record>(queue_record{
+      .name = name, .topic = parts->topic, .group = parts->group, .stage = queue_stage::ready});
+}
+
+// ---- Making -------------------------------------------------------------------------------------
+
+admin_call queue_desk::policy_call(const queue_record& queue) const {
+  if (!queue.is_declared())
+    return set_group_call{queue.topic, queue.group, {}};
+  return set_group_call{queue.topic,
+                        queue.group,
+                        {.lease = std::min(queue_lease, bridge_.node().bounds.delivery.lease_max),
+                         .delay = queue.terms.retry_delay,
+                         .delay_max = std::max(queue.terms.retry_delay, queue_lease),
+                         .attempts_max = queue.terms.attempts,
+                         .factor = 1.0,
+                         .jitter = 0.0,
+                         .ordered = false}};
+}
+
+/// A queue's topic outlives its record if the coordinator forgets. Such a topic is taken over with
+/// its messages. Any other one is not: deleting the queue would take the messages of its groups.
+/// @errors `unknown_topic`, `topic_exists`
+task<result<topic_id>> queue_desk::fitting_topic(std::string topic) {
+  const admin_call call = describe_topic_call{topic};
+  const auto told = co_await bridge_.persist(call);
+  if (const auto* const why = failure_in(told))
+    co_return *why;
+  const auto& found = std::get<std::vector<topic_details>>(told).front();
+  const auto& first = found.partitions.front();
+  if (first.state != "leading")
+    co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; repeat"};
+  if (found.partitions.size() == 1 && first.groups.size() == 1 &&
+      first.groups.front().group == queue_group)
+    co_return found.id;
+  co_return failure{ec::topic_exists, "the topic " + topic + " exists and is no queue: consume '" +
+                                          topic + "/GROUP' and publish through the exchange " +
+                                          std::string{topics_exchange} +
+                                          ", or choose another name"};
+}
+
+task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker) {
+  wish.id = catalog::draw_id();
+  wish.topic = topic_of(wish.name);
+  const auto until = bridge_.deadline();
+  while (bridge_.on().now() < until) {
+    auto queue = records_.view().find_queue(wish.name);
+    if (queue && queue->stage == queue_stage::ready)
+      co_return queue;
+    if (queue) {
+      const auto finished = co_await finish(queue, maker);
+      if (!finished)
+        co_return finished.error();
+      continue;
+    }
+    const auto there = co_await fitting_topic(wish.topic);
+    if (!there && there.error().code != ec::unknown_topic)
+      co_await records_.catch_up(); // another client may be making this very queue
+    if (records_.view().find_queue(wish.name))
+      continue;
+    if (!there && retry_can_help(there.error().code)) {
+      co_await bridge_.sleep(topic_awaited);
+      continue;
+    }
+    if (!there && there.error().code != ec::unknown_topic)
+      co_return there.error();
+    const auto written = co_await records_.write(queue_key(wish.name), to_text(wish));
+    if (!written)
+      co_return written.error();
+  }
+  co_return failure{ec::timed_out,
+                    named("queue", wish.name) + " could not be made in time; repeat"};
+}
+
+task<result<void>> queue_desk::finish(queue_ptr queue, topic_maker maker) {
+  if (queue->stage == queue_stage::creating)
+    co_return co_await finish_creating(queue, std::move(maker));
+  co_return co_await destroy(queue);
+}
+
+/// The number of replicas is a wish, as in RabbitMQ: a smaller cluster gives what it can.
+task<result<topic_id>> queue_desk::make_topic(queue_ptr queue, topic_maker maker) {
+  if (!maker)
+    maker = std::bind_front(&bridge::ask, &bridge_);
+  create_topic_call call{queue->topic, {}};
+  if (bridge_.node().cluster.is_clustered && queue->terms.replicas > 1)
+    call.wish.replicas = queue->terms.replicas;
+  for (const auto until = bridge_.deadline();;) {
+    const admin_call making = call;
+    const auto made = co_await maker(making);
+    const auto* const why = failure_in(made);
+    if (why && why->code == ec::limit_reached && std::exchange(call.wish.replicas, 0) > 0)
+      continue;
+    if (why && why->code != ec::topic_exists && !retry_can_help(why->code))
+      co_return *why;
+    const admin_call finding = find_leaders_call{queue->topic};
+    const auto found = co_await bridge_.ask(finding);
+    if (const auto* const topic = std::get_if<topic_ptr>(&found))
+      co_return (*topic)->id;
+    if (bridge_.on().now() >= until || !current(*queue))
+      co_return failure{ec::timed_out, "the topic " + queue->topic + " was not made; repeat"};
+    co_await bridge_.sleep(topic_awaited);
+  }
+}
+
+task<result<void>> queue_desk::finish_creating(queue_ptr queue, topic_maker maker) {
+  const auto made = co_await make_topic(queue, std::move(maker));
+  const auto is_still_creating = [this, &queue] {
+    const auto now = current(*queue);
+    return now && now->stage == queue_stage::creating;
+  };
+  if (!made && !retry_can_help(made.error().code) && is_still_creating())
+    (void)co_await forget(queue); // a refusal leaves nothing behind
+  if (!made)
+    co_return made.error();
+  const auto grouped = co_await bridge_.persist(policy_call(*queue));
+  if (!is_still_creating())
+    co_return result<void>{};
+  if (const auto* const why = failure_in(grouped))
+    co_return *why;
+  auto ready = *queue;
+  ready.stage = queue_stage::ready;
+  ready.topic_number = *made;
+  const auto written = co_await records_.write(queue_key(ready.name), to_text(ready));
+  co_return written ? result<void>{} : written.error();
+}
+
+task<result<void>> queue_desk::note_consumer(queue_ptr queue) {
+  for (auto now = current(*queue); now && now->auto_delete && !now->was_consumed;
+       now = current(*queue)) {
+    auto next = *now;
+    next.was_consumed = true;
+    const auto written = co_await records_.write(queue_key(next.name), to_text(next));
+    if (!written)
+      co_return written.error();
+  }
+  co_return result<void>{};
+}
+
+// ---- Calls to the leader ------------------------------------------------------------------------
+
+task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
+  for (const auto until = bridge_.deadline();;) {
+    auto told = co_await bridge_.persist(what);
+    const bool lacks_group = is_refused_with(told, ec::unknown_group) && queue->is_declared();
+    if (!lacks_group && !is_refused_with(told, ec::unknown_topic))
+      co_return told;
+    const bool has_gone = co_await is_gone(queue);
+    if (has_gone)
+      co_return failure{ec::unknown_topic, "no " + named("queue", queue->name)};
+    if (bridge_.on().now() >= until)
+      co_return failure{ec::timed_out, named("queue", queue->name) + " cannot be reached; repeat"};
+    if (lacks_group) // somebody has deleted the group alone
+      co_await bridge_.persist(policy_call(*queue));
+    co_await bridge_.sleep(topic_awaited);
+  }
+}
+
+task<result<group_count>> queue_desk::count(queue_ptr queue, count_wish wish) {
+  wish.group = queue->group;
+  const admin_call call = count_group_call{queue->topic, wish};
+  const auto told = co_await ask(queue, call);
+  if (is_refused_with(told, ec::unknown_group))
+    co_return group_count{}; // its first consumer makes it
+  if (const auto* const why = failure_in(told))
+    co_return *why;
+  const auto counted = std::get<group_count>(told);
+  if (!counted.is_closed || !queue->is_declared())
+    co_return counted;
+  const auto destroyed = co_await destroy(queue); // whoever closed it has not come to its end
+  if (!destroyed)
+    co_return destroyed.error();
+  co_return failure{ec::unknown_topic, "no " + named("queue", queue->name)};
+}
+
+} // namespace waybill::amqp

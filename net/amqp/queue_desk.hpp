@@ -1,0 +1,72 @@
+// Makes, finds, counts and deletes queues: a record, and a topic of one partition with one group.
+// Grants are the caller's matter. On the loop. Source: docs/amqp-reference.md.
+#pragma once
+
+#include "net/amqp/exchange_desk.hpp"
+
+#include <set>
+
+namespace waybill::amqp {
+
+class queue_desk {
+public:
+  /// Asks for a topic in a client's name, so that its limits and the access log apply.
+  using topic_maker = std::function<pending<client_answer>(admin_call)>;
+
+  queue_desk(bridge& over, catalog& records, exchange_desk& exchanges)
+      : bridge_{over}, records_{records}, exchanges_{exchanges} {}
+
+  /// A connection begins; exclusive queues are its own until it `leaves`.
+  [[nodiscard]] queue_owner enters();
+  void leaves(const queue_owner& who) { connections_.erase(who.connection); }
+  enum class life : std::uint8_t {
+    alive,
+    absent, ///< its node has no session with the coordinator
+    dead
+  };
+  /// `alive` also if nobody can tell.
+  [[nodiscard]] task<life> life_of(queue_owner who);
+
+  /// A ready queue, or `TOPIC/GROUP` of a topic that is no queue's; null: there is none. A record
+  /// in the middle of its steps is finished first, and a queue without its owner is deleted.
+  /// @pre the view has caught up
+  [[nodiscard]] task<result<queue_ptr>> find(std::string name);
+  /// @returns the ready queue of that name, which another client may have made meanwhile
+  /// @errors `topic_exists`: a topic that is no queue has the name; those of making a topic
+  [[nodiscard]] task<result<queue_ptr>> create(queue_record wish, topic_maker maker);
+  /// Carries on with a record that is not ready.
+  [[nodiscard]] task<result<void>> finish(queue_ptr queue, topic_maker maker = {});
+  /// Records that an auto-delete queue has had a consumer.
+  [[nodiscard]] task<result<void>> note_consumer(queue_ptr queue);
+
+  /// Repeats a call about the queue's topic until its leader answers.
+  /// @errors `unknown_topic`: the queue is gone
+  [[nodiscard]] task<client_answer> ask(queue_ptr queue, admin_call what);
+  [[nodiscard]] task<result<group_count>> count(queue_ptr queue, count_wish wish);
+  /// Deletes a declared queue if the wish holds. Its leader decides that.
+  [[nodiscard]] task<result<close_verdict>> remove(queue_ptr queue, close_wish wish);
+  /// After a leader has said that there is no such topic: whether the coordinator agrees. This node
+  /// may only be behind. A record without its topic is removed.
+  [[nodiscard]] task<bool> is_gone(queue_ptr queue);
+
+private:
+  /// Null: the name is free, or another queue's by now.
+  [[nodiscard]] queue_ptr current(const queue_record& queue) const;
+  [[nodiscard]] task<result<queue_ptr>> find_group(std::string name);
+  [[nodiscard]] task<result<topic_id>> fitting_topic(std::string topic);
+  [[nodiscard]] task<result<topic_id>> make_topic(queue_ptr queue, topic_maker maker);
+  [[nodiscard]] task<result<void>> finish_creating(queue_ptr queue, topic_maker maker);
+  [[nodiscard]] task<result<void>> destroy(queue_ptr queue);
+  [[nodiscard]] task<result<void>> forget(queue_ptr queue);
+  [[nodiscard]] task<result<bool>> has_topic(queue_ptr queue);
+  [[nodiscard]] task<> await_letters(queue_ptr queue);
+  [[nodiscard]] admin_call policy_call(const queue_record& queue) const;
+
+  bridge& bridge_;
+  catalog& records_;
+  exchange_desk& exchanges_;
+  std::set<std::uint64_t> connections_;
+  std::uint64_t last_connection_ = 0;
+};
+
+} // namespace waybill::amqp

@@ -1,0 +1,165 @@
+// When each queue is looked at, and what a look does.
+#include "net/amqp/queue_keeper.hpp"
+
+namespace waybill::amqp {
+
+namespace {
+
+/// The client that began a record's steps has so long to finish them.
+constexpr milliseconds unfinished_for{10'000};
+/// After a failover consumers and owners have so long to come back.
+constexpr milliseconds return_awaited{30'000};
+constexpr milliseconds letters_again{5'000};
+constexpr milliseconds again_soon{1'000};
+
+template <class T>
+std::optional<T> earlier(std::optional<T> a, std::optional<T> b) {
+  return a && b ? std::min(a, b) : a ? a : b;
+}
+
+} // namespace
+
+queue_keeper::queue_keeper(bridge& over, catalog& records, queue_desk& queues,
+                           letter_forwarder& letters)
+    : bridge_{over}, records_{records}, queues_{queues}, letters_{letters} {
+  over.node().bell.listen(
+      [this, post = over.on().way_in()](const std::string& topic, message_offset from) {
+        post([this, topic, from] { rung(topic, from); });
+      });
+}
+
+queue_keeper::~queue_keeper() { bridge_.node().bell.listen({}); }
+
+// ---- When ---------------------------------------------------------------------------------------
+
+void queue_keeper::look_at(const std::string& name, milliseconds when) {
+  auto& of = charges_[name];
+  of.due = earlier<milliseconds>(of.due, when);
+}
+
+void queue_keeper::changed(const queue_ptr& queue) {
+  auto& of = charges_[queue->name];
+  const bool is_ready = queue->stage == queue_stage::ready;
+  of.due = bridge_.on().now() + (is_ready ? milliseconds{0} : unfinished_for);
+  of.new_letters = message_offset{}; // the bell may have rung before the record came
+}
+
+void queue_keeper::orphaned(const std::string& name) { look_at(name, bridge_.on().now()); }
+
+void queue_keeper::rung(const std::string& topic, message_offset from) {
+  const auto queue = records_.view().queue_of_topic(topic);
+  if (!queue || queue->stage != queue_stage::ready)
+    return;
+  auto& of = charges_[queue->name];
+  of.due = bridge_.on().now();
+  of.new_letters = earlier<message_offset>(of.new_letters, from);
+  begin(queue->name, of);
+}
+
+void queue_keeper::begin(const std::string& name, charge& of) {
+  if (of.looking.is_running())
+    return;
+  of.looking = look_while_due(name, of);
+  of.looking.start();
+}
+
+void queue_keeper::tick() {
+  const auto now = bridge_.on().now();
+  std::erase_if(charges_, [](const auto& each) {
+    return !each.second.due && !each.second.looking.is_running();
+  });
+  for (auto& [name, each] : charges_)
+    if (each.due && *each.due <= now)
+      begin(name, each);
+}
+
+task<> queue_keeper::look_while_due(std::string name, charge& of) {
+  while (of.due && *of.due <= bridge_.on().now()) {
+    of.due.reset();
+    const auto queue = records_.view().find_queue(name);
+    if (!queue)
+      co_return;
+    const auto again = co_await look(queue, of);
+    if (again)
+      look_at(name, bridge_.on().now() + std::max(*again, milliseconds{1}));
+  }
+}
+
+// ---- What ---------------------------------------------------------------------------------------
+
+task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of) {
+  const bool is_owned_here = queue->owner && queue->owner->node == bridge_.node().node;
+  if (queue->stage != queue_stage::ready || is_owned_here) {
+    const auto found = co_await queues_.find(queue->name);
+    if (!found)
+      co_return again_soon;
+    if (!*found)
+      co_return std::nullopt;
+    queue = *found;
+  }
+  const admin_call call = find_leaders_call{queue->topic};
+  const auto told = co_await bridge_.ask(call);
+  const auto* const topic = std::get_if<topic_ptr>(&told);
+  if (!topic)
+    co_return retry_can_help(failure_in(told)->code) ? std::optional{again_soon} : std::nullopt;
+  const auto& place = (*topic)->partitions.front();
+  if (!place.leader && !place.out_of_service)
+    co_return again_soon; // the bell rings before the supervisor knows the leader
+  if (!place.leader || place.leader.node() != bridge_.system().node())
+    co_return std::nullopt;
+  const auto for_letters = co_await look_at_letters(queue, of);
+  const auto for_use = co_await look_at_use(queue);
+  co_return earlier(for_letters, for_use);
+}
+
+task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue, charge& of) {
+  auto from = std::exchange(of.new_letters, std::nullopt);
+  if (bridge_.on().now() >= of.retries_at)
+    from = earlier(from, std::exchange(of.waiting_letters, std::nullopt));
+  if (from) {
+    const auto left = co_await letters_.forward(queue, *from);
+    if (left && !of.waiting_letters)
+      of.retries_at = bridge_.on().now() + letters_again;
+    of.waiting_letters = earlier(of.waiting_letters, left);
+  }
+  const auto& exchange = queue->terms.dead_letter_exchange;
+  if (!of.waiting_letters && of.alarm) {
+    of.alarm->take_back("the dead letters of " + queue->topic + " have gone on");
+    of.alarm.reset();
+  }
+  if (of.waiting_letters && exchange && !of.alarm)
+    of.alarm
+        .emplace(alarms_to_desk(bridge_.system()), "amqp-letters-waiting", queue->topic,
+                 alarm_level::notice)
+        .raise("dead letters of " + queue->topic + " stay where they are: the exchange '" +
+               escaped(*exchange) + "' leads to no queue that takes them, or in a circle");
+  if (!of.waiting_letters)
+    co_return std::nullopt;
+  co_return of.retries_at - bridge_.on().now();
+}
+
+task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
+  auto owner = queue_desk::life::alive;
+  if (queue->owner)
+    owner = co_await queues_.life_of(*queue->owner);
+  auto span = queue->terms.expires;
+  if ((queue->auto_delete && queue->was_consumed) || owner == queue_desk::life::absent)
+    span = earlier<milliseconds>(span, return_awaited);
+  const auto for_owner = queue->owner ? std::optional{return_awaited} : std::nullopt;
+  close_wish wish{.if_empty = false};
+  if (owner != queue_desk::life::dead) {
+    if (!span)
+      co_return for_owner;
+    const count_wish looking;
+    const auto counted = co_await queues_.count(queue, looking);
+    if (!counted)
+      co_return again_soon;
+    if (counted->unused_for < *span)
+      co_return earlier<milliseconds>(for_owner, *span - counted->unused_for);
+    wish.if_unused_for = span;
+  }
+  (void)co_await queues_.remove(queue, wish);
+  co_return again_soon; // the queue may have been used meanwhile
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,48 @@
+// Looks after the queues whose partition this node leads: their dead letters, and their end by
+// `x-expires`, by auto-delete, or with their owner. The job moves with the leader, so it needs no
+// election. It also finishes records that were left in the middle of their steps. On the loop.
+#pragma once
+
+#include "net/amqp/letter_forwarder.hpp"
+
+namespace waybill::amqp {
+
+class queue_keeper {
+public:
+  queue_keeper(bridge& over, catalog& records, queue_desk& queues, letter_forwarder& letters);
+  ~queue_keeper();
+  queue_keeper(const queue_keeper&) = delete;
+  queue_keeper& operator=(const queue_keeper&) = delete;
+
+  /// The queue's record is new, or has changed.
+  void changed(const queue_ptr& queue);
+  /// Deletes an exclusive queue whose connection has ended, however long that takes.
+  void orphaned(const std::string& name);
+  void tick();
+
+private:
+  struct charge {
+    std::optional<milliseconds> due;
+    std::optional<message_offset> new_letters;     ///< from there on
+    std::optional<message_offset> waiting_letters; ///< likewise; they are tried now and then
+    milliseconds retries_at{};
+    std::optional<standing_alarm> alarm;
+    task<> looking;
+  };
+  void rung(const std::string& topic, message_offset from);
+  void look_at(const std::string& name, milliseconds when);
+  void begin(const std::string& name, charge& of);
+  [[nodiscard]] task<> look_while_due(std::string name, charge& of);
+  /// Each answers the time until the next look; none: no look is needed.
+  [[nodiscard]] task<std::optional<milliseconds>> look(queue_ptr queue, charge& of);
+  [[nodiscard]] task<std::optional<milliseconds>> look_at_letters(queue_ptr queue, charge& of);
+  [[nodiscard]] task<std::optional<milliseconds>> look_at_use(queue_ptr queue);
+
+  bridge& bridge_;
+  catalog& records_;
+  queue_desk& queues_;
+  letter_forwarder& letters_;
+  std::map<std::string, charge> charges_; ///< by queue
+};
+
+} // namespace waybill::amqp

@@ -1,0 +1,111 @@
+// What the parts of one connection share, and what the parts of one channel share. On the loop.
+#pragma once
+
+#include "net/amqp/broker.hpp"
+#include "net/amqp/guest.hpp"
+#include "net/amqp/open_calls.hpp"
+
+namespace waybill::amqp {
+
+/// A refusal, and the method that caused it.
+struct fault {
+  refusal why;
+  method_id cause{};
+  leaving consumers = leaving::closed; ///< how the consumers end that it takes along
+};
+
+/// Where a frame stands among what came before it.
+struct frame_place {
+  read_mark read;
+  open_calls::round declarations;
+};
+
+class client_scope {
+public:
+  /// @param wake asks for `connection::flush` in a later step of the loop
+  client_scope(broker& of, guest& user, std::function<void()> wake)
+      : all{of}, who{user}, owner{of.queues.enters()}, room{of.on()}, wake_{std::move(wake)} {}
+
+  /// Where frames for the client are appended.
+  [[nodiscard]] std::string& out() {
+    wake_();
+    if (is_mute)
+      unheard_.clear();
+    return is_mute ? unheard_ : output;
+  }
+  void wake() const { wake_(); }
+  [[nodiscard]] std::size_t unwritten_bytes() const { return output.size() + writing_bytes; }
+  /// Whether a further message may be written. Beyond it messages wait in their subscriptions.
+  [[nodiscard]] bool has_room() const { return is_mute || unwritten_bytes() < output_bytes_usual; }
+
+  broker& all;
+  guest& who;
+  const queue_owner owner;
+  std::string user; ///< as the client has named it
+  std::size_t frame_max = 2 * frame_max_least;
+  bool hears_of_cancels = false;
+  std::set<std::string> exclusive_queues;
+  std::uint64_t subscriptions = 0;
+  /// Methods that may give messages a way, in any channel. Later publishes of the connection wait
+  /// for them: programs bind on one channel and publish on another without waiting for the answer.
+  open_calls declarations{all.on()};
+  open_calls publishes{all.on()}; ///< of all channels
+
+  std::uint64_t gathered_bytes = 0;   ///< of messages that are not whole, or not committed by `tx`
+  std::uint64_t publishing_bytes = 0; ///< of messages on their way to their queues
+  std::uint64_t backlog_bytes = 0;    ///< of frames that wait in channels
+  milliseconds reads_from{};          ///< the user's pace of publishing
+
+  std::string output;
+  std::size_t writing_bytes = 0;
+  bool is_mute = false;            ///< channels have nothing more to say
+  signal room;                     ///< output was written, or nobody reads it any more
+  std::vector<channel_number> due; ///< channels that have something to flush
+  std::optional<fault> failed;     ///< the connection is to be closed
+
+private:
+  static constexpr std::size_t output_bytes_usual = 256u << 10;
+  std::function<void()> wake_;
+  std::string unheard_;
+};
+
+class channel_scope {
+public:
+  channel_scope(client_scope& of, channel_number which) : client{of}, all{of.all}, number{which} {}
+  ~channel_scope() { *alive = nullptr; }
+  channel_scope(const channel_scope&) = delete;
+  channel_scope& operator=(const channel_scope&) = delete;
+
+  /// Begins a method for the client; its arguments follow.
+  [[nodiscard]] frame_writer write(method_id which) { return {client.out(), number, which}; }
+  /// A method without arguments.
+  void answer(method_id which) { write(which).bytes({}); }
+  void flush_soon() {
+    if (!std::exchange(is_due, true))
+      client.due.push_back(number);
+    client.wake();
+  }
+  /// The channel or its connection closes at the next flush, and serves no frame until then. The
+  /// first fault counts.
+  void fail(fault what) {
+    auto& into = what.why.closes_connection() ? client.failed : failed;
+    if (!into)
+      into = std::move(what);
+    flush_soon();
+  }
+  client_scope& client;
+  broker& all;
+  const channel_number number;
+  /// For what outlives the channel; null from then on.
+  const std::shared_ptr<channel_scope*> alive = std::make_shared<channel_scope*>(this);
+  open_calls unanswered{all.on()}; ///< publishes, and calls to subscriptions
+  /// Why something of the transaction that is being committed did not take effect.
+  std::optional<failure> incomplete;
+  bool is_transactional = false;
+  std::string last_queue; ///< what an empty name of a queue means
+  std::string reply_to;   ///< the queue behind `amq.rabbitmq.reply-to`; empty: none
+  bool is_due = false;
+  std::optional<fault> failed;
+};
+
+} // namespace waybill::amqp

@@ -1,0 +1,129 @@
+// One read and one write at a time, each with a buffer that is small while the client is quiet.
+#include "net/amqp/served_connection.hpp"
+
+#include <cstring>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+namespace waybill::amqp {
+
+namespace {
+
+constexpr std::size_t quiet_bytes = 4u << 10, busy_bytes = 256u << 10;
+
+/// A consumer may work for minutes without reading. Heartbeats tell whether it is there.
+void bear_untaken_bytes(kj::AsyncIoStream& line) {
+  const int for_ever = 0;
+  (void)kj::runCatchingExceptions(
+      [&] { line.setsockopt(IPPROTO_TCP, TCP_USER_TIMEOUT, &for_ever, sizeof for_ever); });
+}
+
+} // namespace
+
+served_connection::served_connection(broker& all, rpc::gate& at, kj::Own<kj::AsyncIoStream> socket,
+                                     const rpc::gateway_door& door, all_of_them& among)
+    : served_line{at, kj::mv(socket)}, all_{all}, door_{door}, among_{among} {
+  bear_untaken_bytes(line_);
+}
+
+served_connection::~served_connection() {
+  *alive_ = nullptr;
+  is_woken_ = true;
+  among_.erase(this);
+}
+
+kj::Promise<void> served_connection::serve_calls() {
+  guest_.emplace(all_.sessions, gate_, line_);
+  link_.emplace(all_, *guest_, [this] { wake(); });
+  among_.insert(this);
+  if (!line_.secured() && (door_.is_tls_only || !guest_->visitor().is_private_enough())) {
+    guest_->tell("it came without TLS");
+    link_->refuse({reply::access_refused, "this port speaks TLS only: connect with amqps://"});
+  }
+  auto over = kj::newPromiseAndFulfiller<void>();
+  over_ = kj::mv(over.fulfiller);
+  return over.promise.exclusiveJoin(read()).then([this] {
+    *alive_ = nullptr;
+    write_ = nullptr;
+    return writing_.empty() ? linger() : kj::READY_NOW;
+  });
+}
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+/// Moves what is unread to the front of a buffer that holds `needed` bytes.
+void served_connection::make_room(std::size_t needed) {
+  const auto bytes = std::max(needed, is_busy_ ? busy_bytes : quiet_bytes);
+  std::unique_ptr<char[]> before;
+  if (bytes > input_bytes_ || (!is_busy_ && unread_.empty() && bytes < input_bytes_)) {
+    before = std::exchange(input_, std::make_unique_for_overwrite<char[]>(bytes));
+    input_bytes_ = bytes;
+  }
+  if (!unread_.empty())
+    std::memmove(input_.get(), unread_.data(), unread_.size());
+  unread_ = {input_.get(), unread_.size()};
+}
+
+/// Never ends by itself: `over_` does that.
+kj::Promise<void> served_connection::read() {
+  const auto needed = link_->take(unread_);
+  if (needed == 0) {
+    auto again = kj::newPromiseAndFulfiller<void>();
+    may_read_ = kj::mv(again.fulfiller);
+    return again.promise.then([this] { return read(); });
+  }
+  make_room(needed);
+  char* const end = input_.get() + unread_.size();
+  return kj::evalNow([this, end] { return line_.tryRead(end, 1, input_bytes_ - unread_.size()); })
+      .catch_([](kj::Exception&&) { return std::size_t{0}; })
+      .then([this](std::size_t count) -> kj::Promise<void> {
+        if (count == 0) {
+          link_->vanished();
+          return kj::NEVER_DONE;
+        }
+        unread_ = {input_.get(), unread_.size() + count};
+        is_busy_ = unread_.size() >= quiet_bytes;
+        link_->heard();
+        return kj::evalLater([this] { return read(); }); // other clients have their turn
+      });
+}
+
+// ---- Writing ------------------------------------------------------------------------------------
+
+void served_connection::wake() {
+  if (!std::exchange(is_woken_, true))
+    all_.on().later([alive = alive_] {
+      if (*alive)
+        (*alive)->flush();
+    });
+}
+
+void served_connection::flush() {
+  is_woken_ = false;
+  link_->flush();
+  write();
+  if (may_read_.get())
+    std::exchange(may_read_, nullptr)->fulfill();
+  if (link_->is_over())
+    over_->fulfill();
+}
+
+void served_connection::write() {
+  if (!writing_.empty())
+    return;
+  writing_ = link_->take_output();
+  if (writing_.empty())
+    return;
+  write_ = kj::evalNow([this] { return line_.write(writing_.data(), writing_.size()); })
+               .then(
+                   [this] {
+                     writing_.clear();
+                     writing_.shrink_to_fit();
+                     link_->written();
+                   },
+                   [this](kj::Exception&&) { link_->vanished(); })
+               .eagerlyEvaluate(nullptr);
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,108 @@
+// One consumer session of a channel: a consumer, or the way by which `basic.get` takes messages of
+// a queue. It keeps what has come and is not written yet, and extends the leases. On the loop.
+#pragma once
+
+#include "actors/rules/delivery/offset_set.hpp"
+#include "net/amqp/scope.hpp"
+
+#include <deque>
+
+namespace waybill::amqp {
+
+struct subscription_terms {
+  queue_ptr queue;
+  std::string tag{}; ///< empty: for `basic.get`
+  bool no_ack = false, exclusive = false;
+};
+
+/// A message that the subscription holds.
+struct held_delivery {
+  std::uint32_t partition = 0;
+  chunk::message what;
+};
+
+class subscription final : private session_listener {
+public:
+  subscription(channel_scope& scope, subscription_terms terms);
+  /// An open session is told that its client has vanished.
+  ~subscription();
+  subscription(const subscription&) = delete;
+  subscription& operator=(const subscription&) = delete;
+
+  [[nodiscard]] const subscription_terms& terms() const { return terms_; }
+  /// @param prefetch 0: as many as the node allows
+  [[nodiscard]] task<verdict> open(std::uint32_t prefetch);
+  [[nodiscard]] bool is_open() const { return static_cast<bool>(session_); }
+  /// The node has ended the session: why, once.
+  [[nodiscard]] std::optional<failure> take_end() { return std::exchange(ended_, std::nullopt); }
+
+  // ---- Messages
+  [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
+  /// Hands the first waiting message to `write`; it is out with the client from then on.
+  void pop(const std::function<void(const held_delivery&, const message_view&)>& write);
+  /// Asks the leaders for one message; it is waiting by the time of a `taken_message` that has one.
+  [[nodiscard]] pending<client_answer> take();
+  /// Gives back what is waiting, uncounted.
+  void give_back_waiting();
+  /// Messages that are out with the client.
+  [[nodiscard]] std::uint64_t out() const { return out_; }
+  /// Acks, and what is given back, leave together at the next `flush`.
+  void settle(const held_delivery& which, settle_kind how, std::string_view reason = {});
+
+  // ---- Credit. The channel can wait for each call that changes a group.
+  void set_prefetch(std::uint32_t prefetch) { prefetch_ = prefetch; }
+  /// Nothing more comes until `resume`; what comes all the same is given back.
+  void pause();
+  /// The leaders send nothing more; what they have sent still goes to the client.
+  void end_credit();
+  void resume() {
+    is_paused_ = false;
+    wants_credit_ = true;
+  }
+  [[nodiscard]] bool is_paused() const { return is_paused_; }
+  void flush();
+  void tick(milliseconds now);
+  void close(leaving how);
+
+private:
+  struct arrival {
+    chunk what;
+    std::vector<message_view> contents{}; ///< of its batch, once they are needed
+    std::size_t next = 0;
+  };
+  struct credit {
+    std::uint32_t messages = 0; ///< 0: the session is paused
+    std::uint64_t bytes = 0;
+  };
+  void delivered(chunks what) override;
+  void settled(std::uint32_t partition, const std::vector<offset_range>& messages) override;
+  void leases_ended(std::uint32_t partition) override;
+  void ended(const failure& why) override;
+
+  void opened(const pending<result<void>>& then, const client_answer& what);
+  [[nodiscard]] subscribe_call opening_call();
+  [[nodiscard]] call_id counted_call();
+  [[nodiscard]] std::uint64_t window_bytes() const;
+  [[nodiscard]] credit wanted() const;
+  void send(std::uint32_t partition, settle_request request);
+  void let_go();
+
+  channel_scope& scope_;
+  bridge& bridge_;
+  const subscription_terms terms_;
+  const subscription_id id_;
+  call_id opening_;
+  consumer_session_actor session_;
+  std::uint64_t standing_ = 0; ///< its number with the visitor
+  std::optional<failure> ended_;
+  std::deque<arrival> waiting_;
+  std::map<std::pair<std::uint32_t, settle_kind>, offset_set> gathered_; ///< by partition
+  std::set<std::uint32_t> partitions_;                                   ///< that may have leases
+  std::uint64_t out_ = 0, out_bytes_ = 0;
+  std::uint32_t prefetch_ = 0;
+  credit granted_;
+  bool is_paused_ = false, wants_credit_ = true, is_taking_ = false;
+  milliseconds lease_{}, extends_at_{};
+};
+
+} // namespace waybill::amqp
