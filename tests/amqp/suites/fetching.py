@@ -1,0 +1,77 @@
+"""Brings pinned archives from npm and from Debian, by the machine's own settings, and unpacks them."""
+import hashlib
+import pathlib
+import subprocess
+import sys
+import tempfile
+from dataclasses import dataclass
+
+DEBIAN_RELEASE = "bookworm"
+DEBIAN_KEYS = "/usr/share/keyrings/debian-archive-keyring.gpg"
+STEP_SECONDS_MAX = 200
+
+
+@dataclass(frozen=True)
+class Pin:
+    name: str
+    version: str
+    sha256: str
+
+
+def step(folder: pathlib.Path, *words: object) -> str:
+    """Runs a command in the folder; it must succeed. @returns what it printed"""
+    command = [str(each) for each in words]
+    try:
+        done = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              timeout=STEP_SECONDS_MAX)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        sys.exit(f"`{' '.join(command)}` did not run to its end: {error}")
+    if done.returncode != 0:
+        sys.exit(f"`{' '.join(command)}` ended with {done.returncode}:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def unpack(archive: pathlib.Path, pin: Pin, target: pathlib.Path) -> None:
+    """What the archive has in its top folder comes to lie in `target`."""
+    if not archive.exists():
+        sys.exit(f"the package {pin.name} came without {archive.name}: it has another version than {pin.version} now")
+    found = hashlib.sha256(archive.read_bytes()).hexdigest()
+    if found != pin.sha256:
+        sys.exit(f"{archive.name} has the SHA-256 {found}, and {pin.sha256} is pinned in suites.py")
+    target.mkdir(parents=True, exist_ok=True)
+    step(target, "tar", "--extract", "--no-same-owner", "--strip-components=1", "--file", archive)
+
+
+def from_npm(pins: tuple[Pin, ...], target: pathlib.Path) -> None:
+    """The first is the package, the others are all that it requires. No script of theirs is run."""
+    with tempfile.TemporaryDirectory(prefix="waybill-npm-") as directory:
+        work = pathlib.Path(directory)
+        step(work, "npm", "pack", "--ignore-scripts", *(f"{pin.name}@{pin.version}" for pin in pins))
+        for pin in pins:
+            unpack(work / f"{pin.name}-{pin.version}.tgz", pin,
+                   target if pin == pins[0] else target / "node_modules" / pin.name)
+
+
+def debian_archive() -> str:
+    """Where this machine gets Debian's packages from. It need not have apt's lists."""
+    targets = step(pathlib.Path("/"), "apt-get", "indextargets", "--no-release-info", "--format", "$(RELEASE) $(REPO_URI)")
+    found = [line.split()[1] for line in targets.splitlines() if line.split()[0] == DEBIAN_RELEASE]
+    if not found:
+        sys.exit(f"none of apt's sources is Debian's {DEBIAN_RELEASE}, whose source packages have the tests")
+    return next((each for each in found if each.rstrip("/").endswith("/debian")), found[0])
+
+
+def from_debian(pin: Pin, target: pathlib.Path) -> None:
+    """The authors' archive in a source package. apt gets sources and lists of its own: the system's stay as they are."""
+    with tempfile.TemporaryDirectory(prefix="waybill-apt-") as directory:
+        work = pathlib.Path(directory)
+        for each in ("lists/partial", "cache", "parts"):
+            (work / each).mkdir(parents=True)
+        (work / "sources.list").write_text(f"deb-src [signed-by={DEBIAN_KEYS}] {debian_archive()} {DEBIAN_RELEASE} main\n")
+        settings = {"Dir::Etc::sourcelist": work / "sources.list", "Dir::Etc::sourceparts": work / "parts",
+                    "Dir::State::lists": work / "lists", "Dir::Cache": work / "cache", "APT::Sandbox::User": "root",
+                    "Acquire::Retries": 3}
+        apt = ["apt-get", "--quiet", *(f"--option={key}={value}" for key, value in settings.items())]
+        step(work, *apt, "update", "--error-on=any")
+        step(work, *apt, "source", "--download-only", pin.name)
+        unpack(work / f"{pin.name}_{pin.version}.orig.tar.gz", pin, target)
