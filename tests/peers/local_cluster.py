@@ -64,6 +64,11 @@ class LocalCluster(CommandLine):
         """@returns process ids by name: the nodes' numbers, and `ZOOKEEPER`"""
         return {each["name"]: each["pid"] for each in self.objects("cluster", "list", "--dir", self.directory)}
 
+    def amqp_addresses(self):
+        """@returns HOST:PORT by the nodes' numbers"""
+        return {each["name"]: each["amqp"] for each in self.objects("cluster", "list", "--dir", self.directory)
+                if each["name"] != ZOOKEEPER}
+
     def partitions(self):
         """@returns all of them by (topic, number)"""
         return {(each["topic"], each["partition"]): each for each in self.objects("partition", "list")}
