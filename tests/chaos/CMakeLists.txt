@@ -17,7 +17,7 @@ target_link_libraries(waybill-machine-faults PRIVATE waybill_options ${CMAKE_DL_
 # The checks must be able to fail, and the tool to read its own plans.
 waybill_test(chaos_checks SOURCES checks_test.cpp LIBRARIES waybill_chaos_history)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(subject IN ITEMS plan stalls report)
+foreach(subject IN ITEMS plan stalls report amqp_verdict)
   add_test(NAME chaos_${subject}
            COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py)
   waybill_label(chaos_${subject} LABELS chaos)

@@ -13,6 +13,7 @@ import time
 from network import begin
 
 ZOOKEEPER = "zookeeper"
+USER = "chaos"
 START_PATIENCE = 60  # seconds
 CLASSES = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar"
 # Little of everything, so that generations are emptied and checkpoints written all the time, and a replica that
@@ -96,10 +97,12 @@ def zookeeper_at(work: pathlib.Path, address: str, inside: list[str]) -> Process
 
 class Cluster:
     """`findings`: where it puts down what a cluster must not do. `closed`: with TLS everywhere, and a user for
-    all clients that this process starts"""
+    all clients that this process starts. `amqp`: nodes listen for that too"""
 
-    def __init__(self, programs, work, network, nodes, findings, closed=False):
+    def __init__(self, programs, work, network, nodes, findings, closed=False, amqp=False):
         self.closed = closed
+        self.amqp = amqp
+        self.beside = []  # further topics, which whoever waits for a topic's replicas or epochs waits for too
         self.programs = programs
         self.work = work
         self.network = network
@@ -114,12 +117,16 @@ class Cluster:
     def at(self, name, usual):
         return f"{self.network.address[name]}:{self.network.port(name, usual)}"
 
+    def amqp_at(self, name: str) -> str:
+        return self.at(name, 5672)
+
     def node(self, name):
         self.shift_clock(name, 0)
         return Process(name, [*self.network.inside(name), self.programs.waybilld, f"--node.id={name}",
                               f"--node.data-dir={self.data(name)}", f"--net.listen={self.at(name, 7411)}",
                               f"--node.actor-listen={self.at(name, 7412)}",
-                              f"--coordinator.servers={self.at(ZOOKEEPER, 2181)}", *self.security_of(name), *SETTINGS],
+                              f"--coordinator.servers={self.at(ZOOKEEPER, 2181)}", *self.security_of(name), *SETTINGS,
+                              *([f"--amqp.listen={self.amqp_at(name)}"] if self.amqp else [])],
                        self.work / f"node-{name}.log", self.work,
                        {"LD_PRELOAD": str(self.programs.machine_faults),
                         "WAYBILL_SYNC_FAULTS": str(self.sync_faults(name)),
@@ -141,7 +148,7 @@ class Cluster:
             os.environ.pop(name, None)
         with open(self.work / "token", "wb") as token:
             subprocess.run([self.programs.waybill, "--server", f"unix:{self.work / f'{self.nodes[0]}.sock'}",
-                            "--timeout", str(START_PATIENCE), "user", "add", "chaos", "--manage", "*", "--manage",
+                            "--timeout", str(START_PATIENCE), "user", "add", USER, "--manage", "*", "--manage",
                             "waybill.*", "--publish", "*", "--consume", "*/*", "--token"],
                            stdout=token, stderr=subprocess.DEVNULL, check=True)
         os.environ.update(WAYBILL_CA=str(self.work / "certs" / "ca.crt"), WAYBILL_SECRET_FILE=str(self.work / "token"))
@@ -210,10 +217,19 @@ class Cluster:
         status, said = self.waybill("topic", "describe", topic, "--json")
         return json.loads(said)["partitions"] if status == 0 else []
 
+    def watched(self, topic):
+        """@returns its partitions and those of `beside`, which are called TOPIC/NUMBER; nothing while one is not told"""
+        found = self.partitions(topic)
+        for other in self.beside:
+            if not found or not (more := self.partitions(other)):
+                return []
+            found += [{**each, "partition": f"{other}/{each['partition']}"} for each in more]
+        return found
+
     def out_of_sync(self, topic):
         """@returns a sentence for each partition that lacks its leader or a replica"""
-        found = self.partitions(topic)
-        return ["no node describes the topic"] if not found else [
+        found = self.watched(topic)
+        return [f"no node describes {' and '.join([topic, *self.beside])}"] if not found else [
             f"partition {each['partition']} is {each['state']} at {each['leader'] or 'nobody'}, "
             f"in sync: {','.join(each['in_sync'])}; {each['detail']}"
             for each in found if each["state"] != "leading" or sorted(each["in_sync"]) != sorted(self.nodes)]
@@ -229,7 +245,7 @@ class Cluster:
         return []
 
     def epochs(self, topic):
-        return {each["partition"]: each["epoch"] for each in self.partitions(topic)}
+        return {each["partition"]: each["epoch"] for each in self.watched(topic)}
 
     def await_later_epochs(self, topic, before, patience):
         """@returns the partitions that are in the same epoch still after so many seconds"""
@@ -245,7 +261,7 @@ class Cluster:
         """@returns the partitions in whose in-sync sets the node still is after so many seconds"""
         deadline = time.monotonic() + patience
         while True:
-            found = self.partitions(topic)
+            found = self.watched(topic)
             still = [each["partition"] for each in found if node in each["in_sync"]]
             if found and not still or time.monotonic() > deadline:
                 return still

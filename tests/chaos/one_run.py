@@ -12,6 +12,7 @@ import time
 import node_logs
 import plan
 import report
+from amqp_load import QUEUE, AmqpLoad
 from cluster import ZOOKEEPER, Cluster
 from faults import FAULTS, IN_SYNC_PATIENCE
 from findings import Findings
@@ -48,7 +49,9 @@ class Run:
         self.work = work
         self.programs = Programs(options.bin.resolve())
         self.findings = Findings()
-        self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings, closed=not options.plain)
+        self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings, closed=not options.plain,
+                               amqp=not options.no_amqp)
+        self.amqp = None
         self.scene = Scene(self.cluster, TOPIC)
         self.begun = self.healed = self.finished = None  # on the monotonic clock
         self.compared = "the replicas were not compared"
@@ -62,6 +65,10 @@ class Run:
             self.cluster.start(TOPIC, PARTITIONS)
             load = Load(self.programs.load, self.cluster, TOPIC, source, self.work, self.options.rate, progress)
             load.await_begun()
+            if self.cluster.amqp:
+                self.amqp = AmqpLoad(self.cluster, self.work)
+                self.amqp.await_begun()
+                self.cluster.beside.append(QUEUE)
             self.begun = time.monotonic()
             self.scene.perform(self.lines, progress)
             progress.show(doing="all is healed: waiting for replicas and consumers")
@@ -71,7 +78,7 @@ class Run:
             self.healed = None if missing else time.monotonic()
             time.sleep(AFTERWARDS)
             self.finished = time.monotonic()
-            for each in load.finish():
+            for each in (self.amqp.finish() if self.amqp else []) + load.finish():
                 self.findings.wrong(each)
             self.keep_what_it_says()
             self.cluster.look()
@@ -82,6 +89,8 @@ class Run:
             progress.clear()
             if load:
                 load.kill()
+            if self.amqp:
+                self.amqp.kill()
             self.cluster.kill()
 
     def keep_what_it_says(self):
@@ -108,6 +117,7 @@ class Run:
         found = self.check_history(history, origin) if origin is not None else {}
         if found and self.begun:
             self.check_progress(found, origin)
+        amqp = self.check_amqp()
         origin = origin or self.begun or time.monotonic()
 
         def since(moment):
@@ -115,9 +125,18 @@ class Run:
         events = [{**each, "begin": since(each["begin"]), "end": since(each["end"] or time.monotonic())}
                   for each in self.scene.events]
         return {"nodes": self.cluster.nodes, "partitions": PARTITIONS, "events": events, "found": found,
-                "compared": self.compared,
+                "compared": self.compared, "amqp": amqp,
                 "violations": [{**each, "at": since(each["at"])} for each in self.findings.violations],
                 "notes": [{**each, "at": since(each["at"])} for each in self.findings.notes]}
+
+    def check_amqp(self):
+        """@returns the counts of the AMQP clients; nothing: there were none"""
+        if not self.amqp:
+            return {}
+        verdict = self.amqp.verdict()
+        for each in verdict.violations:
+            self.findings.wrong(each)
+        return verdict.counts
 
     def check_history(self, history, origin):
         done = subprocess.run([self.programs.check, history], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)

@@ -55,6 +55,12 @@ class Page(unittest.TestCase):
         self.assertIn("SKIPPED 2 of 4 faults", page)
         self.assertIn("Excused: 2 ended by itself", page)
 
+    def test_what_went_over_amqp_is_counted(self):
+        done = run(amqp={"confirmed": 1200, "unconfirmed": 4, "consumed": 1202, "doubles": 7, "missing": 0})
+        self.assertIn("<dt>doubles over AMQP</dt><dd>7</dd>", report.page(done))
+        self.assertIn("over AMQP: 1,200 confirmed", "\n".join(report.summary(done)))
+        self.assertNotIn("AMQP", report.page(run(amqp={})))
+
     def test_several_runs_have_a_line_each(self):
         head, first, second, faults = report.table_of_runs([run(), run(seed=8, violations=wrong(2))])
         self.assertIn("violations", head)
