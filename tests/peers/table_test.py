@@ -69,6 +69,13 @@ class Table(unittest.TestCase):
         self.assertNotIn("| nats 7, 5 nodes | -", text.partition("as a multiple of the other's")[2])
         self.assertNotIn("as a multiple of the other's", tables_of(row()))
 
+    def test_waybill_over_amqp_has_ratios_of_its_own(self):
+        text = tables_of(ours(msgs_per_s=900.0), row(peer="waybill-amqp", msgs_per_s=600.0), row(peer="rabbitmq", msgs_per_s=300.0))
+        native, _, amqp = text.partition("### Waybill over AMQP")
+        self.assertIn("| rabbitmq 7, 1 node | 3.00 | - | - |", native)
+        self.assertIn("| rabbitmq 7, 1 node | 2.00 | - | - |", amqp)
+        self.assertNotIn("over AMQP", tables_of(ours(), row()))
+
     def test_two_builds_stand_beside_each_other_with_their_scatter(self):
         here = [ours(msgs_per_s=each) for each in (90.0, 100.0, 130.0)]
         there = [ours(msgs_per_s=each) | {"peer": "waybill-beside"} for each in (190.0, 200.0, 210.0)]
