@@ -354,6 +354,27 @@ struct alarm_list {
   std::vector<alarm_info> changes{}; ///< since the known list, in order
   std::uint64_t missed = 0;          ///< changes that the node does not remember any more
 };
+/// The names of exchanges and queues are their users' bytes, and need not be UTF-8.
+struct amqp_exchange_info {
+  std::string name; ///< empty: the default exchange
+  std::string type;
+  std::uint32_t bindings = 0; ///< that begin here
+  /// Messages that the answering node has dropped since it started: they had no queue, and were not
+  /// mandatory.
+  std::uint64_t unroutable = 0;
+};
+struct amqp_queue_info {
+  std::string name;
+  std::string topic;          ///< holds the queue's messages, for the group `queue`
+  std::uint32_t bindings = 0; ///< that lead here
+  bool exclusive = false;
+  bool auto_delete = false;
+  std::string arguments; ///< for people
+};
+struct amqp_info {
+  std::vector<amqp_exchange_info> exchanges;
+  std::vector<amqp_queue_info> queues;
+};
 enum class memory_peak : std::uint8_t { keep, reset };
 
 } // namespace waybill

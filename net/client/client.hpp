@@ -214,6 +214,10 @@ public:
   }
   [[nodiscard]] const std::string& body() const noexcept { return body_; }
   [[nodiscard]] std::uint32_t attempt() const noexcept { return attempt_; } ///< 1: the first
+  /// True if no consumer of the group can have had the message. A first attempt may lack this: the
+  /// message was given back, a seek opened it again, or an earlier leader may have sent it. An
+  /// older node never says so.
+  [[nodiscard]] bool is_first_delivery() const noexcept { return is_first_delivery_; }
   [[nodiscard]] wall_time published() const noexcept { return published_; }
   /// The times that the message was published with; the clock's epoch: none.
   [[nodiscard]] wall_time deliver_at() const noexcept { return deliver_at_; }
@@ -228,6 +232,7 @@ private:
   waybill::headers headers_;
   std::string body_;
   std::uint32_t attempt_ = 1;
+  bool is_first_delivery_ = false;
   wall_time published_{};
   wall_time deliver_at_{}, expires_{};
 };
@@ -243,6 +248,11 @@ struct consume_options {
   /// `call_timeout`.
   std::optional<milliseconds> idle_exit{};
   std::optional<std::uint64_t> messages_max{}; ///< `consume` only: return after so many
+  /// `subscribe` only: the node sends nothing ahead, and messages come by `consumer::take` alone.
+  bool on_request = false;
+  /// Nothing is pushed to another consumer of the group while this one is subscribed. Whichever of
+  /// two comes later gets `not_allowed`. Not with `on_request`. An older node passes over it.
+  bool exclusive = false;
 };
 
 /// One subscription, settled by hand.
@@ -255,6 +265,12 @@ public:
   /// The next message, or none after `patience`. Reconnects by itself.
   /// @throws client_error when the node refuses for good
   std::optional<message> next(milliseconds patience);
+  /// One ready message, or none if every partition's leader says that it has none. Waits for no
+  /// message to be published, but for a node or a leader that is missing. The message is leased and
+  /// settled like any other.
+  /// @throws client_error when the node refuses for good, or after the client's `call_timeout`. A
+  /// message that comes after all is the next call's
+  std::optional<message> take();
   /// The work is done. Pipelined: gathered, sent at once, not waited for.
   void ack(const message& m);
   /// Returns when the ack is committed: the group never sees the message again.
@@ -329,6 +345,11 @@ public:
   std::vector<topic_info> list_topics();
   topic_info describe_topic(const std::string& name);
   void delete_topic(const std::string& name);
+  /// Closes a partition for good if every group has settled all of its messages; dead letters count
+  /// as settled. Publishing and subscribing then end with `unknown_topic`. So a `delete_topic`
+  /// after all partitions are closed takes no message that was confirmed meanwhile.
+  /// @returns whether the partition is closed, by this call or an earlier one
+  [[nodiscard]] bool close_if_empty(const std::string& topic, std::uint32_t partition);
   std::vector<group_info> list_groups(const std::string& topic);
   void set_group(const std::string& topic, const std::string& group, const policy_change& change);
   void delete_group(const std::string& topic, const std::string& group);
@@ -394,6 +415,8 @@ public:
   /// One bounded look at one partition, for callers that combine pages themselves.
   browsed_page browse_page(const std::string& topic, std::uint32_t partition,
                            const browse_question& what);
+  /// The exchanges and queues that AMQP clients have declared, as the answering node knows them.
+  amqp_info describe_amqp();
   std::vector<node_info> list_nodes();
   /// Assigns the partition's replicas to these nodes, the preferred leader first. Returns when that
   /// is recorded; `describe_topic` shows the progress. Repeating the call hurries nodes that have

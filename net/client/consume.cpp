@@ -104,6 +104,9 @@ private:
 std::uint64_t client::consume(const std::string& topic, const std::string& group,
                               std::function<void(const message&)> handler,
                               consume_options options) {
+  if (options.on_request)
+    throw client_error{{ec::bad_argument,
+                        "`consume` would get no message on request: use `subscribe` and `take`"}};
   if (options.messages_max) {
     if (*options.messages_max == 0)
       return 0;

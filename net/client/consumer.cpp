@@ -65,6 +65,9 @@ consumer::impl::open(std::shared_ptr<core> owner, std::shared_ptr<lifeline> line
                      const std::string& topic, const std::string& group, consume_options options,
                      const std::function<void(std::shared_ptr<impl>)>& begun) {
   owner->must_not_be_on_loop("subscribing");
+  if (options.on_request && options.exclusive)
+    throw client_error{
+        {ec::bad_argument, "a consumer on request cannot be exclusive: set one of the two"}};
   auto made = std::make_shared<impl>(owner, std::move(line), topic, group, std::move(options));
   if (begun)
     begun(made);
@@ -369,6 +372,7 @@ consumer::~consumer() {
 }
 
 std::optional<message> consumer::next(milliseconds patience) { return impl_->next(patience); }
+std::optional<message> consumer::take() { return impl_->take(); }
 void consumer::ack(const message& m) { impl_->ack(m); }
 void consumer::ack_and_wait(const message& m) { impl_->ack_and_wait(m); }
 void consumer::nack(const message& m, const std::string& reason,

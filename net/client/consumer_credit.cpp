@@ -13,6 +13,8 @@ using client_parts::credit_pace;
 
 /// Under the lock: a caller waits, and the queue is empty.
 void consumer::impl::ran_dry(steady_time now) {
+  if (options_.on_request)
+    return;
   // Acks under way count for a fast consumer. A slow consumer gets their answers quickly, unless a
   // partition waits for replicas. Such a partition must not keep the credit of other partitions.
   if (!dry_since_)
@@ -31,6 +33,8 @@ void consumer::impl::ran_dry(steady_time now) {
 
 /// One call at a time, so that its effect is seen before more is asked for.
 void consumer::impl::tell_credit() {
+  if (options_.on_request)
+    return; // any credit would make the node push
   {
     const std::lock_guard lock{mutex_};
     if (std::exchange(is_telling_credit_, true))

@@ -34,6 +34,7 @@ struct consumer_impl {
   static message make(const std::string& topic, std::uint32_t partition, message_offset offset,
                       client_parts::read_message&& content, std::uint32_t attempt,
                       wall_time published);
+  static void mark_first(message& m) { m.is_first_delivery_ = true; }
 };
 
 struct consumer::impl final : client_parts::link_user, std::enable_shared_from_this<impl> {
@@ -52,6 +53,7 @@ struct consumer::impl final : client_parts::link_user, std::enable_shared_from_t
 
   // ---- callers --------------------------------------------------------------------------------
   std::optional<message> next(milliseconds patience);
+  std::optional<message> take(); ///< consumer_take.cpp
   void ack(const message& m);
   void ack_and_wait(const message& m);
   void nack(const message& m, const std::string& reason, std::optional<milliseconds> delay);
@@ -127,6 +129,13 @@ private:
   void leaders_known(steady_time asked, std::vector<std::uint64_t> epochs,
                      const std::string& missing);
 
+  // consumer_take.cpp
+  std::optional<message> await_taken(std::unique_lock<std::mutex>& lock);
+  void send_take(std::uint64_t generation);
+  void take_answered(wire::TakeOutcome::Reader outcome);
+  void take_failed(const client_parts::wire_failure& how);
+  void stop_awaiting(); ///< the caller holds the lock
+
   // consumer_ways.cpp: the loop
   void join(client_parts::link& net);
   [[nodiscard]] client_parts::link* over() const;
@@ -142,6 +151,7 @@ private:
   void subscribe_later();
   void subscribed(wire::SubscribeOutcome::Reader outcome);
   void subscription_refused(const failure& why, bool retry);
+  [[nodiscard]] bool may_be_own_shadow(const failure& why) const;
   void subscription_gone();
   void delivered(std::uint64_t generation, capnp::List<wire::Chunk>::Reader chunks);
   void take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& into);
@@ -219,6 +229,15 @@ private:
     std::string missing;                 ///< which leader, and why
     std::vector<std::uint64_t> epochs;   ///< of the leaders
   } leaders_;
+  struct {                          ///< the calls of `Subscription.take`, one at a time
+    std::uint64_t asked = 0;        ///< the number of the last call
+    std::uint64_t found_none = 0;   ///< the last call that found no message
+    std::uint64_t refused = 0;      ///< the last call that was refused for good
+    bool is_asking = false;         ///< the last call has no answer yet
+    bool awaits_message = false;    ///< the last call may still bring a message
+    steady_time again_at{};         ///< after a refusal that may pass
+    std::optional<failure> refusal; ///< of the last call that has its answer
+  } takes_;
   std::uint64_t generation_ = 0; ///< of subscriptions
   milliseconds lease_{0};
   bool is_interrupted_ = false;

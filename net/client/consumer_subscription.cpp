@@ -101,6 +101,8 @@ void consumer::impl::subscription_gone() {
   subscribed_at_.reset();
   is_telling_credit_ = false;
   queue_.clear();
+  takes_.is_asking = false;
+  stop_awaiting();
 }
 
 void consumer::impl::subscribe_now() {
@@ -125,6 +127,8 @@ void consumer::impl::subscribe_now() {
   request.setCreditBytes(options_.credit_bytes);
   request.setReceiver(kj::heap<receiver>(weak_from_this(), generation));
   request.setAcceptsCompressed(true);
+  request.setOnRequest(options_.on_request);
+  request.setExclusive(options_.exclusive);
   is_asking_ = true;
   told_lost_ = false;
   const auto id = ++asked_;
@@ -155,7 +159,8 @@ void consumer::impl::subscribed(wire::SubscribeOutcome::Reader outcome) {
     const auto refusal = client_parts::to_failure(outcome.getError());
     if (auto* net = over(); net && refusal.why.code == ec::unreachable)
       net->try_others(refusal.why.detail);
-    subscription_refused(refusal.why, refusal.retry || retry_can_help(refusal.why.code));
+    subscription_refused(refusal.why, refusal.retry || retry_can_help(refusal.why.code) ||
+                                          may_be_own_shadow(refusal.why));
     return;
   }
   if (outcome.which() != wire::SubscribeOutcome::OK) {
@@ -181,6 +186,14 @@ void consumer::impl::subscribed(wire::SubscribeOutcome::Reader outcome) {
   send_acks();
   for (auto& each : std::exchange(early_, {}))
     send_order(std::move(each));
+}
+
+/// A leader may keep an exclusive consumer's last subscription until it notices the lost
+/// connection.
+bool consumer::impl::may_be_own_shadow(const failure& why) const {
+  const std::lock_guard lock{mutex_};
+  return options_.exclusive && is_ready_ && why.code == ec::not_allowed &&
+         steady_clock::now() - gone_at_ < core_->options.call_timeout;
 }
 
 void consumer::impl::subscription_refused(const failure& why, bool retry) {
@@ -223,6 +236,7 @@ void consumer::impl::leases_ended(std::uint64_t generation, std::uint32_t partit
     if (generation != generation_)
       return;
     queue_.forget(partition);
+    stop_awaiting();
   }
   if (partitions_ == 1)
     subscribe_anew();
@@ -335,6 +349,8 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
                         topic_, chunk.getPartition(), message_offset{deliveries[i].getOffset()},
                         std::move(content), std::max(deliveries[i].getAttempt(), 1u), published),
                     bytes, now});
+    if (deliveries[i].getFirst())
+      consumer_impl::mark_first(into.back().content);
   }
 }
 
@@ -360,7 +376,7 @@ void consumer::impl::enqueue(std::vector<queued> fresh) {
       looks_at_pace_at_ = steady_clock::now() + client_parts::credit_pace::span;
       waker_->at(*looks_at_pace_at_);
     }
-    changed_.notify_all();
+    stop_awaiting(); // wakes all callers
   }
   if (excess.empty())
     return;
