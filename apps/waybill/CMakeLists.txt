@@ -23,7 +23,8 @@ add_library(waybill_commands STATIC
   message_record.cpp
   access.cpp certs.cpp certs_folder.cpp login.cpp user.cpp user_views.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
-  cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp)
+  cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp
+  amqp.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")

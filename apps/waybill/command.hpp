@@ -124,6 +124,7 @@ void add_certs_commands(CLI::App& app, context& c);
 void add_node_commands(CLI::App& app, context& c);
 void add_partition_commands(CLI::App& app, context& c);
 void add_rebalance_command(CLI::App& app, context& c);
+void add_amqp_commands(CLI::App& app, context& c);
 void add_cluster_commands(CLI::App& app, context& c);
 
 } // namespace waybill::cli

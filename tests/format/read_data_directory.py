@@ -339,7 +339,9 @@ def read_state(path):
                 state[kind].setdefault((partition, copy), []).append((group, offset))
             elif kind == "r":
                 version, _, text = r.data.partition(b"\n")
-                state[kind][key[1:].decode()] = (int(version), json.loads(text))
+                # The records of AMQP are no JSON, and say nothing of partitions.
+                record = f"{len(text)} bytes" if key.startswith(b"rcoordinator/amqp/") else json.loads(text)
+                state[kind][key[1:].decode()] = (int(version), record)
             else:
                 raise ValueError(f"a key of unknown kind {kind!r}")
         except ValueError as why:
@@ -407,7 +409,8 @@ def sum_of(first, end):
 
 def read_checkpoint(reader):
     """The position, the next offset, messages confirmed, the groups' names, what is under way, what was
-    skipped, and the epochs with their first indexes; and the sum of all messages, or None."""
+    skipped, and the epochs with their first indexes; the sum of all messages, or None; and whether the partition
+    is closed."""
     needed, end = [], 0
     for _ in range(reader.varint()):
         first = reader.difference(end)
@@ -427,7 +430,8 @@ def read_checkpoint(reader):
             raise ValueError(f"what {group} may go back to is not needed")
     epochs = [(record.integer(e, 0), record.integer(e, 8)) for e in record.structs(record.pointer(root, 8))]
     return place, record.integer(root, 0), record.integer(root, 16), groups, under_way, skipped, epochs, \
-        record.integer(root, 40) if record.integer(root, 24, "B") & 2 else None
+        record.integer(root, 40) if record.integer(root, 24, "B") & 2 else None, \
+        bool(record.integer(root, 24, "B") & 4)
 
 
 def follow_chain(name, log, dropped):
@@ -461,19 +465,32 @@ def is_by_its_epoch(entry, epochs):
     return not writers or writers[-1] == entry.epoch
 
 
+def is_closing(e):
+    """Section 5: a group record with action 8."""
+    if e.kind != 4:
+        return False
+    record = Capnp(e.body)
+    return record.integer(record.root(), 0, "<B") == 8
+
+
 def read_partition(id, copy, logs, state, say):
     """@returns the totals of one partition"""
     name = f"{id[0]:016x}#{id[1]}"
     gone, ranges = read_dropped(state["d"].get(id))
     last, epoch, digest, live, total = follow_chain(name, logs[id], ranges)
-    place, next_offset, confirmed, groups, under_way, skipped, epochs, confirmed_sum = (
-        read_checkpoint(state["k"][id]) if id in state["k"] else ([0] * 4, 0, 0, [], [], [], [], None))
+    place, next_offset, confirmed, groups, under_way, skipped, epochs, confirmed_sum, closed = (
+        read_checkpoint(state["k"][id]) if id in state["k"] else ([0] * 4, 0, 0, [], [], [], [], None, False))
+    closings = [e.index for e in logs[id] if is_closing(e)] + ([place[0]] if closed else [])
+    if closings and any(e.messages for e in logs[id] if e.index > min(closings)):
+        fault(f"{name}: a message lies behind the closing")
+    if closings and min(closings) <= place[0] and not closed:
+        fault(f"{name}: the log is closed, and its checkpoint is not")
     if place[0] == last:  # its entry may be dropped, and the epoch with it
         epoch = place[1]
     say(f"partition {name}: copy {copy:016x}, promised epoch "
         f"{state['e'][id].u64() if id in state['e'] else 0}, ends at {epoch}.{last}."
         f"{digest[0]:016x}{digest[1]:016x}, {live} messages live, {gone} dropped in "
-        f"{len(ranges)} ranges")
+        f"{len(ranges)} ranges{', closed' if closings else ''}")
     letters = state["l"].get((id, copy), [])
     for group, offset in letters:
         say(f"  dead letter of {group}: offset {offset}")
@@ -499,7 +516,7 @@ def read_partition(id, copy, logs, state, say):
     topics |= {record["topic"]["id"]: record["name"] for key, (_, record) in state["r"].items()
                if key.startswith("known-topics/")}
     return {"topic": topics.get(id[0], f"{id[0]:016x}"), "partition": id[1], "live": live,
-            "dropped": gone, "confirmed": confirmed, "last_index": last,
+            "dropped": gone, "confirmed": confirmed, "last_index": last, "closed": bool(closings),
             "dead_letters": collections.Counter(group for group, _ in letters)}
 
 

@@ -73,7 +73,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
                          restored streams trace waiting adopt backlog
   metrics
   daily_use
-  browse
+  browse amqp_command
   closed_node closed_cluster upgrade slow_line
   files)
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py

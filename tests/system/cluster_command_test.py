@@ -49,6 +49,7 @@ class Cluster:
         self.directory = directory
         self.process = None
         self.servers = []
+        self.amqp = []
 
     def up(self, *words):
         """Returns once it has said where its servers are."""
@@ -60,6 +61,9 @@ class Cluster:
              line or self.process.communicate(timeout=PATIENCE)[1])
         self.servers = found[1].split(",")
         self.cli.environment["WAYBILL_SERVERS"] = found[1]
+        line = self.process.stdout.readline()
+        must("and where AMQP clients connect", re.fullmatch(r"amqp:( amqp://127\.0\.0\.1:\d+)+\n", line), line)
+        self.amqp = [url.removeprefix("amqp://") for url in line.split()[1:]]
 
     def heard(self):
         """@returns the next line of its notes, which is waited for"""
@@ -90,6 +94,14 @@ class Cluster:
         return until(f"{name} runs", lambda: (p := self.processes()[name])["state"] == "running" and p)
 
 
+def speaks_amqp(address):
+    """Whether the protocol's header is answered by a method frame on channel 0."""
+    host, port = address.split(":")
+    with socket.create_connection((host, int(port)), PATIENCE) as line:
+        line.sendall(b"AMQP\0\0\x09\x01")
+        return line.recv(3, socket.MSG_WAITALL) == b"\x01\0\0"
+
+
 def everybody_runs(cluster):
     found = cluster.processes()
     must("ZooKeeper and three nodes run", {name: p["state"] for name, p in found.items()}
@@ -98,6 +110,9 @@ def everybody_runs(cluster):
          [found[name]["address"] for name in EVERYBODY[1:]] == cluster.servers, (found, cluster.servers))
     for server in cluster.servers:
         cluster.cli.call("--server", server, "topic", "list")
+    must("each node has its address for AMQP", [found[name]["amqp"] for name in EVERYBODY] == [None, *cluster.amqp],
+         (found, cluster.amqp))
+    must("and speaks it there", all(map(speaks_amqp, cluster.amqp)))
     say("up: ZooKeeper and three nodes, and each of them answers")
 
 
@@ -201,6 +216,30 @@ def nothing_is_left(cluster):
     say("ended: nothing is left, and the next run goes on with the same ports and data")
 
 
+def an_older_directory_goes_on(cluster):
+    """Its plan has no ports for AMQP."""
+    file = cluster.directory / "cluster.json"
+    plan = json.loads(file.read_text())
+    del plan["amqp_base_port"]
+    file.write_text(json.dumps(plan))
+    cluster.process = cluster.cli.begin("cluster", "up", "--dir", cluster.directory, "--json", "--set",
+                                        "storage.disk-free-min=0", stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                        text=True)
+    told = json.loads(cluster.process.stdout.readline())
+    must("it keeps its ports", [node["address"] for node in told["nodes"]] == cluster.servers, told)
+    must("and its topics", "kept" in cluster.cli.call("topic", "list"))
+    must("it gets ports for AMQP", all(speaks_amqp(node["amqp"]) for node in told["nodes"]), told)
+    first = int(told["nodes"][0]["amqp"].split(":")[1])
+    must("which it remembers", json.loads(file.read_text())["amqp_base_port"] == first - 1)
+    must("it ends well", cluster.end() == (0, ""))
+    with socket.create_server(("127.0.0.1", first)):
+        cluster.up()
+        must("a port that is taken is given up", f"127.0.0.1:{first}" not in cluster.amqp, cluster.amqp)
+        must("and that is told", "AMQP ports that this cluster had are taken" in cluster.heard())
+    must("it ends well", cluster.end() == (0, ""))
+    say("a directory without ports for AMQP gets free ones")
+
+
 def ports_apart() -> int:
     """The base of 30 free ports that no other test's cluster takes while this one is down.
 
@@ -227,6 +266,7 @@ def main():
             who_may_be_stopped(cluster)
             what_cannot_be_done(cluster, work)
             nothing_is_left(cluster)
+            an_older_directory_goes_on(cluster)
         finally:
             cluster.end_if_alive()
 

@@ -100,9 +100,10 @@ void add_up(CLI::App& all, context& c) {
       ->type_name("FILE");
   up->footer(
       "Starts ZooKeeper and the nodes 1, 2, 3, all on this machine only, and prints `servers:`\n"
-      "with their addresses once all of them answer (within --timeout: 2m). What ends by itself\n"
-      "is started again. Ctrl-C ends all of it cleanly, a second one at once. The directory keeps\n"
-      "the messages: the same command goes on with them.\n"
+      "with their addresses once all of them answer (within --timeout: 2m). The line `amqp:` has\n"
+      "a URL of each node for AMQP clients, on a free port. What ends by itself is started again.\n"
+      "Ctrl-C ends all of it cleanly, a second one at once. The directory keeps the messages: the\n"
+      "same command goes on with them.\n"
       "Example: waybill cluster up --nodes 3 --dir /tmp/trial");
   up->callback([o, &c] { c.run = [o, &c] { return cluster::up(c, *o); }; });
 }

@@ -73,12 +73,14 @@ result<std::optional<plan>> remembered_plan(const path& directory) {
     return at != found.end() && at->is_number_unsigned() ? at->get<std::uint64_t>() : 0;
   };
   const auto nodes = number("nodes"), base_port = number("base_port");
+  const auto amqp_base_port = number("amqp_base_port"); // an older directory has none
   if (number("version") != 1 || nodes == 0 || nodes > nodes_max || base_port == 0 ||
-      base_port + ports_per_cluster > 65'536)
+      base_port + ports_per_cluster > 65'536 || amqp_base_port > 65'536u - amqp_ports_per_cluster)
     return failure{ec::damaged, "`" + file.string() +
                                     "` does not describe a cluster that this program can take up."};
-  return std::optional{
-      plan{directory, static_cast<std::uint16_t>(nodes), static_cast<std::uint16_t>(base_port)}};
+  return std::optional{plan{directory, static_cast<std::uint16_t>(nodes),
+                            static_cast<std::uint16_t>(base_port),
+                            static_cast<std::uint16_t>(amqp_base_port)}};
 }
 
 result<void> remember(const plan& p) {
@@ -96,8 +98,10 @@ result<void> remember(const plan& p) {
             tls::write_file(secret_file_of(p), tls::random_secret(), tls::readers::owner);
         !written)
       return written;
-  return write_file(plan_file(p.directory),
-                    json_line({{"version", 1}, {"nodes", p.nodes}, {"base_port", p.base_port}}));
+  return write_file(plan_file(p.directory), json_line({{"version", 1},
+                                                       {"nodes", p.nodes},
+                                                       {"base_port", p.base_port},
+                                                       {"amqp_base_port", p.amqp_base_port}}));
 }
 
 } // namespace waybill::cli::cluster

@@ -11,6 +11,11 @@ namespace {
 constexpr const char* zookeeper_classes =
     "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar";
 
+bool has_setting(const programs& with, std::string_view beginning) {
+  return std::ranges::any_of(
+      with.settings, [beginning](const std::string& each) { return each.starts_with(beginning); });
+}
+
 } // namespace
 
 process_plan plan_of_zookeeper(const plan& p, const programs& with) {
@@ -40,6 +45,7 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
   made.port = static_cast<std::uint16_t>(p.base_port + number);
   made.nodes_port = static_cast<std::uint16_t>(p.base_port + 10 + number);
   made.http_port = http_port_of(p, number);
+  made.amqp_port = amqp_port_of(p, with, number);
   made.words = {with.waybilld,
                 "--node.id=" + made.name,
                 "--node.data-dir=" + made.data.string(),
@@ -47,9 +53,9 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
                 "--net.listen=" + loopback(made.port),
                 "--http.listen=" + loopback(made.http_port),
                 "--coordinator.servers=" + loopback(p.base_port)};
-  if (std::ranges::none_of(with.settings, [](const std::string& each) {
-        return each.starts_with("coordinator.secret");
-      }))
+  if (made.amqp_port != 0)
+    made.words.push_back("--amqp.listen=" + loopback(made.amqp_port));
+  if (!has_setting(with, "coordinator.secret"))
     made.words.push_back("--coordinator.secret-file=" + secret_file_of(p).string());
   for (const auto& setting : with.settings)
     made.words.push_back("--" + setting);
@@ -58,6 +64,12 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
 
 std::uint16_t http_port_of(const plan& p, std::uint16_t node) {
   return static_cast<std::uint16_t>(p.base_port + 20 + node);
+}
+
+std::uint16_t amqp_port_of(const plan& p, const programs& with, std::uint16_t node) {
+  if (p.amqp_base_port == 0 || has_setting(with, "amqp.listen="))
+    return 0;
+  return static_cast<std::uint16_t>(p.amqp_base_port + node);
 }
 
 std::filesystem::path secret_file_of(const plan& p) { return p.directory / "zookeeper.secret"; }

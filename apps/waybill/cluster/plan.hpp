@@ -11,6 +11,7 @@ namespace waybill::cli::cluster {
 
 constexpr std::uint16_t nodes_max = 9; ///< a node's ports end in the node's name
 constexpr std::uint16_t ports_per_cluster = 30;
+constexpr std::uint16_t amqp_ports_per_cluster = 10;
 
 /// ZooKeeper listens on `base_port`. Node N listens for clients on `base_port` + N, and for other
 /// nodes on `base_port` + 10 + N. Its HTTP port is `base_port` + 20 + N. All ports are on loopback.
@@ -18,6 +19,9 @@ struct plan {
   std::filesystem::path directory; ///< absolute
   std::uint16_t nodes = 3;         ///< 1 to `nodes_max`, named "1", "2", …
   std::uint16_t base_port = 0;
+  /// Node N listens for AMQP clients on this + N; 0: no node does. These ports lie apart, because
+  /// the next cluster's begin right after `ports_per_cluster`.
+  std::uint16_t amqp_base_port = 0;
 };
 
 /// The programs that the processes run.
@@ -34,6 +38,7 @@ struct process_plan {
   std::uint16_t port = 0;       ///< for clients; the process has started once it listens here
   std::uint16_t nodes_port = 0; ///< where the other nodes connect; 0: none do
   std::uint16_t http_port = 0;  ///< where health and metrics are; 0: nowhere
+  std::uint16_t amqp_port = 0;  ///< for AMQP clients; 0: none, or the caller's setting decides
   int clean_status = 0;         ///< the exit status after SIGTERM
 };
 
@@ -41,6 +46,8 @@ struct process_plan {
 [[nodiscard]] process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t number);
 /// Where a node's health and metrics are.
 [[nodiscard]] std::uint16_t http_port_of(const plan& p, std::uint16_t node);
+/// Where a node listens for AMQP clients; 0: nowhere, or where `with.settings` say.
+[[nodiscard]] std::uint16_t amqp_port_of(const plan& p, const programs& with, std::uint16_t node);
 /// "ZooKeeper", "node 2": the process of that name, for people.
 [[nodiscard]] std::string title(const std::string& name);
 

@@ -1,6 +1,7 @@
 // Probes ports on loopback, and claims a range of them for a cluster.
 #include "apps/waybill/cluster/ports.hpp"
 
+#include <algorithm>
 #include <arpa/inet.h>
 #include <cstring>
 #include <netinet/in.h>
@@ -15,6 +16,7 @@ namespace {
 // on). A client could take such a port just while its node restarts.
 constexpr std::uint16_t first_base = 7'420;
 constexpr std::uint16_t last_base = 32'700;
+constexpr std::uint16_t first_amqp_base = 17'670; ///< 341 clusters have room below
 
 sockaddr_in loopback_at(std::uint16_t port) {
   sockaddr_in at{};
@@ -45,6 +47,18 @@ descriptor claim(std::uint16_t base_port) {
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
   if (::bind(held.get(), reinterpret_cast<const sockaddr*>(&at), size) != 0)
     return {};
+  return held;
+}
+
+/// Empty: one of the ports is taken, perhaps by this cluster for another use.
+descriptor claim_amqp(const plan& p) {
+  auto held = claim(p.amqp_base_port);
+  const auto others = ports_of(p);
+  for (std::uint16_t n = 1; held && n <= p.nodes; ++n) {
+    const auto port = static_cast<std::uint16_t>(p.amqp_base_port + n);
+    if (std::ranges::find(others, port) != others.end() || !is_free(port))
+      return {};
+  }
   return held;
 }
 
@@ -82,6 +96,18 @@ result<port_claim> port_claim::find(plan& p) {
       return taken;
   }
   return failure{ec::not_found, "No ports are free for a cluster on this machine."};
+}
+
+result<port_claim> port_claim::for_amqp(plan& p) {
+  if (p.amqp_base_port != 0)
+    if (auto same = claim_amqp(p))
+      return port_claim{std::move(same)};
+  for (auto base = first_amqp_base; base <= last_base; base += amqp_ports_per_cluster) {
+    p.amqp_base_port = base;
+    if (auto held = claim_amqp(p))
+      return port_claim{std::move(held)};
+  }
+  return failure{ec::not_found, "No ports are free for AMQP clients on this machine."};
 }
 
 } // namespace waybill::cli::cluster

@@ -19,6 +19,9 @@ public:
   /// Claims the first free ports, and sets `p.base_port` to them.
   /// @errors `not_found`: no ports are free
   [[nodiscard]] static result<port_claim> find(plan& p);
+  /// Claims the AMQP ports that `p` has; else the first free ones, and sets `p.amqp_base_port`.
+  /// @pre `p.base_port` is final. @errors `not_found`: no ports are free
+  [[nodiscard]] static result<port_claim> for_amqp(plan& p);
 
 private:
   explicit port_claim(descriptor held) : held_{std::move(held)} {}

@@ -20,13 +20,15 @@ json row(const member& m) {
             {"pid", nullptr},           {"address", loopback(how.port)},
             {"nodes_address", nullptr}, {"http_address", nullptr},
             {"restarts", m.restarts()}, {"data", how.data.string()},
-            {"log", how.log.string()}};
+            {"log", how.log.string()},  {"amqp", nullptr}};
   if (const auto pid = m.pid())
     made["pid"] = *pid;
   if (how.nodes_port != 0)
     made["nodes_address"] = loopback(how.nodes_port);
   if (how.http_port != 0)
     made["http_address"] = loopback(how.http_port);
+  if (how.amqp_port != 0)
+    made["amqp"] = loopback(how.amqp_port);
   return made;
 }
 

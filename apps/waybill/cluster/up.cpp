@@ -44,6 +44,16 @@ port_claim claim_ports(context& c, plan& p, const up_options& o) {
   return others;
 }
 
+/// The same as before; else free ones.
+port_claim claim_amqp_ports(context& c, plan& p) {
+  const auto before = p.amqp_base_port;
+  auto claimed = value_of(port_claim::for_amqp(p));
+  if (before != 0 && before != p.amqp_base_port)
+    c.err.note("The AMQP ports that this cluster had are taken: it has those from " +
+               std::to_string(p.amqp_base_port + 1) + " on now.");
+  return claimed;
+}
+
 failure does_not_start(const member& m) {
   return {ec::unreachable, "The cluster does not start: " + title(m.plan().name) +
                                " has ended again and again (" + m.last_end() +
@@ -76,10 +86,20 @@ result<void> await_whole(context& c, supervisor& all, const plan& p) {
   return {};
 }
 
-void tell(context& c, const plan& p) {
+void tell(context& c, const plan& p, const programs& with) {
   const auto servers = joined_servers(p);
-  answer(c, {{"servers", servers}, {"directory", p.directory.string()}},
-         "servers: " + servers + "\n");
+  json nodes = json::array();
+  std::string urls;
+  for (std::uint16_t n = 1; n <= p.nodes; ++n) {
+    const auto node = plan_of_node(p, with, n);
+    nodes.push_back(json{{"name", node.name}, {"address", loopback(node.port)}, {"amqp", nullptr}});
+    if (node.amqp_port == 0)
+      continue;
+    nodes.back()["amqp"] = loopback(node.amqp_port);
+    urls += " amqp://" + loopback(node.amqp_port);
+  }
+  answer(c, {{"servers", servers}, {"directory", p.directory.string()}, {"nodes", nodes}},
+         "servers: " + servers + "\n" + (urls.empty() ? "" : "amqp:" + urls + "\n"));
   if (!c.err.shows_progress())
     return;
   c.err.note("The cluster answers, until Ctrl-C. For other commands: export WAYBILL_SERVERS=" +
@@ -96,6 +116,7 @@ status up(context& c, const up_options& o) {
   const auto lock = value_of(directory_lock::take(directory));
   auto p = plan_for(directory, o);
   const auto ports = claim_ports(c, p, o);
+  const auto amqp_ports = claim_amqp_ports(c, p);
   if (const auto written = remember(p); !written)
     throw client_error{written.error()};
   supervisor all{p, with, value_of(control_server::open(directory)),
@@ -103,7 +124,7 @@ status up(context& c, const up_options& o) {
   const auto whole = await_whole(c, all, p);
   const bool answers = whole && !stop_signal::requested();
   if (answers)
-    tell(c, p);
+    tell(c, p, with);
   while (answers && !stop_signal::requested())
     all.turn({stop_signal::descriptor()});
   if (c.err.shows_progress())
