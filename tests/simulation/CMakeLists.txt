@@ -1,8 +1,8 @@
 # Histories of a cluster in a simulated world, which hosts the rules that the actors host.
 add_library(waybill_simulation STATIC
-  clients.cpp history.cpp host.cpp hosted_follower.cpp hosted_leader.cpp journal_store.cpp
+  clients.cpp history.cpp history_closing.cpp host.cpp hosted_follower.cpp hosted_leader.cpp journal_store.cpp
   leader_lines.cpp model_store.cpp model_world.cpp node.cpp node_hosts.cpp plan.cpp
-  planted_mistakes.cpp scene.cpp search.cpp transfer_lines.cpp witness.cpp world.cpp)
+  planted_mistakes.cpp scene.cpp search.cpp transfer_lines.cpp witness.cpp witness_queues.cpp world.cpp)
 target_link_libraries(waybill_simulation PUBLIC waybill_rules waybill_format waybill_limits
                       waybill_storage waybill_fault_env CapnProto::capnp)
 add_executable(waybill-simulate main.cpp)
@@ -11,6 +11,7 @@ target_link_libraries(waybill-simulate PRIVATE waybill_simulation CLI11::CLI11
 
 waybill_test(simulation_test SERIAL SOURCES simulation_test.cpp LIBRARIES waybill_simulation
              TIMEOUT 600)
-waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp LIBRARIES waybill_simulation)
+waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
+             LIBRARIES waybill_simulation)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed 1 --histories 50
                      PROGRAMS waybill-simulate)

@@ -14,6 +14,7 @@ namespace {
 
 constexpr milliseconds patience{60};
 constexpr std::size_t in_flight_max = 4;
+constexpr std::size_t taken_max = 8; ///< in the hands of a consumer on request
 
 /// Somebody told it who leads; perhaps long ago.
 std::uint64_t believed_leader(scene& s) {
@@ -52,6 +53,20 @@ void producer::make_batch() {
   batches_.push_back(std::move(b));
 }
 
+void producer::send_one() {
+  if (begins_anew() || opened_ == producer_epoch{} || !batches_.empty())
+    return;
+  make_batch();
+  send(batches_.back());
+}
+
+bool producer::is_done() const {
+  const auto is_refused = [this](const batch& each) {
+    return scene_.eyes.is_closed() && !scene_.eyes.is_in_log(each.messages.front());
+  };
+  return std::ranges::all_of(batches_, is_refused);
+}
+
 void producer::restart() {
   scene_.seen.saw("producer that was started again");
   ++instance_;
@@ -81,7 +96,8 @@ void producer::tick() {
       batches_, [&](const batch& each) { return each.sent && now - *each.sent > patience; });
   if (is_lost)
     return lose_session(); // the library connects again, perhaps elsewhere
-  if (!scene_.is_quiet && batches_.size() < in_flight_max && scene_.time.chance(400))
+  if (!scene_.is_quiet && !scene_.is_ebbing && batches_.size() < in_flight_max &&
+      scene_.time.chance(400))
     make_batch();
   for (auto& each : batches_)
     if (!each.sent)
@@ -169,6 +185,10 @@ void producer::answered(batch_number number, const publish_outcome& answer) {
         each.sent.reset();
     return;
   }
+  if (why == ec::unknown_topic) {
+    scene_.eyes.told_closed();
+    scene_.seen.saw("batch refused by a closed partition");
+  }
   if (why != ec::none) {
     demand(why != ec::number_reused && why != ec::too_old_to_know, "a repeat is not recognised");
     return lose_session();
@@ -210,9 +230,10 @@ void consumer::join() {
   node_ = believed_leader(scene_);
   id_ = consumer_id{++scene_.names};
   held_.clear();
+  is_on_request_ = scene_.time.chance(scene_.how.taking);
   scene_.send(
       at_, node_,
-      [this, id = id_, to = node_] {
+      [this, id = id_, to = node_, is_on_request = is_on_request_] {
         auto* l = scene_.node(to).process->leads();
         if (!l)
           return;
@@ -231,17 +252,35 @@ void consumer::join() {
               to, at_,
               [this, id, what] {
                 if (id == id_)
-                  take(what);
+                  receive(what);
               },
               wire::once);
         };
-        l->join(id, std::uint32_t(1 + scene_.time.below(8)),
+        l->join(id, is_on_request ? 0 : std::uint32_t(1 + scene_.time.below(8)),
                 {group_, deliver, [this, id] { return id == id_; }}, joined);
       },
       wire::once);
 }
 
-void consumer::take(const std::vector<delivered>& what) {
+/// It asks again at once after a message, and soon after none.
+void consumer::take() {
+  takes_at_ = scene_.time.now() + patience;
+  const auto told = [this, id = id_, to = node_](const result<taken_message>& answer) {
+    scene_.send(
+        to, at_,
+        [this, id, has_one = answer && answer->offset] {
+          if (id != id_)
+            return;
+          takes_at_ = scene_.time.now();
+          if (has_one && held_.size() < taken_max)
+            take();
+        },
+        wire::once);
+  };
+  tell_leader([id = id_, told](hosted_leader& l) { l.take(id, told); });
+}
+
+void consumer::receive(const std::vector<delivered>& what) {
   if (what.empty()) {
     leading_ = {};
     id_ = {};
@@ -276,7 +315,9 @@ void consumer::tick() {
   }
   if (!scene_.is_calm && scene_.time.chance(15))
     return go(scene_.time.chance(500) ? leaving::closed : leaving::vanished);
-  if (held_.empty() && now - said_at_ > patience)
+  if (is_on_request_ && now >= takes_at_ && held_.size() < taken_max)
+    take();
+  if (!is_on_request_ && held_.empty() && now - said_at_ > patience)
     say_that_it_lives();
   for (auto& [offset, m] : held_)
     if (!m.is_answering && now - m.since > milliseconds{scene_.time.below(15)})

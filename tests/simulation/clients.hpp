@@ -18,7 +18,11 @@ public:
   void tick();
   /// Its process ends, and another one takes the name over.
   void restart();
+  /// A batch goes out now, if the producer is open and idle.
+  void send_one();
   [[nodiscard]] std::size_t unconfirmed() const { return batches_.size(); }
+  /// Every batch has its receipt, but for those that a closed partition has refused.
+  [[nodiscard]] bool is_done() const;
 
 private:
   struct batch {
@@ -47,7 +51,8 @@ private:
   std::deque<batch> batches_; ///< without a receipt
 };
 
-/// Takes what it gets, works, and says how it went; now and then not, or late, or it just goes.
+/// Gets messages by credit or takes them one by one, works, and says how it went; now and then not,
+/// or late, or it just goes.
 class consumer {
 public:
   consumer(scene& s, std::string group, place at);
@@ -60,7 +65,8 @@ private:
   };
   void join();
   void go(leaving how);
-  void take(const std::vector<delivered>& what);
+  void receive(const std::vector<delivered>& what);
+  void take();
   void finish(message_offset offset, message& m);
   void say_that_it_lives();
   template <class F>
@@ -73,6 +79,8 @@ private:
   epoch leading_; ///< of the leader that it is with; 0: none
   consumer_id id_;
   milliseconds asked_at_{-1'000}, said_at_{};
+  bool is_on_request_ = false;
+  milliseconds takes_at_{}; ///< the next take, unless an answer comes first
   std::map<message_offset, message> held_;
 };
 

@@ -67,6 +67,8 @@ void history::run() {
   if (target_)
     target_->trouble_soon();
   s.time.pass(s.how.troubled, [] { return false; });
+  if (s.how.closes)
+    close_amid_troubles();
   end_well();
 }
 
@@ -87,6 +89,8 @@ void history::tick_clients() {
   for (auto& each : consumers_)
     each.tick();
   make_groups();
+  if (s.is_ebbing)
+    ask_to_close();
   drop_some();
   if (s.is_calm)
     look_at_deliveries();
@@ -464,14 +468,16 @@ void history::look_at_deliveries() {
 // ---- The end ------------------------------------------------------------------------------------
 
 /// Everything that was sent is confirmed, every group is done, all replicas are in sync and alike.
+/// A closed partition confirms nothing new, and gets no deleted group back.
 bool history::is_settled() {
   auto* l = who_leads();
-  s.is_quiet = s.eyes.receipts() > receipts_when_calm_;
-  const auto has_all = [](const producer& each) { return each.unconfirmed() == 0; };
-  if (!l || !s.is_quiet || !std::ranges::all_of(producers_, has_all) || !is_placed(s.record))
+  s.is_quiet = s.eyes.receipts() > receipts_when_calm_ || s.eyes.is_closed();
+  if (!l || !s.is_quiet || !std::ranges::all_of(producers_, &producer::is_done) ||
+      !is_placed(s.record))
     return false;
   const auto views = l->rules().leases().views();
-  return views.size() == s.how.groups && std::ranges::all_of(views, [&](const group_view& each) {
+  return (views.size() == s.how.groups || s.eyes.is_closed()) &&
+         std::ranges::all_of(views, [&](const group_view& each) {
            const auto& transfers = *l->rules().state().groups().transfers_of(each.group);
            return each.ready + each.leased + each.delayed == 0 &&
                   !(target_ && is_on_its_way(transfers, target_->s.partition));
@@ -513,7 +519,8 @@ void history::end_well() {
   s.time.tell(
       [&] { return is_well ? "all is settled" : "it does not come to rest: " + what_is_left(); });
   demand(who_leads(), "nobody leads after the troubles");
-  demand(s.eyes.receipts() > receipts_when_calm_, "nothing is confirmed after the troubles");
+  demand(s.eyes.receipts() > receipts_when_calm_ || s.eyes.is_closed(),
+         "nothing is confirmed after the troubles");
   demand(is_well, "groups or replicas do not come to rest after the troubles");
   is_over_ = true; // what is under way arrives, and all of them stand still at the same place
   work_for(milliseconds{200});
@@ -521,7 +528,9 @@ void history::end_well() {
     if (work_until([this] { return is_at_rest(); }, milliseconds{500}))
       return audit_replicas();
     // Who was not even when the last entry was committed hears of it with the next one.
-    if (auto* l = who_leads())
+    if (auto* l = who_leads(); l && s.eyes.is_closed())
+      l->open({"latecomer", ++s.names, true, naming::chosen}, unheard);
+    else if (l)
       set_group(*l, 0);
   }
   for (const auto& each : s.hosts)

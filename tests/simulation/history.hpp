@@ -55,6 +55,8 @@ private:
   void transfer(hosted_leader& at, const std::string& group);
   [[nodiscard]] std::vector<message_offset> some_letters(const std::string& group);
   void set_group(hosted_leader& at, std::uint32_t group);
+  void close_amid_troubles();
+  void ask_to_close();
   void calm_down();
   [[nodiscard]] bool can_lose(const host& some) const;
   void make_groups();

@@ -31,14 +31,15 @@ leader_terms terms_of(const scene& s, const host& at, won_claim won,
 }
 
 std::string words_for(const group_record& record) {
-  static constexpr std::array<const char*, 8> words{"",
+  static constexpr std::array<const char*, 9> words{"",
                                                     "begins",
                                                     "has another policy",
                                                     "ends",
                                                     "goes on from ",
                                                     "lets go of what it skipped",
                                                     "knows what was dropped",
-                                                    "is purged"};
+                                                    "is purged",
+                                                    "the partition is closed"};
   return record.group + " " + words.at(std::size_t(record.action)) +
          (record.action == group_action::seek ? std::to_string(record.start.value) : "");
 }
@@ -86,12 +87,51 @@ void hosted_leader::publish(const publish_request& request, receipt_to answer) {
 
 void hosted_leader::join(consumer_id who, std::uint32_t credit, const session& line,
                          answer_to<void> answer) {
-  served_.consumers(now()).join({line.group, who, "consumer", credit, 1 << 20},
-                                [this, who, line, answer](const result<milliseconds>& lease) {
-                                  if (lease)
-                                    sessions_.emplace(who, line);
-                                  answer(lease ? result<void>{} : lease.error());
-                                });
+  const auto joined = [this, who, credit, line, answer](const result<milliseconds>& lease) {
+    if (lease)
+      sessions_.emplace(who, line).first->second.is_on_request = credit == 0;
+    answer(lease ? result<void>{} : lease.error());
+  };
+  served_.consumers(now()).join({line.group, who, "consumer", credit, credit > 0 ? 1u << 20 : 0u},
+                                joined);
+}
+
+void hosted_leader::take(consumer_id who, const answer_to<taken_message>& answer) {
+  if (!knows(who) || sessions_.at(who).is_taking) // the desk refuses both
+    return served_.consumers(now()).take(who, [answer](const result<taken_message>& told) {
+      demand(!told, "a take is served beside another one, or for nobody");
+      answer(told);
+    });
+  sessions_.at(who).is_taking = true;
+  sessions_.at(who).taken.reset();
+  scene_.time.tell([&] { return "consumer " + std::to_string(who.value) + " takes"; });
+  served_.consumers(now()).take(who, [this, who, answer](const result<taken_message>& told) {
+    if (const auto found = sessions_.find(who); found != sessions_.end()) {
+      found->second.is_taking = false;
+      if (told)
+        check_taken(found->second, *told);
+    }
+    answer(told);
+  });
+  if (scene_.makes(mistake::takes_by_credit))
+    served_.consumers(now()).set_credit(who, 1, 1 << 20);
+}
+
+void hosted_leader::check_taken(session& by, const taken_message& told) {
+  demand(told.offset == by.taken, "a take names another message than it delivers");
+  scene_.seen.saw(told.offset ? "message taken" : "take that found nothing");
+}
+
+void hosted_leader::close_if_empty(const answer_to<close_result>& answer) {
+  auto& desk = served_.closing(now());
+  const auto& context = served_.context();
+  if (scene_.makes(mistake::closes_by_count) && !rules().refusal() && !context.closed() &&
+      context.groups().is_empty()) {
+    const group_record record{group_action::close, {}, {}, {}};
+    context.leases().appended(record);
+    context.append(entry_kind::group, record);
+  }
+  desk.close({}, answer);
 }
 
 void hosted_leader::leave(consumer_id who, leaving how) {
@@ -180,8 +220,11 @@ void hosted_leader::missing(message_offset) {
 
 void hosted_leader::hand_out(const std::vector<delivery_order>& orders) {
   std::map<consumer_id, std::vector<simulation::delivered>> parcels;
-  for (const auto& each : orders) {
-    const auto& group = sessions_.at(each.consumer).group;
+  for (auto each : orders) {
+    auto& to = sessions_.at(each.consumer);
+    const auto& group = to.group;
+    if (scene_.makes(mistake::flags_first_attempts))
+      each.is_first = each.attempt == 1;
     scene_.time.tell([&] {
       return group + ": message " + std::to_string(each.offset.value) + " goes to consumer " +
              std::to_string(each.consumer.value) + ", attempt " + std::to_string(each.attempt) +
@@ -189,6 +232,11 @@ void hosted_leader::hand_out(const std::vector<delivery_order>& orders) {
     });
     scene_.eyes.delivers(rules().leading(), *rules().state().groups().policy_of(group), group,
                          each);
+    scene_.eyes.flags(rules().leading(), rules().state().at().index, group, each);
+    demand(!to.is_on_request || (to.is_taking && !to.taken),
+           "a consumer on request gets more than one message for a take");
+    to.taken = each.offset;
+    scene_.seen.saw("redelivery taken", to.is_on_request && each.attempt > 1);
     parcels[each.consumer].push_back({each.offset, each.attempt});
   }
   for (const auto& [who, messages] : parcels)

@@ -24,6 +24,9 @@ struct session {
   /// Gets deliveries. An empty one says that the subscription has ended.
   std::function<void(const std::vector<delivered>&)> deliver;
   std::function<bool()> is_there;
+  bool is_on_request = false;
+  bool is_taking = false;                ///< a take waits for its answer
+  std::optional<message_offset> taken{}; ///< by that take
 };
 
 /// The answer to a settling call, with what the witness must know of it.
@@ -52,7 +55,10 @@ public:
   // ---- What sessions do for their clients
   void open(const opening_request& request, answer_to<opened_here> answer);
   void publish(const publish_request& request, receipt_to answer);
+  /// @param credit 0: messages come by `take` alone
   void join(consumer_id who, std::uint32_t credit, const session& line, answer_to<void> answer);
+  void take(consumer_id who, const answer_to<taken_message>& answer);
+  void close_if_empty(const answer_to<close_result>& answer);
   void leave(consumer_id who, leaving how);
   void settle(consumer_id who, settle_kind kind, offset_range messages,
               const std::function<void(const settle_answer&)>& answer);
@@ -76,6 +82,7 @@ private:
   void find(wall_time stamp, host_answer<message_offset> then) override;
   void read_letters(const std::string& group, const std::vector<message_offset>& offsets,
                     host_answer<letter_list> then) override;
+  void check_taken(session& by, const taken_message& told);
   [[nodiscard]] const entry* in_memory(message_offset offset) const;
 
   void begun() override { scene_.eyes.leader_begins(at_, rules().leading()); }

@@ -36,7 +36,10 @@ std::string_view to_string(mistake what) {
       "attempts are forgotten on failover",
       "a follower answers the end of its log",
       "a late checkpoint takes the place of a whole copy",
-      "a member whose log was cut does not ask the others first"};
+      "a member whose log was cut does not ask the others first",
+      "every first attempt is flagged as a first delivery",
+      "a take grants credit",
+      "a closing overlooks what is appended"};
   return names.at(static_cast<std::size_t>(what));
 }
 
@@ -68,6 +71,8 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
     p.failing = 600; // for enough dead letters
     p.between /= 2;
   }
+  p.taking = below(4) == 0 ? 200 + below(801) : 0;
+  p.closes = below(8) == 0;
   return p;
 }
 
@@ -81,6 +86,10 @@ std::string to_text(const plan& p) {
   if (p.lost + p.late + p.twice > 0)
     text += "; of 1,000 messages " + std::to_string(p.lost) + " lost, " + std::to_string(p.late) +
             " late, " + std::to_string(p.twice) + " twice";
+  if (p.taking > 0)
+    text += "; of 1,000 subscriptions " + std::to_string(p.taking) + " on request";
+  if (p.closes)
+    text += "; closed if empty";
   std::string kinds;
   for (std::size_t i = 0; i < troubles; ++i)
     if (p.weights[i] > 0)
@@ -100,7 +109,7 @@ std::vector<plan> simpler_than(const plan& p) {
   for (std::size_t i = 0; i < troubles; ++i)
     if (p.weights[i] > 0)
       without([i](plan& less) { less.weights[i] = 0; });
-  for (const auto field : {&plan::lost, &plan::late, &plan::twice})
+  for (const auto field : {&plan::lost, &plan::late, &plan::twice, &plan::taking})
     if (p.*field > 0)
       without([field](plan& less) { less.*field = 0; });
   for (const auto field : {&plan::producers, &plan::groups, &plan::consumers})
@@ -110,6 +119,8 @@ std::vector<plan> simpler_than(const plan& p) {
     without([](plan& less) { --less.nodes; });
   if (p.ordered)
     without([](plan& less) { less.ordered = false; });
+  if (p.closes)
+    without([](plan& less) { less.closes = false; });
   return all;
 }
 

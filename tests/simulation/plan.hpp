@@ -65,6 +65,9 @@ enum class mistake : std::uint8_t {
   answers_end_of_log,    ///< instead of the message's last entry; and the index alone is believed
   replaces_whole_copies, ///< by a leader's checkpoint, although the replica has all of it
   claims_without_asking, ///< although its log may have been cut short since it answered for it
+  flags_first_attempts,  ///< as first deliveries, whatever happened to the message before
+  takes_by_credit,       ///< a take grants a credit of one, which stays
+  closes_by_count,       ///< by what is committed, although messages are appended
   count_
 };
 [[nodiscard]] std::string_view to_string(mistake what);
@@ -81,6 +84,8 @@ struct plan {
   std::uint32_t failing =
       200; ///< of a thousand deliveries, those that end otherwise than by an ack
   std::array<std::uint32_t, troubles> weights{}; ///< how often, against each other
+  std::uint32_t taking = 0; ///< of a thousand subscriptions, those that get messages on request
+  bool closes = false;      ///< the troubles go on while a person closes the partition, if empty
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

@@ -63,8 +63,9 @@ struct scene {
   limits bounds;
   const partition_id partition{topic_id{source ? 8u : 7u}, 0};
   const std::string topic = source ? "later" : "orders";
-  bool is_calm = false;  ///< nothing goes wrong any more
-  bool is_quiet = false; ///< and nobody sends anything new
+  bool is_calm = false;   ///< nothing goes wrong any more
+  bool is_quiet = false;  ///< and nobody sends anything new
+  bool is_ebbing = false; ///< producers send only when told, so that the partition runs empty
   witness eyes;
   std::deque<host> hosts;       ///< node 1 first
   std::uint64_t names = 0;      ///< given to copies, processes and consumers

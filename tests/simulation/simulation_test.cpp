@@ -68,8 +68,11 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
   require_well(result, how);
   require_seen(result, {"acks or attempts damaged",
                         "answer of the coordinator lost",
+                        "batch refused by a closed partition",
                         "checkpoint damaged",
                         "clock jump",
+                        "closing committed",
+                        "closing refused",
                         "consumer that vanished",
                         "coordinator away",
                         "coordinator out of one node's reach",
@@ -80,16 +83,19 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "dead letter",
                         "dead letter damaged",
                         "dead letter sent back",
+                        "delivery flagged as first",
                         "disk full",
                         "disk wiped",
                         "entry of a follower without room",
                         "entry of a leader without room",
                         "epoch start damaged",
+                        "first attempt without the flag",
                         "group damaged",
                         "group deleted",
                         "hand-over",
                         "hand-over to a better leader",
                         "history damaged",
+                        "leader after a closing",
                         "leader by force that lacks what was committed",
                         "leader that stopped cleanly",
                         "leader that woke up deposed",
@@ -101,6 +107,7 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "member with a longer log asked to claim",
                         "message late",
                         "message lost",
+                        "message taken",
                         "message twice",
                         "messages damaged",
                         "power cut everywhere",
@@ -110,6 +117,7 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "proposal without an answer",
                         "purge",
                         "redelivery",
+                        "redelivery taken",
                         "redrive damaged",
                         "repeat of what is under way",
                         "repeat recognised",
@@ -122,6 +130,7 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "skipped messages come back",
                         "skipped messages let go",
                         "sync that failed",
+                        "take that found nothing",
                         "transfer abandoned",
                         "transfer done",
                         "transfer given up by hand",
@@ -190,6 +199,12 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"a new leader lacks what is committed"};
   case mistake::replaces_whole_copies:
     return {"gives up a copy that is whole"};
+  case mistake::flags_first_attempts:
+    return {"is flagged as a first delivery"};
+  case mistake::takes_by_credit:
+    return {"more than one message for a take"};
+  case mistake::closes_by_count:
+    return {"is unsettled in a closed partition"};
   default: // a log that is not what was confirmed, a rule that finds it so, or nothing goes on
     return {"committed",         "too few disks",         "another log",
             "this must be true", "does not go out again", "nobody leads"};

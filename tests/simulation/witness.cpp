@@ -94,6 +94,7 @@ void witness::keeps_books(const replicated_state& state) {
                settled.count + groups.unread_below(each.group, state.next_offset()),
            "the books of a group do not balance");
   }
+  check_closed(state);
   const auto place = state.at().index.value - 1;
   if (place == books_.size())
     books_.push_back(std::move(digests));
@@ -171,7 +172,7 @@ void witness::read_again() {
   messages_.clear();
   texts_.clear();
   groups_.clear();
-  last_change_ = {};
+  last_change_ = closed_at_ = {};
   replicated_state state{scene_.bounds, {}, {}};
   for (const auto& e : entries_) {
     read(e);
@@ -188,7 +189,10 @@ void witness::read_again() {
 // ---- The log ------------------------------------------------------------------------------------
 
 void witness::read(const entry& e) {
+  demand(!is_closed() || e.message_count == 0, "a message is in the log behind its closing");
   switch (e.kind) {
+  case entry_kind::group:
+    return read_closing(e);
   case entry_kind::messages:
     return read_messages(e);
   case entry_kind::delivery:

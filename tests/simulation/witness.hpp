@@ -67,6 +67,19 @@ public:
   void waits(const std::string& group, const group_policy& policy, milliseconds since);
   [[nodiscard]] std::uint64_t key_of(message_offset offset) const;
 
+  // ---- Queues
+  /// Follows `delivers`, for the flag of a first delivery.
+  /// @param applied the last entry that the delivering leader has applied
+  void flags(epoch leading, log_index applied, const std::string& group,
+             const delivery_order& what);
+  /// A closing is committed.
+  [[nodiscard]] bool is_closed() const { return closed_at_ != log_index{}; }
+  /// A leader has told somebody that the partition is closed.
+  void told_closed() const;
+  [[nodiscard]] bool is_in_log(const std::string& message) const {
+    return messages_.contains(message);
+  }
+
   /// At the end: every receipt stands, and no group has settled what nobody settled for it.
   void judge(const partition_snapshot& end) const;
 
@@ -84,6 +97,7 @@ private:
     offset_set may_be_settled; ///< acknowledged by a consumer, buried, passed by a seek, dropped
     std::map<message_offset, answered_ack> answered;
     std::map<message_offset, delivery_seen> seen;
+    std::map<message_offset, epoch> had; ///< ever delivered, and the oldest leader that did so
     std::map<message_offset, std::uint32_t> failed;                     ///< attempts, as committed
     std::set<std::tuple<message_offset, epoch, std::uint32_t>> started; ///< the same, by whom
     struct handed_out {
@@ -119,6 +133,8 @@ private:
   void read_transfer(const entry& e);
   void arrives(const entry& e, producer_epoch opened, const std::vector<std::string>& texts);
   void read_again();
+  void read_closing(const entry& e);
+  void check_closed(const replicated_state& state) const;
 
   scene& scene_;
   std::vector<log_position> log_;      ///< committed, index 1 first
@@ -140,7 +156,9 @@ private:
   std::map<message_offset, std::string> texts_;
   std::set<std::string> receipts_; ///< messages that were confirmed
   std::map<std::string, group> groups_;
-  log_index last_change_; ///< of a group
+  log_index last_change_;   ///< of a group
+  log_index closed_at_;     ///< 0: the log has no closing
+  bool was_closed_ = false; ///< also if a leader by force has given the closing up
 };
 
 } // namespace waybill::simulation

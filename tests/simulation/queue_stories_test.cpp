@@ -1,0 +1,225 @@
+// A leader's desks when a partition is used as a queue: takes, exclusive consumers, and closing.
+#include "history.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace waybill::simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr consumer_id ann{9'001}, bob{9'002};
+
+plan plan_without_clients() {
+  plan p;
+  p.seed = 7;
+  p.producers = p.groups = 0;
+  return p;
+}
+
+/// Three nodes with the group `g`. The test is their only client.
+struct counter {
+  explicit counter(const policy_update& policy = {}) {
+    await_leader();
+    desks().groups(lead().now()).set("g", policy, [](const auto&) {});
+    commit();
+  }
+
+  [[nodiscard]] hosted_leader* leader_now() {
+    const auto node = h.s.record.leader.node;
+    auto* const l = node != 0 && h.s.node(node).process ? h.s.node(node).process->leads() : nullptr;
+    return l && l->rules().is_leading() ? l : nullptr;
+  }
+  void await_leader() {
+    REQUIRE(h.work_until([this] { return leader_now() && h.s.record.in_sync.size() == 3; }, 5s));
+  }
+  void change_leader() {
+    auto& old = h.s.node(h.s.record.leader.node);
+    old.crash();
+    old.start();
+    await_leader();
+  }
+  [[nodiscard]] hosted_leader& lead() {
+    REQUIRE(leader_now());
+    return *leader_now();
+  }
+  [[nodiscard]] served_partition& desks() { return lead().served(); }
+  void commit() { h.work_for(50ms); }
+
+  /// The outcome is there once the batch is committed or refused.
+  std::shared_ptr<std::optional<ec>> append() {
+    const auto name = "till-" + std::to_string(++batches);
+    producer_epoch opened;
+    lead().open({name, 1, true}, [&](const result<opened_here>& how) { opened = how->opened; });
+    commit();
+    h.s.eyes.sends(name);
+    const auto bytes = batch_of({name});
+    auto told = std::make_shared<std::optional<ec>>();
+    lead().publish({.producer = name,
+                    .opened = opened,
+                    .number = batch_number{1},
+                    .previous = {},
+                    .hash = hash_of(bytes),
+                    .messages = 1,
+                    .body = encode_publish_body({name, opened, batch_number{1}, {}, bytes})},
+                   [told](const publish_outcome& outcome) { *told = outcome.why.code; });
+    return told;
+  }
+  ec publish() {
+    const auto told = append();
+    commit();
+    return told->value();
+  }
+
+  ec join(consumer_id who, std::uint32_t credit, const std::string& group = "g") {
+    std::optional<ec> told;
+    const auto deliver = [this, who](const std::vector<delivered>& what) {
+      if (what.empty())
+        ended.push_back(who);
+      got.insert(got.end(), what.begin(), what.end());
+    };
+    lead().join(who, credit, {group, deliver, [] { return true; }},
+                [&](const result<void>& how) { told = how ? ec::none : how.error().code; });
+    REQUIRE(h.work_until([&] { return told.has_value(); }, 1s));
+    return *told;
+  }
+  /// @pre no message is ready: the host has no line to this consumer
+  ec join_alone(consumer_id who) {
+    ec told = ec::internal;
+    desks().consumers(lead().now()).join({"g", who, "alone", 1, 1, true}, [&](const auto& how) {
+      told = how ? ec::none : how.error().code;
+    });
+    return told;
+  }
+  void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
+    desks().consumers(lead().now()).set_credit(who, messages, bytes);
+  }
+  std::optional<message_offset> take(consumer_id who) {
+    std::optional<result<taken_message>> told;
+    lead().take(who, [&](const result<taken_message>& how) { told.emplace(how); });
+    REQUIRE(h.work_until([&] { return told.has_value(); }, 1s));
+    REQUIRE(*told);
+    return (*told)->offset;
+  }
+  void settle(consumer_id who, settle_kind how, std::uint64_t offset) {
+    lead().settle(who, how, just(message_offset{offset}), [](const settle_answer&) {});
+    commit();
+  }
+  result<close_result> close() {
+    std::optional<result<close_result>> told;
+    lead().close_if_empty([&](const result<close_result>& how) { told.emplace(how); });
+    REQUIRE(h.work_until([&] { return told.has_value(); }, 1s));
+    return *told;
+  }
+  close_verdict verdict() {
+    const auto told = close();
+    REQUIRE(told);
+    return told->verdict;
+  }
+
+  sightings seen;
+  history h{plan_without_clients(), world::telling::nothing, seen};
+  std::vector<delivered> got;
+  std::vector<consumer_id> ended;
+  int batches = 0;
+};
+
+policy_update retrying_at_once(bool is_ordered) {
+  policy_update policy;
+  policy.lease = 10s;
+  policy.delay = 0ms;
+  policy.ordered = is_ordered;
+  return policy;
+}
+
+TEST_CASE("a take finds a retry that is due, also the first take under a new leader", "[queues]") {
+  counter c{retrying_at_once(GENERATE(false, true))};
+  REQUIRE(c.join(ann, 0) == ec::none);
+  CHECK_FALSE(c.take(ann).has_value());
+  REQUIRE(c.publish() == ec::none);
+  CHECK(c.got.empty());
+  CHECK(c.take(ann) == message_offset{0});
+  c.settle(ann, settle_kind::nack, 0);
+  CHECK(c.take(ann) == message_offset{0});
+  c.settle(ann, settle_kind::nack, 0);
+  c.change_leader();
+  REQUIRE(c.join(bob, 0) == ec::none);
+  CHECK(c.take(bob) == message_offset{0});
+  REQUIRE(c.got.size() == 3);
+  CHECK(c.got.back().attempt == 3);
+}
+
+TEST_CASE("an exclusive consumer keeps its group until it pauses", "[queues]") {
+  counter c;
+  REQUIRE(c.join_alone(ann) == ec::none);
+  CHECK(c.join(bob, 1) == ec::not_allowed);
+  SECTION("also when it repeats its join") { CHECK(c.join_alone(ann) == ec::none); }
+  SECTION("also while its credit is in another partition") {
+    c.set_credit(ann, 0, 1);
+    CHECK(c.join(bob, 1) == ec::not_allowed);
+  }
+  SECTION("also against a consumer that joins without credit and asks for it later") {
+    REQUIRE(c.join(bob, 0) == ec::none);
+    c.set_credit(bob, 1, 1);
+    CHECK(c.ended == std::vector{bob});
+    CHECK_FALSE(c.lead().knows(bob));
+  }
+  c.set_credit(ann, 0, 0);
+  CHECK(c.join(bob, 1) == ec::none);
+}
+
+TEST_CASE("no consumer is exclusive beside one whose credit is in another partition", "[queues]") {
+  counter c;
+  REQUIRE(c.join(bob, 1) == ec::none);
+  c.set_credit(bob, 0, 1);
+  CHECK(c.join_alone(ann) == ec::not_allowed);
+  c.set_credit(bob, 0, 0);
+  CHECK(c.join_alone(ann) == ec::none);
+}
+
+TEST_CASE("a partition is not empty while a message is appended, ready or out", "[queues]") {
+  counter c{retrying_at_once(false)};
+  const auto receipt = c.append();
+  REQUIRE_FALSE(receipt->has_value());
+  CHECK(c.verdict() == close_verdict::not_empty);
+  c.commit();
+  CHECK(*receipt == ec::none);
+  CHECK(c.verdict() == close_verdict::not_empty);
+  REQUIRE(c.join(ann, 1) == ec::none);
+  REQUIRE(c.got.size() == 1);
+  CHECK(c.verdict() == close_verdict::not_empty);
+  c.settle(ann, settle_kind::ack, 0);
+  CHECK(c.verdict() == close_verdict::closed);
+}
+
+TEST_CASE("a closing waits for a group that is being made, which may get kept messages",
+          "[queues]") {
+  counter c{retrying_at_once(false)};
+  c.h.s.retention = {.keep = 1h, .age = {}, .bytes = 0};
+  c.desks().retention(c.lead().now()).set(c.h.s.retention);
+  c.h.work_for(500ms);
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.join(ann, 1) == ec::none);
+  c.settle(ann, settle_kind::ack, 0);
+  c.desks().groups(c.lead().now()).set("late", {}, [](const auto&) {});
+  const auto early = c.close();
+  REQUIRE_FALSE(early);
+  CHECK(early.error().code == ec::overloaded);
+  c.commit();
+  CHECK(c.verdict() == close_verdict::not_empty);
+}
+
+TEST_CASE("a closed partition takes no message, consumer or group under any leader", "[queues]") {
+  counter c;
+  REQUIRE(c.verdict() == close_verdict::closed);
+  if (GENERATE(false, true))
+    c.change_leader();
+  CHECK(c.publish() == ec::unknown_topic);
+  CHECK(c.join(ann, 1) == ec::unknown_topic);
+  CHECK(c.join(ann, 1, "late") == ec::unknown_topic);
+  CHECK_FALSE(c.lead().rules().state().groups().has_group("late"));
+  CHECK(c.verdict() == close_verdict::closed);
+}
+
+} // namespace
+} // namespace waybill::simulation

@@ -1,0 +1,54 @@
+// What the witness demands of first deliveries and of a closing.
+#include "scene.hpp"
+#include "storage/model/records_codec.hpp"
+#include "witness.hpp"
+
+#include <algorithm>
+
+namespace waybill::simulation {
+
+/// A leader that does not know yet that it is deposed cannot know what later leaders deliver. So
+/// its flag speaks for itself and the leaders before it.
+void witness::flags(epoch leading, log_index applied, const std::string& group,
+                    const delivery_order& what) {
+  demand(!what.is_first || what.attempt == 1, "a later attempt is flagged as a first delivery");
+  const auto found = groups_.find(group);
+  if (found == groups_.end() || applied < found->second.created || leading < scene_.record.forced)
+    return; // an earlier group of that name, or a log that was given up
+  const auto [known, is_new] = found->second.had.try_emplace(what.offset, leading);
+  demand(!what.is_first || is_new || known->second > leading,
+         "a message is flagged as a first delivery that its group has had");
+  known->second = std::min(known->second, leading);
+  if (what.attempt == 1)
+    scene_.seen.saw(what.is_first ? "delivery flagged as first" : "first attempt without the flag");
+}
+
+void witness::read_closing(const entry& e) {
+  if (decode_group_record(e.body.view())->action != group_action::close)
+    return;
+  demand(!is_closed(), "a partition is closed twice");
+  for (const auto& [name, each] : groups_)
+    demand(each.may_be_settled.outside({{}, e.first_offset}).empty(),
+           "a message is unsettled in a closed partition");
+  closed_at_ = e.index;
+  was_closed_ = true;
+  scene_.seen.saw("closing committed");
+}
+
+/// Every replica is closed from that entry on, also by a checkpoint, and stays empty.
+void witness::check_closed(const replicated_state& state) const {
+  const auto& groups = state.groups();
+  demand(groups.is_closed() == (is_closed() && state.at().index >= closed_at_),
+         "a replica and the log differ on whether the partition is closed");
+  if (!groups.is_closed())
+    return;
+  for (const auto& name : groups.group_names())
+    demand(groups.unread_below(name, state.next_offset()) == 0,
+           "a message is unsettled in a closed partition");
+}
+
+void witness::told_closed() const {
+  demand(was_closed_, "a partition is called closed before that is committed");
+}
+
+} // namespace waybill::simulation
