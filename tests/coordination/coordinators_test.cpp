@@ -106,6 +106,45 @@ TEST_CASE("who follows a prefix hears first of all there is, and then of every c
   CHECK(early->sessions.back() == coordinator_session::up);
 }
 
+TEST_CASE("a flush is answered after the followers have been sent all that was written before",
+          "[coordinator]") {
+  const auto s = either_coordinator();
+  if (!s)
+    return;
+  constexpr std::size_t written = 30;
+  CHECK(s->known_at_flush("amqp/", [] {}).empty());
+  const auto known = s->known_at_flush("amqp/", [&] {
+    for (std::size_t each = 0; each < written; ++each)
+      s->put("amqp/queues/" + std::to_string(each), 0, "a queue");
+  });
+  CHECK(known.size() == written);
+  const auto left = s->known_at_flush("amqp/", [&] { s->put("amqp/queues/0", 1, ""); });
+  CHECK(left.size() == written - 1);
+}
+
+TEST_CASE("a flush of an embedded coordinator waits for writes that are under way",
+          "[coordinator]") {
+  scene s;
+  const auto known = s.known_at_flush("amqp/", [&] {
+    for (int each = 0; each < 30; ++each)
+      caf::anon_send(s.coordinator, atom::put_v, "amqp/queues/" + std::to_string(each),
+                     std::uint64_t{0}, std::string{"a queue"});
+  });
+  CHECK(known.size() == 30);
+}
+
+TEST_CASE("a flush brings what another node has written", "[coordinator]") {
+  const auto* const server = shared_server();
+  if (!server)
+    return;
+  const zookeeper_options both{server->address(), 4s, new_root(), {}, {}};
+  scene here{both}, there{both};
+  for (std::size_t round = 1; round <= 10; ++round) {
+    const auto key = "amqp/bindings/" + std::to_string(round) + "/orders";
+    CHECK(here.known_at_flush("amqp/", [&] { there.put(key, 0, "bound"); }).size() == round);
+  }
+}
+
 TEST_CASE("an announced record is there for everybody, and can be announced anew",
           "[coordinator]") {
   const auto s = either_coordinator();

@@ -133,6 +133,31 @@ void scene::announce(const std::string& key, const std::string& value) {
   ask<done>(*this, atom::announce_v, key, value);
 }
 
+/// News and the answer share one mailbox, which is read in its order.
+hearing::records scene::known_at_flush(const std::string& prefix,
+                                       const std::function<void()>& write) {
+  hearing::records known;
+  caf::scoped_actor asker{system};
+  const auto hear = [&](atom::changed, const std::string&, const versioned_list& news) {
+    for (const auto& [key, record] : news)
+      if (record.version == 0)
+        known.erase(key);
+      else
+        known[key] = record;
+  };
+  const auto too_late = caf::after(patience) >> [] { FAIL("the coordinator says nothing"); };
+  asker->send(coordinator, atom::follow_v, caf::actor_cast<record_follower_actor>(asker), prefix);
+  asker->receive(hear, too_late);
+  write();
+  bool is_flushed = false;
+  asker->send(caf::actor_cast<caf::actor>(coordinator), atom::flush_v, prefix);
+  while (!is_flushed)
+    asker->receive(
+        hear, [](atom::session, coordinator_session) {}, [&](done) { is_flushed = true; },
+        too_late);
+  return known;
+}
+
 std::shared_ptr<hearing> scene::begin_to_follow(const std::string& prefix) {
   auto heard = std::make_shared<hearing>();
   followers.push_back(system.spawn(follower, heard));

@@ -65,6 +65,10 @@ struct scene {
                                     const std::string& value);
   [[nodiscard]] versioned_list list(const std::string& prefix);
   void announce(const std::string& key, const std::string& value);
+  /// Follows `prefix`, calls `write`, and flushes.
+  /// @returns what a follower of `prefix` knows when the answer to its flush comes
+  [[nodiscard]] hearing::records known_at_flush(const std::string& prefix,
+                                                const std::function<void()>& write);
   /// Returns when the first message is there.
   [[nodiscard]] std::shared_ptr<hearing> follow(const std::string& prefix);
   [[nodiscard]] std::shared_ptr<hearing> begin_to_follow(const std::string& prefix);

@@ -1,4 +1,5 @@
 // A consumer session alone. Its leaders and the partition supervisor are dummies.
+#include "actors/rules/delivery/credit_shares.hpp"
 #include "actors/session/consumer_session.hpp"
 #include "actors/topic_leaders.hpp"
 #include "tests/unit/actors/alone.hpp"
@@ -12,17 +13,26 @@ struct delivering_leader : dummy {
     spawn<caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,
           caf::replies_to<atom::credit, consumer_id, std::uint32_t, std::uint64_t>::with<done>,
           caf::replies_to<atom::leave, consumer_id, leaving>::with<done>,
+          caf::replies_to<atom::take, consumer_id>::with<taken_message>,
           caf::reacts_to<atom::settle, settle_request>>(on.system, [this](auto self) {
       return std::tuple{
           [this, self](atom::join, const receiver_actor& who, const join_request& request) {
             session = who;
             joins.push_back(request);
+            credit = {request.credit_messages, request.credit_bytes};
             return answer<milliseconds>(self, [] { return milliseconds{30'000}; });
           },
-          [](atom::credit, consumer_id, std::uint32_t, std::uint64_t) { return done{}; },
+          [this, self](atom::credit, consumer_id, std::uint32_t messages, std::uint64_t bytes) {
+            credit = {messages, bytes};
+            return answer<done>(self, [] { return done{}; });
+          },
           [this](atom::leave, consumer_id, leaving) {
             ++leavings;
             return done{};
+          },
+          [this](atom::take, consumer_id) {
+            ++takes;
+            return taken_message{ready, 0, 0};
           },
           [this](atom::settle, const settle_request& request) {
             in_turn([this, question = request.question] {
@@ -35,7 +45,9 @@ struct delivering_leader : dummy {
 
   receiver_actor session;
   std::vector<join_request> joins;
-  int leavings = 0;
+  int leavings = 0, takes = 0;
+  credit_share credit;                 ///< as last told
+  std::optional<message_offset> ready; ///< what every take finds
 };
 
 std::vector<offset_range> only(std::uint64_t offset) {
@@ -49,13 +61,16 @@ struct consumer_stage : stage {
   consumer_stage() { directory.leaders = {&first}; }
 
   void subscribe() {
-    const subscribe_call call{subscription_id{1}, "orders", "billing", "clerk", credit, 1u << 20};
     session = keep(spawn_consumer_session(system, {node, port, call_id{0}, call, consumer_id{9}}));
     run();
   }
   void deliver(std::uint64_t offset) {
     send(session, atom::deliver_v,
          chunks{{0, one_message(), {}, {{message_offset{offset}, 0, 1, 8}}}});
+  }
+  std::optional<message_offset> take(std::uint64_t number) {
+    send(session, atom::take_v, call_id{number});
+    return port->answer_of<taken_message>(number).offset;
   }
   void ack(std::uint64_t offset) {
     send(session, atom::settle_v, call_id{offset}, std::uint32_t{0},
@@ -66,6 +81,7 @@ struct consumer_stage : stage {
   delivering_leader& first = add<delivering_leader>();
   delivering_leader& second = add<delivering_leader>();
   std::shared_ptr<recording_port> port = std::make_shared<recording_port>();
+  subscribe_call call{subscription_id{1}, "orders", "billing", "clerk", credit, 1u << 20};
   consumer_session_actor session;
 };
 
@@ -147,6 +163,48 @@ TEST_CASE("a consumer session answers its closing only after the acks before it"
   s.release(s.first);
   CHECK(s.port->answered == numbers{0, 1, 2});
   CHECK(s.port->answer_of<settle_outcome>(1).lost.empty());
+}
+
+TEST_CASE("takes ask the partitions in turn, and find nothing only if every leader says so") {
+  consumer_stage s;
+  s.directory.leaders = {&s.first, &s.second};
+  s.call.is_paused = true;
+  s.subscribe();
+  CHECK_FALSE(s.take(1).has_value());
+  CHECK(s.first.takes == 1);
+  CHECK(s.second.takes == 1);
+  s.first.ready = message_offset{10};
+  s.second.ready = message_offset{20};
+  CHECK(s.take(2) == message_offset{10});
+  CHECK(s.take(3) == message_offset{20});
+  s.directory.leaders = {nullptr, &s.second};
+  s.end(s.first);
+  CHECK(s.take(4) == message_offset{20});
+  s.second.ready.reset();
+  s.send(s.session, atom::take_v, call_id{5});
+  CHECK(s.port->answer_of<failure>(5).code == ec::not_leader);
+  s.pass(std::chrono::minutes{1});
+  CHECK(s.second.credit == credit_share{});
+}
+
+TEST_CASE("a pause is answered when the leader knows, and holds until the next credit") {
+  consumer_stage s;
+  s.call.is_sole = true;
+  s.subscribe();
+  CHECK(s.first.joins.at(0).is_sole);
+  s.first.holds = true;
+  s.send(s.session, atom::pause_v, call_id{1});
+  CHECK(s.first.credit == credit_share{});
+  CHECK(s.port->answered == numbers{0});
+  s.release(s.first);
+  CHECK(s.port->answered == numbers{0, 1});
+  s.directory.leaders = {&s.second};
+  s.end(s.first);
+  s.pass(std::chrono::seconds{1});
+  CHECK_FALSE(s.second.joins.at(0).is_sole);
+  CHECK(s.second.credit == credit_share{});
+  s.send(s.session, atom::credit_v, call_id{2}, std::uint32_t{3}, std::uint64_t{100});
+  CHECK(s.second.credit == credit_share{3, 100});
 }
 
 } // namespace waybill::test::alone

@@ -234,6 +234,7 @@ public:
              [&] {
                return epoch_begin{epoch{number()}, log_index{number()}, message_offset{number()}};
              }),
+        below(2) == 0,
         below(2) == 0};
   }
 

@@ -96,6 +96,18 @@ TEST_CASE("every record comes back from its bytes as it was", "[nouns]") {
   round_trip(partition_snapshot{}, decode_partition_snapshot);
 }
 
+TEST_CASE("a closing is action 8 and names no group, and an older checkpoint is open", "[nouns]") {
+  const group_record closing{group_action::close, {}, {}, {}};
+  round_trip(closing, decode_group_record);
+  const auto read =
+      decode_group_record(made_by_hand<format::GroupRecord>([](auto r) { r.setAction(8); }));
+  REQUIRE(read);
+  CHECK(read->action == group_action::close);
+  const auto older = decode_partition_snapshot(made_by_hand<format::PartitionState>([](auto) {}));
+  REQUIRE(older);
+  CHECK_FALSE(older->is_closed);
+}
+
 TEST_CASE("a checkpoint of many megabytes comes back as it was", "[nouns]") {
   partition_snapshot s;
   group_snapshot g;
@@ -179,10 +191,10 @@ TEST_CASE("what a record's type forbids is refused, though its bytes are well fo
   damaged(decode_producer_record(with_table), "name");
 
   damaged(decode_group_record(made_by_hand<format::GroupRecord>([](auto r) {
-            r.setAction(8);
+            r.setAction(9);
             r.setGroup("billing");
           })),
-          "action number 8");
+          "action number 9");
   damaged(decode_producer_record(made_by_hand<format::ProducerRecord>([](auto r) {
             r.setProducer("till");
             r.setNaming(3);

@@ -137,3 +137,9 @@ TEST_CASE("a single partition always has the whole credit", "[credit]") {
 
 } // namespace
 } // namespace waybill::test::credit
+
+TEST_CASE("a share without messages keeps a byte, which tells it from a pause", "[credit]") {
+  const credit_shares shares{2, 1, 1'000};
+  CHECK(shares.share(0) == credit_share{1, 1'000});
+  CHECK(shares.share(1) == credit_share{0, 1});
+}
