@@ -2,13 +2,9 @@
 // end. A new member of a struct of `limits` needs a line here; a test counts them.
 #include "config/limits.hpp"
 
-#include "config/amounts.hpp"
-#include "config/limit_table.hpp"
-#include "storage/model/assert.hpp"
+#include "config/batch_overhead.hpp"
 #include "storage/model/compression.hpp"
 
-#include <array>
-#include <charconv>
 #include <vector>
 
 namespace waybill {
@@ -18,13 +14,36 @@ namespace {
 constexpr std::uint64_t kib = 1u << 10;
 constexpr std::uint64_t mib = 1u << 20;
 constexpr std::uint64_t gib = 1u << 30;
-constexpr std::uint64_t batch_overhead = 4 * kib; ///< a batch's own fields around one message
 constexpr milliseconds second{1'000};
 constexpr milliseconds minute{60'000};
 constexpr milliseconds hour{3'600'000};
 constexpr milliseconds day{24 * 3'600'000};
 
-using namespace limit_table;
+/// A limit's key is made of the names in the code, so that either can be found from the other.
+template <auto Group, auto Member>
+auto& member_of(limits& all) {
+  return all.*Group.*Member;
+}
+
+template <auto Group, auto Member>
+limit_key count(std::string_view key, std::string_view unit, std::uint64_t low, std::uint64_t high,
+                std::string_view bounds, std::string_view at_end, limit_alarm alarm) {
+  return {key, unit, &member_of<Group, Member>, low, high, bounds, at_end, alarm};
+}
+
+template <auto Group, auto Member>
+limit_key span(std::string_view key, milliseconds low, milliseconds high, std::string_view bounds,
+               std::string_view at_end, limit_alarm alarm) {
+  return {key, "milliseconds", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
+}
+
+template <auto Group, auto Member>
+limit_key factor(std::string_view key, double low, double high, std::string_view bounds,
+                 std::string_view at_end, limit_alarm alarm) {
+  return {key, "a factor", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
+}
+
+using keys = std::vector<limit_key>;
 using enum limit_alarm;
 
 void add_net(keys& to) {
@@ -75,6 +94,36 @@ void add_http(keys& to) {
       "http.metrics-topics-max", "topics", 1, 1'000'000,
       "How many topics that this node leads have metrics of their own.",
       "None of them has: the metrics of all are told as sums.", near));
+}
+
+void add_amqp(keys& to) {
+  constexpr auto g = &limits::amqp;
+  using m = amqp_limits;
+  to.push_back(count<g, &m::channels_max>(
+      "amqp.channels-max", "channels", 1, 65'535, "How many channels one connection may have.",
+      "A channel with a higher number closes the connection with 530.", answered));
+  to.push_back(count<g, &m::frame_max>(
+      "amqp.frame-max", "bytes", 4 * kib, 16 * mib,
+      "The largest frame that the node offers; a larger body comes in several.",
+      "A larger frame closes the connection with 501.", answered));
+  to.push_back(span<g, &m::heartbeat>(
+      "amqp.heartbeat", milliseconds{0}, hour,
+      "The heartbeat that the node offers, in whole seconds; 0: none. The client decides.",
+      "A connection that is silent for twice the agreed time ends.", none));
+  to.push_back(count<g, &m::exchanges_max>("amqp.exchanges-max", "exchanges", 1, 1'000'000,
+                                           "How many exchanges clients may declare.",
+                                           "A further one is refused with 406.", near));
+  to.push_back(count<g, &m::bindings_max>("amqp.bindings-max", "bindings", 1, 1'000'000,
+                                          "How many bindings there may be.",
+                                          "A further one is refused with 406.", near));
+  to.push_back(span<g, &m::confirm_timeout>(
+      "amqp.confirm-timeout", milliseconds{100}, hour,
+      "How long the node repeats a publish, or another call, that a queue cannot take now.",
+      "The publish gets basic.nack; any other call closes the connection with 320.", answered));
+  to.push_back(span<g, &m::consumer_timeout>(
+      "amqp.consumer-timeout", milliseconds{100}, 365 * day,
+      "How long a client may keep a message without acknowledging it.",
+      "The channel is closed with 406, and what it held counts a failed attempt.", answered));
 }
 
 void add_users(keys& to) {
@@ -437,113 +486,11 @@ keys make_keys() {
   return all;
 }
 
-/// `key` >= `other` + `extra`, in the values as they are.
-struct order_rule {
-  std::string_view key;
-  std::string_view other;
-  std::uint64_t extra;
-  std::string_view why;
-};
-
-constexpr std::array order_rules{
-    order_rule{"net.batch-bytes-max", "net.message-bytes-max", batch_overhead,
-               "the largest message must fit into a batch"},
-    order_rule{"net.connection-bytes-max", "net.batch-bytes-max", 0,
-               "the largest batch must be able to pass"},
-    order_rule{"links.message-bytes-max", "net.batch-bytes-max", 2 * mib,
-               "the largest batch must reach other nodes, with what goes beside it"},
-    order_rule{"links.gathered-bytes-max", "links.message-bytes-max", 0,
-               "the largest message must be able to arrive"},
-    order_rule{"links.waiting-bytes-max", "links.message-bytes-max", 0,
-               "the largest message must be able to wait"},
-    order_rule{"storage.pending-bytes-max", "net.batch-bytes-max", 0,
-               "the largest batch must be able to wait"},
-    order_rule{"delivery.credit-bytes-max", "net.message-bytes-max", 0,
-               "the largest message must be deliverable"},
-    order_rule{"delivery.lease-max", "delivery.lease", 0, "a new group's lease must be allowed"},
-    order_rule{"delivery.delay-max", "delivery.delay", 0, "delays grow from the one to the other"},
-    order_rule{"producers.remembered-batches", "net.in-flight-max", 0,
-               "every batch without an answer must be remembered, so that its repeat is known"},
-};
-
 } // namespace
-
-limit_value limit_key::read(const limits& from) const {
-  limits copy = from; // the accessors hand out references, and `from` is not to be changed
-  return std::visit([&copy](auto find) -> limit_value { return find(copy); }, member);
-}
-
-void limit_key::write(limits& to, limit_value value) const {
-  WAYBILL_ASSERT(value.index() == member.index());
-  std::visit(
-      [&](auto find) {
-        auto& place = find(to);
-        place = std::get<std::remove_reference_t<decltype(place)>>(value);
-      },
-      member);
-}
-
-bool limit_key::in_range(const limit_value& value) const {
-  return value.index() == low.index() && value >= low && value <= high;
-}
 
 std::span<const limit_key> limit_keys() {
   static const keys all = make_keys();
   return all;
-}
-
-std::string_view to_text(limit_alarm what) {
-  switch (what) {
-  case limit_alarm::near:
-    return "limit-near, beyond four fifths of it (of a least amount: below five quarters).";
-  case limit_alarm::each:
-    return "actor-restarted or leader-restarted, at each restart.";
-  case limit_alarm::answered:
-    return "None: whoever meets it is answered.";
-  case limit_alarm::none:
-    break;
-  }
-  return "None: nothing is refused.";
-}
-
-const limit_key* find_limit(std::string_view key) {
-  for (const auto& each : limit_keys())
-    if (each.key == key)
-      return &each;
-  return nullptr;
-}
-
-std::optional<limit_conflict> find_conflict(const limits& values) {
-  for (const auto& rule : order_rules) {
-    const auto left = find_limit(rule.key)->read(values);
-    auto right = find_limit(rule.other)->read(values);
-    const auto shown = to_string(right);
-    if (auto* count = std::get_if<std::uint64_t>(&right))
-      *count += rule.extra;
-    if (left >= right)
-      continue;
-    std::string detail{rule.key};
-    detail += " = " + to_string(left) + " and " + std::string{rule.other} + " = " + shown;
-    detail += " contradict each other: the first must be at least the second";
-    if (rule.extra > 0)
-      detail += " + " + std::to_string(rule.extra);
-    detail += ", since " + std::string{rule.why} + ".";
-    return limit_conflict{rule.key, rule.other, std::move(detail)};
-  }
-  return std::nullopt;
-}
-
-std::string to_string(const limit_value& value) {
-  if (const auto* count = std::get_if<std::uint64_t>(&value))
-    return std::to_string(*count);
-  if (const auto* span = std::get_if<milliseconds>(&value))
-    return told_span(*span);
-  std::array<char, 32> text{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), std::get<double>(value));
-  std::string shown{text.data(), end.ptr};
-  if (shown.find_first_of(".e") == std::string::npos)
-    shown += ".0";
-  return shown;
 }
 
 } // namespace waybill

@@ -21,6 +21,8 @@ std::string_view group_title(std::string_view group) {
     return "what each user may take, unless it has limits of its own";
   if (group == "http")
     return "health and metrics over HTTP";
+  if (group == "amqp")
+    return "clients that speak AMQP 0-9-1";
   if (group == "storage")
     return "the journal on disk";
   if (group == "delivery")

@@ -143,7 +143,8 @@ interface Session {
   # `acceptsCompressed`: chunks may carry batches as their producers compressed them. Else the node
   # decompresses them. Credit counts the bytes of messages as they are when decompressed, either way.
   # `onRequest`: messages come only by `take`, until `setCredit` is called. `exclusive`: no other consumer of the
-  # group gets credit meanwhile; `notAllowed` for whichever of two comes later. An older node passes over both.
+  # group gets credit meanwhile; `notAllowed` for whichever of two comes later. Not both: `badArgument`. An older
+  # node passes over both.
 
   createTopic @2 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32 = 0,
                   minInSync :UInt32 = 0, local :Bool = false, allowSingleReplica :Bool = false)
@@ -476,7 +477,8 @@ struct Delivery {
   position @1 :UInt32;            # its place in `batch`
   attempt @2 :UInt32;             # 1: no delivery of it has failed
   first @3 :Bool;                 # no consumer of the group can have had it. False with attempt 1: it was given back,
-                                  # a seek opened it again, or an earlier leader may have sent it
+                                  # a seek opened it again, or an earlier leader may have sent it. A leader that is deposed and
+                                  # does not know it yet may set it after its successor has sent the message
 }
 
 interface Subscription {

@@ -140,8 +140,9 @@ caf::result<answer_message<T>> by_desk(supervisor& all, Desk& desk, Call call,
                          [&](answer_to<T> answer) { (desk.*call)(with..., std::move(answer)); });
 }
 
+using text = const std::string&;
+
 partition_supervisor_actor::behavior_type messages_of(supervisor& all) {
-  using text = const std::string&;
   return {
       // Other nodes.
       [&all](atom::leads, text from, const std::vector<led_partition>& partitions) {

@@ -30,6 +30,9 @@ namespace waybill {
                                        "not beginning with a dot"};
   if (what.consumer.size() > consumer_name_bytes_max)
     return failure{ec::bad_name, "a consumer's name has 256 bytes at most"};
+  if (what.is_paused && what.is_sole)
+    return failure{ec::bad_argument,
+                   "a consumer on request cannot be exclusive: set one of the two"};
   return bad_credit(what.credit_messages, what.credit_bytes, limits);
 }
 

@@ -2,6 +2,7 @@
 #include "actors/session/consumer_session.hpp"
 
 #include "actors/rules/delivery/credit_shares.hpp"
+#include "actors/rules/delivery/held_messages.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/session/consumer_checks.hpp"
 #include "actors/topic_leaders.hpp"
@@ -32,7 +33,7 @@ struct consumer_session_state {
   struct place {
     partition_leader_actor leader; ///< none: it is being looked up
     bool joined = false;
-    std::map<message_offset, std::uint32_t> held; ///< delivered and not settled, with their bytes
+    held_messages held;
   };
   struct asked {
     call_id call;
@@ -169,14 +170,8 @@ struct consumer_session_state {
     for (auto& c : what_came) {
       if (!what().accepts_compressed)
         make_plain(c);
-      std::uint32_t fresh = 0;
-      std::uint64_t bytes = 0;
-      for (const auto& m : c.messages)
-        if (places[c.partition].held.emplace(m.offset, m.bytes).second) { // released only once
-          ++fresh;
-          bytes += m.bytes;
-        }
-      shares->delivered(c.partition, fresh, bytes);
+      const auto taken = places[c.partition].held.add(c.messages);
+      shares->delivered(c.partition, taken.messages, taken.bytes);
     }
     if (opening)
       waiting.push_back(std::move(what_came));
@@ -260,18 +255,8 @@ struct consumer_session_state {
 
   /// Settled or lost: either way this consumer no longer holds the messages.
   void release(std::uint32_t partition, const std::vector<offset_range>& ranges) {
-    auto& held = places[partition].held;
-    std::uint32_t count = 0;
-    std::uint64_t bytes = 0;
-    for (const auto& range : ranges) {
-      auto each = held.lower_bound(range.first);
-      while (each != held.end() && each->first < range.end) {
-        bytes += each->second;
-        each = held.erase(each);
-        ++count;
-      }
-    }
-    shares->released(partition, count, bytes);
+    const auto freed = places[partition].held.release(ranges);
+    shares->released(partition, freed.messages, freed.bytes);
   }
 
   // ---- Credit -----------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/limit_gauge.hpp"
+#include "actors/rules/amqp/refusal.hpp"
 #include "actors/rules/amqp/topology.hpp"
 #include "net/amqp/bridge.hpp"
 #include "net/amqp/record_relay.hpp"
@@ -18,6 +19,14 @@ enum class freshness : std::uint8_t {
   unknown, ///< a catch-up will tell
   doubtful ///< the coordinator has not answered
 };
+
+/// 404 for a queue or an exchange that the view lacks; but only a fresh view may say so.
+[[nodiscard]] inline refusal missing(const std::string& what, freshness known) {
+  if (known == freshness::fresh)
+    return {reply::not_found, "no " + what};
+  return {reply::connection_forced,
+          "this node knows no " + what + ", and cannot ask the coordinator; repeat"};
+}
 
 class catalog {
 public:

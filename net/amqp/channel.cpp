@@ -257,10 +257,11 @@ task<verdict> channel::commit() {
 task<verdict> channel::serve_plain(method_id which) {
   if (which == id::channel_close) {
     co_await wind_up(leaving::closed);
-    if (!scope_.failed) { // otherwise a publish has failed, and the client hears of that instead
+    if (scope_.failed) // a publish has failed meanwhile, and both sides close
+      write_close(scope_.client.out(), scope_.number, scope_.failed->why, scope_.failed->cause);
+    if (!scope_.client.failed)
       scope_.answer(id::channel_close_ok);
-      state_ = state::closed;
-    }
+    state_ = state::closed;
   } else if (which == id::tx_select) {
     if (publishing_.is_confirming())
       co_return refusal{reply::precondition_failed, "cannot switch from confirm to tx mode"};

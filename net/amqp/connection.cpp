@@ -260,6 +260,8 @@ void connection::stop() {
 }
 
 void connection::vanished() {
+  // The client may be back at once, and declare its exclusive queues again.
+  client_.all.queues.leaves(client_.owner);
   const bool has_said_so = is_ending_;
   state_ = state::parted;
   parts_by_ = milliseconds{0};
@@ -299,7 +301,7 @@ void connection::finish_ending() {
   }
   if (job_.is_running())
     return;
-  if (state_ == state::closing) {
+  if (state_ == state::closing && !client_.failed) {
     frame_writer{client_.out(), 0, id::connection_close_ok}.bytes({});
     state_ = state::parted;
   }

@@ -111,7 +111,9 @@ task<> connection::log_in(pending<result<void>> answer, bool hears_why) {
   if (state_ != state::login)
     co_return;
   if (!admitted && hears_why) {
-    client_.failed = {refusal_of(admitted.error())};
+    const auto& why = admitted.error();
+    client_.failed = {why.code == ec::limit_reached ? refusal{reply::not_allowed, why.detail}
+                                                    : refusal_of(why)};
   } else if (!admitted) {
     state_ = state::parted;
     end_channels(leaving::closed);

@@ -12,10 +12,6 @@ refusal not_for_default() {
   return {reply::access_refused, "operation not permitted on the default exchange"};
 }
 
-refusal no_exchange(std::string_view name) {
-  return {reply::not_found, "no " + named("exchange", name)};
-}
-
 } // namespace
 
 // ---- Exchanges ----------------------------------------------------------------------------------
@@ -48,10 +44,10 @@ task<verdict> declaring::serve(exchange_declare what) {
   auto why = what.passive ? verdict{} : read_terms(wish);
   if (why)
     co_return why;
-  co_await all_.records.catch_up();
+  const auto known = co_await all_.records.catch_up();
   const auto found = all_.view().find_exchange(what.name);
   if (what.passive && !found)
-    why = no_exchange(what.name);
+    why = missing(named("exchange", what.name), known);
   else if (!found)
     why = co_await create(wish);
   else if (!what.passive)
@@ -68,8 +64,10 @@ task<verdict> declaring::serve(exchange_delete what) {
     co_return refusal{reply::access_refused,
                       "deletion of system " + named("exchange", what.name) + " not allowed"};
   auto why = co_await who_.permit(need_of(need::kind::manage, what.name));
-  co_await all_.records.catch_up();
+  const auto known = co_await all_.records.catch_up();
   const auto found = all_.view().find_exchange(what.name);
+  if (!why && !found && known != freshness::fresh)
+    why = missing(named("exchange", what.name), known);
   if (!why && found && what.if_unused && !all_.view().bindings_from(found->id).empty())
     why = refusal{reply::precondition_failed, named("exchange", what.name) + " in use"};
   if (!why && found) {
@@ -87,11 +85,10 @@ task<verdict> declaring::serve(exchange_delete what) {
 task<verdict> declaring::find_destination(binding_change what, std::optional<entity_id>& into) {
   if (!what.is_to_queue) {
     auto why = co_await who_.permit(need_of(need::kind::publish, what.destination));
-    co_await all_.records.catch_up();
     if (const auto found = all_.view().find_exchange(what.destination))
       into = found->id;
     else if (!why)
-      why = no_exchange(what.destination);
+      why = refusal{reply::not_found, "no " + named("exchange", what.destination)};
     co_return why;
   }
   const auto found = co_await find(what.destination, need::kind::manage);
@@ -112,6 +109,11 @@ task<verdict> declaring::change(binding_change what) {
   if (what.source == topics_exchange || far_end == topics_exchange)
     co_return refusal{reply::access_refused, "the exchange " + std::string{topics_exchange} +
                                                  " takes no bindings: consume 'TOPIC/GROUP'"};
+  // An old view could have a binding that is gone, or lack one that is there.
+  const auto known = co_await all_.records.catch_up();
+  if (known != freshness::fresh)
+    co_return refusal{reply::connection_forced,
+                      "this node cannot ask the coordinator, which keeps the bindings; repeat"};
   verdict why;
   if (!who_.may(need_of(need::kind::manage, what.source)))
     why = co_await who_.permit(need_of(need::kind::read, what.source));
@@ -120,7 +122,7 @@ task<verdict> declaring::change(binding_change what) {
     why = co_await find_destination(what, destination);
   const auto source = all_.view().find_exchange(what.source);
   if (!why && !source)
-    why = no_exchange(what.source);
+    why = refusal{reply::not_found, "no " + named("exchange", what.source)};
   if (why) // what is not there is not bound either
     co_return !what.binds && why->code == reply::not_found ? verdict{} : why;
   const bool means_last = what.destination.empty() && what.routing_key.empty();

@@ -35,7 +35,7 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
   const std::string meant{name.empty() ? scope_.last_queue : name};
   if (meant.empty())
     co_return found_queue{nullptr, refusal{reply::not_found, "no previously declared queue"}};
-  co_await all_.records.catch_up();
+  const auto known = co_await all_.records.catch_up();
   const auto found = co_await all_.queues.find(meant);
   if (!found)
     co_return found_queue{nullptr, refusal_of(found.error())};
@@ -43,7 +43,7 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
   const auto needed = queue ? need{to, queue->topic, queue->group} : need_of(to, meant);
   auto why = co_await who_.permit(needed);
   if (!why && !queue)
-    why = refusal{reply::not_found, "no " + named("queue", meant)};
+    why = missing(named("queue", meant), known);
   if (!why && queue->owner && queue->owner != scope_.client.owner)
     why = locked(*queue);
   co_return found_queue{why ? nullptr : queue, why};
@@ -81,7 +81,10 @@ task<found_queue> declaring::find_or_create(queue_record wish) {
     found.why = co_await join(found.queue);
     co_return found;
   }
-  if (!found.queue && found.why->code == reply::not_found) {
+  bool has_gone = false;
+  if (found.queue && difference(*found.queue, wish)) // a record may have outlived its topic
+    has_gone = co_await all_.queues.is_gone(found.queue);
+  if (has_gone || (!found.queue && found.why->code == reply::not_found)) {
     if (wish.name.starts_with("amq."))
       found.why = refusal{reply::access_refused, "queue name '" + escaped(wish.name) +
                                                      "' contains reserved prefix 'amq.*'"};

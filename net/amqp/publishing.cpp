@@ -259,7 +259,7 @@ task<verdict> publishing::send(frame_place place) {
   const auto name = current_->message.exchange();
   const auto exchange = scope_.all.view().find_exchange(name);
   if (!exchange)
-    co_return refusal{reply::not_found, "no " + named("exchange", name)};
+    co_return missing(named("exchange", name), known);
   if (exchange->internal)
     co_return refusal{reply::access_refused,
                       "cannot publish to internal " + named("exchange", name)};

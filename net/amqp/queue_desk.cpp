@@ -178,8 +178,14 @@ task<result<topic_id>> queue_desk::make_topic(queue_ptr queue, topic_maker maker
       co_return *why;
     const admin_call finding = find_leaders_call{queue->topic};
     const auto found = co_await bridge_.ask(finding);
-    if (const auto* const topic = std::get_if<topic_ptr>(&found))
-      co_return (*topic)->id;
+    if (const auto* const topic = std::get_if<topic_ptr>(&found)) {
+      // This node may still see the topic of an earlier queue, which another node has deleted.
+      auto with_topic = std::make_shared<queue_record>(*queue);
+      with_topic->topic_number = (*topic)->id;
+      const auto exists = co_await has_topic(with_topic);
+      if (exists && *exists)
+        co_return with_topic->topic_number;
+    }
     if (bridge_.on().now() >= until || !current(*queue))
       co_return failure{ec::timed_out, "the topic " + queue->topic + " was not made; repeat"};
     co_await bridge_.sleep(topic_awaited);

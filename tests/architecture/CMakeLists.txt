@@ -16,3 +16,7 @@ add_test(NAME ratchet_self_test
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ratchet_test.py)
 waybill_label(ratchet LABELS architecture)
 waybill_label(ratchet_self_test LABELS architecture)
+
+# What g++ 12 compiles wrongly in a coroutine.
+add_test(NAME awaits COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/awaits.py ${PROJECT_SOURCE_DIR})
+waybill_label(awaits LABELS architecture)

@@ -20,8 +20,8 @@ waybill_test(transfer_test SOURCES transfer_test.cpp transfer_house.cpp
 waybill_test(limits_test
              SOURCES limits_test.cpp limits_delivery.cpp limits_flow.cpp limits_http.cpp limits_links.cpp limits_net.cpp
                      limits_partitions.cpp limits_policy.cpp limits_storage.cpp limits_support.cpp
-                     limits_users.cpp raw_peer.cpp reader_spy.cpp
-             LIBRARIES waybill_hosted_node waybill_node waybill_wire waybill_format
+                     limits_users.cpp limits_amqp.cpp amqp_peer.cpp raw_peer.cpp reader_spy.cpp
+             LIBRARIES waybill_amqp_rules waybill_hosted_node waybill_node waybill_wire waybill_format
                        CapnProto::capnp-rpc CapnProto::kj-async)
 waybill_test(extensions_test
              SOURCES extensions_test.cpp listeners_test.cpp limits_support.cpp raw_peer.cpp
@@ -33,7 +33,12 @@ waybill_test(consumers_test
              LIBRARIES waybill_hosted_node waybill_node waybill_wire waybill_format
                        CapnProto::capnp-rpc CapnProto::kj-async
              LABELS sanitize)
-set_target_properties(limits_test PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
+set_target_properties(limits_test PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
+waybill_test(amqp_test
+             SOURCES amqp_test.cpp amqp_peer.cpp limits_support.cpp raw_peer.cpp ../amqp/fuzz/frame_seeds.cpp
+             LIBRARIES waybill_amqp_rules waybill_hosted_node waybill_node waybill_wire waybill_format
+                       CapnProto::capnp-rpc CapnProto::kj-async
+             LABELS sanitize)
 waybill_test(access_test SOURCES access_test.cpp certificates_test.cpp
              LIBRARIES waybill_hosted_node waybill_node waybill_tls waybill_wire waybill_format
                        CapnProto::capnp-rpc CapnProto::kj-async
@@ -55,4 +60,6 @@ waybill_test(compression_test SOURCES compression_test.cpp limits_support.cpp ra
 waybill_test(topic_retention_test SOURCES retention_test.cpp LIBRARIES waybill_hosted_node waybill_node
              LABELS sanitize)
 waybill_test(trace_test SOURCES trace_test.cpp LIBRARIES waybill_hosted_node waybill_node
+             LABELS sanitize)
+waybill_test(queue_test SOURCES queue_test.cpp LIBRARIES waybill_hosted_node waybill_node
              LABELS sanitize)

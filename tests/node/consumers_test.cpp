@@ -115,6 +115,24 @@ TEST_CASE("what is given back again and again costs its consumer no credit") {
   house.finish();
 }
 
+TEST_CASE("the contract refuses a subscription that is on request and exclusive") {
+  small_house house{{}};
+  house.admin().create_topic("orders", 1);
+  rpc_peer peer{house.port()};
+  std::set<std::uint64_t> taken;
+  auto request = peer.session().subscribeRequest();
+  request.setTopic("orders");
+  request.setGroup("billing");
+  request.setCreditMessages(1);
+  request.setCreditBytes(1 << 20);
+  request.setReceiver(kj::heap<hung_receiver>(taken));
+  request.setOnRequest(true);
+  request.setExclusive(true);
+  const auto answer = request.send().wait(peer.scope());
+  REQUIRE(answer.getOutcome().isError());
+  CHECK(answer.getOutcome().getError().getCode() == wire::ErrorCode::BAD_ARGUMENT);
+}
+
 TEST_CASE("a consumer that hangs gets nothing more once a lease has run out") {
   small_house house{{}};
   house.admin().create_topic("orders", 1);

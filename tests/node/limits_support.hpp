@@ -39,6 +39,7 @@ void add_delivery_drivers(limit_drivers& to);
 void add_partition_drivers(limit_drivers& to);
 void add_link_drivers(limit_drivers& to);
 void add_user_drivers(limit_drivers& to);
+void add_amqp_drivers(limit_drivers& to);
 
 inline constexpr milliseconds patience{15'000};
 inline constexpr std::uint64_t kib = 1u << 10;

@@ -21,6 +21,7 @@ limit_drivers all_drivers() {
   add_partition_drivers(all);
   add_link_drivers(all);
   add_user_drivers(all);
+  add_amqp_drivers(all);
   return all;
 }
 

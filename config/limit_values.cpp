@@ -1,0 +1,120 @@
+// The values of limits: reading and writing them by key, their text, and those that contradict.
+#include "config/amounts.hpp"
+#include "config/batch_overhead.hpp"
+#include "config/limits.hpp"
+#include "storage/model/assert.hpp"
+
+#include <array>
+#include <charconv>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::uint64_t mib = 1u << 20;
+
+/// `key` >= `other` + `extra`, in the values as they are.
+struct order_rule {
+  std::string_view key;
+  std::string_view other;
+  std::uint64_t extra;
+  std::string_view why;
+};
+
+constexpr std::array order_rules{
+    order_rule{"net.batch-bytes-max", "net.message-bytes-max", batch_overhead,
+               "the largest message must fit into a batch"},
+    order_rule{"net.connection-bytes-max", "net.batch-bytes-max", 0,
+               "the largest batch must be able to pass"},
+    order_rule{"links.message-bytes-max", "net.batch-bytes-max", 2 * mib,
+               "the largest batch must reach other nodes, with what goes beside it"},
+    order_rule{"links.gathered-bytes-max", "links.message-bytes-max", 0,
+               "the largest message must be able to arrive"},
+    order_rule{"links.waiting-bytes-max", "links.message-bytes-max", 0,
+               "the largest message must be able to wait"},
+    order_rule{"storage.pending-bytes-max", "net.batch-bytes-max", 0,
+               "the largest batch must be able to wait"},
+    order_rule{"delivery.credit-bytes-max", "net.message-bytes-max", 0,
+               "the largest message must be deliverable"},
+    order_rule{"delivery.lease-max", "delivery.lease", 0, "a new group's lease must be allowed"},
+    order_rule{"delivery.delay-max", "delivery.delay", 0, "delays grow from the one to the other"},
+    order_rule{"producers.remembered-batches", "net.in-flight-max", 0,
+               "every batch without an answer must be remembered, so that its repeat is known"},
+};
+
+} // namespace
+
+limit_value limit_key::read(const limits& from) const {
+  limits copy = from; // the accessors hand out references, and `from` is not to be changed
+  return std::visit([&copy](auto find) -> limit_value { return find(copy); }, member);
+}
+
+void limit_key::write(limits& to, limit_value value) const {
+  WAYBILL_ASSERT(value.index() == member.index());
+  std::visit(
+      [&](auto find) {
+        auto& place = find(to);
+        place = std::get<std::remove_reference_t<decltype(place)>>(value);
+      },
+      member);
+}
+
+bool limit_key::in_range(const limit_value& value) const {
+  return value.index() == low.index() && value >= low && value <= high;
+}
+
+std::string_view to_text(limit_alarm what) {
+  switch (what) {
+  case limit_alarm::near:
+    return "limit-near, beyond four fifths of it (of a least amount: below five quarters).";
+  case limit_alarm::each:
+    return "actor-restarted or leader-restarted, at each restart.";
+  case limit_alarm::answered:
+    return "None: whoever meets it is answered.";
+  case limit_alarm::none:
+    break;
+  }
+  return "None: nothing is refused.";
+}
+
+const limit_key* find_limit(std::string_view key) {
+  for (const auto& each : limit_keys())
+    if (each.key == key)
+      return &each;
+  return nullptr;
+}
+
+std::optional<limit_conflict> find_conflict(const limits& values) {
+  for (const auto& rule : order_rules) {
+    const auto left = find_limit(rule.key)->read(values);
+    auto right = find_limit(rule.other)->read(values);
+    const auto shown = to_string(right);
+    if (auto* count = std::get_if<std::uint64_t>(&right))
+      *count += rule.extra;
+    if (left >= right)
+      continue;
+    std::string detail{rule.key};
+    detail += " = " + to_string(left) + " and " + std::string{rule.other} + " = " + shown;
+    detail += " contradict each other: the first must be at least the second";
+    if (rule.extra > 0)
+      detail += " + " + std::to_string(rule.extra);
+    detail += ", since " + std::string{rule.why} + ".";
+    return limit_conflict{rule.key, rule.other, std::move(detail)};
+  }
+  return std::nullopt;
+}
+
+std::string to_string(const limit_value& value) {
+  if (const auto* count = std::get_if<std::uint64_t>(&value))
+    return std::to_string(*count);
+  if (const auto* span = std::get_if<milliseconds>(&value))
+    return told_span(*span);
+  std::array<char, 32> text{};
+  const auto end = std::to_chars(text.data(), text.data() + text.size(), std::get<double>(value));
+  std::string shown{text.data(), end.ptr};
+  if (shown.find_first_of(".e") == std::string::npos)
+    shown += ".0";
+  return shown;
+}
+
+} // namespace waybill

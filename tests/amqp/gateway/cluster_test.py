@@ -1,0 +1,102 @@
+#!/usr/bin/python3
+"""Three nodes that each serve every queue, while one of them is killed and while ZooKeeper is away.
+
+Example: tests/amqp/gateway/cluster_test.py --bin build/release/apps
+"""
+import concurrent.futures
+import pathlib
+import sys
+import tempfile
+from typing import Any
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from clients import bodies_of, confirming, connect, exists, next_message, refused, until  # noqa: E402
+from local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from programs import must, parse_bin, say  # noqa: E402
+
+
+def what_one_node_has_declared_the_others_know(channels: list[Any]) -> None:
+    for number in range(12):
+        here, there, third = (channels[(number + each) % 3] for each in range(3))
+        name = f"pair-{number}"
+        here.exchange_declare(name, "direct")
+        here.queue_declare("moving")
+        here.queue_bind("moving", name, "k")
+        there.basic_publish(name, "k", name, mandatory=True)
+        must("it has arrived", bodies_of(third, "moving") == [name])
+        third.queue_delete("moving", if_empty=True)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda channel: (channel.queue_declare("raced"), channel.basic_publish("", "raced", "x")), channels))
+    must("three who declare at once have one queue", bodies_of(channels[0], "raced") == ["x"] * 3)
+
+
+def a_reply_finds_its_way_over_another_node(asking: Any, answering: Any) -> None:
+    answering.queue_declare("requests")
+    replies: list[bytes] = []
+    asking.basic_consume("amq.rabbitmq.reply-to", lambda *delivered: replies.append(delivered[3]), auto_ack=True)
+    asking.basic_publish("", "requests", "?", pika.BasicProperties(reply_to="amq.rabbitmq.reply-to"))
+    answering.basic_publish("", next_message(answering, "requests", True)[1].reply_to, "!", mandatory=True)
+    until("the reply has come", lambda: asking.connection.process_data_events(0.01) or replies == [b"!"])
+
+
+def a_killed_leader_costs_other_clients_only_time(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+    with connect(next(iter(addresses.values()))) as connection:
+        connection.channel().queue_declare("jobs", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "raced"})
+    leader = cluster.await_in_sync()["jobs", 0]["leader"].rsplit("-", 1)[-1]
+    confirming(connect(addresses[leader])).queue_declare("mine", exclusive=True)
+    cluster.await_in_sync()
+    connection = connect(next(address for name, address in addresses.items() if name != leader))
+    with refused(connection, 405, "exclusive access") as channel:
+        channel.queue_declare("mine", exclusive=True)
+    channel = confirming(connection)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        sent = [str(number) for number in range(20)]
+        for body in sent:
+            channel.basic_publish("", "jobs", body)
+        killed = pool.submit(cluster.act, "kill", leader)
+        while not killed.done() or len(sent) % 20:
+            sent.append(str(len(sent)))
+            channel.basic_publish("", "jobs", sent[-1])
+    first = next_message(channel, "jobs")
+    must("each message once, in order", [first[2].decode()] + bodies_of(channel, "jobs") == sent)
+    channel.basic_reject(first[0].delivery_tag, requeue=False)
+    must("the new leader's node sends dead letters on", next_message(channel, "raced", True)[2] == b"0")
+    until("the dead node's exclusive queue is gone", lambda: not exists(connection, "mine"))
+    cluster.act("start", leader)
+    cluster.await_in_sync()
+
+
+def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: LocalCluster, address: str) -> None:
+    channel = confirming(connect(address))
+    cluster.act("pause", ZOOKEEPER)
+    channel.basic_publish("", "jobs", "routed")
+    try:
+        channel.basic_publish("amq.direct", "perhaps bound elsewhere", "x")
+        must("a message without a known queue is not confirmed", False)
+    except pika.exceptions.NackError:
+        pass
+    must("known queues go on", bodies_of(channel, "jobs") == ["routed"])
+    cluster.act("resume", ZOOKEEPER)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
+        addresses = cluster.amqp_addresses()
+        channels = [confirming(connect(each)) for each in addresses.values()]
+        what_one_node_has_declared_the_others_know(channels)
+        a_reply_finds_its_way_over_another_node(channels[0], channels[1])
+        for each in channels:
+            each.connection.close()
+        say("every node routes by what any node has declared")
+        a_killed_leader_costs_other_clients_only_time(cluster, addresses)
+        say("a killed leader loses and doubles nothing")
+        must("the books balance", cluster.try_call("audit")[0] == 0)
+        without_the_coordinator_nothing_is_confirmed_by_guess(cluster, addresses["1"])
+        say("without ZooKeeper known queues go on")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,235 @@
+#!/usr/bin/python3
+"""Queues, exchanges and topics on one node, through pika: what Waybill does that other people's tests do not ask for.
+
+Example: tests/amqp/gateway/queues_test.py --bin build/release/apps
+"""
+import pathlib
+import socket
+import sys
+import tempfile
+from typing import Any
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from clients import AmqpNode, bodies_of, confirming, connect, exists, next_message, ready_in, refused, until  # noqa: E402
+from programs import must, parse_bin, say  # noqa: E402
+
+
+def topics_are_open_to_both_sides(node: AmqpNode, connection: Any) -> None:
+    node.waybill.call("topic", "create", "orders", "--partitions", "3")
+    channel = confirming(connection)
+    channel.queue_declare("orders/billing")
+    channel.queue_declare("orders/native")
+    for number in range(6):
+        channel.basic_publish("waybill.topics", "orders", f"{number}", pika.BasicProperties(headers={"waybill-key": "k"}))
+    got = node.waybill.objects("consume", "orders", "--group", "native", "--max", "6")
+    must("they have their key, and their order", [(each["key"], each["body"]) for each in got[:6]]
+         == [("k", str(number)) for number in range(6)], got)
+    must("the group has them too", bodies_of(channel, "orders/billing") == list("012345"))
+    node.waybill.call("publish", "orders", "--key", "native", "--body", "two boxes")
+    delivery, properties, body = next(channel.consume("orders/billing", auto_ack=True))
+    must("a native message shows its key", (delivery.routing_key, properties.headers, body)
+         == ("orders", {"waybill-key": "native"}, b"two boxes"), properties)
+    with refused(connection, 404, "no topic 'ordres'") as other:
+        other.basic_publish("waybill.topics", "ordres", "")
+    with refused(connection, 406, "is no queue") as other:
+        other.queue_declare("orders")
+    channel.queue_declare("mail")
+    channel.queue_declare("mail/retry")
+    channel.basic_publish("", "mail", "x")
+    must("a queue's name with a slash is a queue of its own", ready_in(channel, "mail/retry") == 0)
+
+
+def attempts_end_in_a_dead_letter(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    for queue, arguments, deliveries in ("usual", {}, 20), ("strict", {"x-delivery-limit": 2}, 3):
+        channel.queue_declare(queue, arguments=arguments)
+        channel.basic_publish("", queue, "poison")
+        seen = []
+        while (got := channel.basic_get(queue))[0]:
+            seen.append((got[0].redelivered, (got[1].headers or {}).get("x-delivery-count")))
+            channel.basic_nack(got[0].delivery_tag)
+        must(f"{deliveries} deliveries", seen == [(False, None)] + [(True, n) for n in range(1, deliveries)], seen)
+        must("it is a dead letter", [each["attempts"] for each in node.letters(queue)] == [deliveries])
+    node.waybill.call("dlq", "redrive", "strict", "--group", "queue", "--all")
+    must("a redrive brings it back", next_message(channel, "strict")[2] == b"poison")
+    channel.close()
+    delivery, properties, _ = next_message(connection.channel(), "strict", True)
+    must("a clean close counts nothing", delivery.redelivered and "x-delivery-count" not in (properties.headers or {}))
+
+
+def a_client_that_vanishes_counts_an_attempt(node: AmqpNode, connection: Any) -> None:
+    other = connect(node.address)
+    channel = confirming(other)
+    channel.queue_declare("held")
+    own = channel.queue_declare("", exclusive=True).method.queue
+    channel.basic_publish("", "held", "x")
+    next_message(channel, "held")
+    with refused(connection, 405, "exclusive access") as stranger:
+        stranger.basic_get(own)
+    other._impl._transport._sock.shutdown(socket.SHUT_RDWR)
+    must("it comes again", next_message(connection.channel(), "held", True)[1].headers == {"x-delivery-count": 1})
+    until("the exclusive queue is gone", lambda: own not in node.topics())
+
+
+def dead_letters_go_round_a_retry_queue(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.exchange_declare("failed", "fanout")
+    channel.queue_declare("work", arguments={"x-dead-letter-exchange": "failed"})
+    channel.basic_publish("", "work", "job")
+    channel.basic_reject(next_message(channel, "work")[0].delivery_tag, requeue=False)
+    until("an alarm says that it waits", lambda: "amqp-letters-waiting" in node.waybill.try_call("alarms")[1])
+    channel.queue_declare("wait", arguments={"x-message-ttl": 50, "x-dead-letter-exchange": "",
+                                             "x-dead-letter-routing-key": "work"})
+    channel.queue_declare("copy")
+    for queue in "wait", "copy":
+        channel.queue_bind(queue, "failed")
+    channel.basic_reject(next_message(channel, "work")[0].delivery_tag, requeue=False)
+    deaths = next_message(channel, "work", True)[1].headers["x-death"]
+    must("it has died twice in each", [(each["queue"], each["reason"], each["count"]) for each in deaths]
+         == [("wait", "expired", 2), ("work", "rejected", 2)], deaths)
+    must("each queue of the exchange got it", ready_in(channel, "copy") >= 1)
+    until("no letter is left", lambda: not node.letters("work") and not node.letters("wait"))
+
+
+def what_expires_is_counted(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("brief")
+    channel.basic_publish("", "brief", "rejected")
+    channel.basic_reject(next_message(channel, "brief")[0].delivery_tag, requeue=False)
+    channel.basic_publish("", "brief", "expired", pika.BasicProperties(expiration="1"))
+
+    def books() -> Any:
+        return node.waybill.audit()[1]["brief", 0]["groups"][0]
+    until("the books have it as expired, and gone", lambda: (books()["expired"], books()["purged"]) == (1, 1))
+    must("the rejected one stays", len(node.letters("brief")) == 1)
+    channel.exchange_declare("later", "x-delayed-message", arguments={"x-delayed-type": "fanout"})
+    channel.queue_bind("brief", "later")
+    for body, delay in ("in an hour", 3_600_000), ("soon", 50):
+        channel.basic_publish("later", "", body, pika.BasicProperties(headers={"x-delay": delay}))
+    must("a delay holds a message back", next_message(channel, "brief")[2] == b"soon" and not bodies_of(channel, "brief"))
+
+
+def queues_go_only_as_their_owner_said(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("unused", arguments={"x-expires": 200})
+    channel.queue_declare("used", arguments={"x-expires": 1000}, auto_delete=True)
+    tag = channel.basic_consume("used", print, exclusive=True)
+    until("the unused queue is gone", lambda: "unused" not in node.topics())
+    with refused(connection, 403, "exclusive use") as other:
+        other.basic_consume("used", print)
+    with refused(connection, 406, "in use") as other:
+        other.queue_delete("used", if_unused=True)
+    channel.basic_cancel(tag)
+    must("an auto-delete queue goes with its last consumer", not exists(connection, "used"))
+    channel.queue_declare("full")
+    for body in "held", "ready":
+        channel.basic_publish("", "full", body)
+    held = next_message(channel, "full")[0]
+    must("a purge leaves what is out", channel.queue_purge("full").method.message_count == 1)
+    with refused(connection, 406, "not empty") as other:
+        other.queue_delete("full", if_empty=True)
+    channel.basic_ack(held.delivery_tag)
+    channel.queue_delete("full", if_empty=True)
+    channel.queue_declare("full")
+    node.waybill.call("topic", "delete", "full", "--yes")
+    must("a queue without its topic is declared anew", channel.queue_declare("full", durable=True).method.queue == "full")
+
+
+def a_transaction_takes_effect_at_its_commit(node: AmqpNode, connection: Any) -> None:
+    channel, looking = connection.channel(), confirming(connection)
+    for queue in "tx-in", "tx-out":
+        channel.queue_declare(queue)
+    looking.basic_publish("", "tx-in", "in")
+    channel.tx_select()
+    tag = next_message(channel, "tx-in")[0].delivery_tag
+    for body, end in ("rolled back", channel.tx_rollback), ("committed", channel.tx_commit):
+        channel.basic_publish("", "tx-out", body)
+        channel.basic_ack(tag)
+        must("nothing is there before the commit", ready_in(looking, "tx-out") == 0)
+        end()
+    channel.close()
+    must("both or neither", (bodies_of(looking, "tx-in"), bodies_of(looking, "tx-out")) == ([], ["committed"]))
+
+
+def prefetch_follows_at_once(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    got: list[int] = []
+
+    def holds(count: int) -> None:
+        until(f"{count} have come", lambda: connection.process_data_events(0.01) or len(got) >= count)
+        ready_in(channel, "first")  # a round trip behind any further delivery
+        connection.process_data_events(0)
+        must(f"no more than {count}", len(got) == count, got)
+    channel.basic_qos(prefetch_count=3, global_qos=True)
+    for queue in "first", "second":
+        channel.queue_declare(queue)
+        for _ in range(10):
+            channel.basic_publish("", queue, "x")
+        channel.basic_consume(queue, lambda _, delivery, *rest: got.append(delivery.delivery_tag))
+    holds(3)
+    channel.basic_qos(prefetch_count=5, global_qos=True)
+    holds(5)
+    channel.basic_qos(prefetch_count=1, global_qos=True)
+    channel.basic_ack(got[-1], multiple=True)
+    holds(6)
+    channel.close()
+    must("the rest is back", sum(ready_in(connection.channel(), queue) for queue in ("first", "second")) == 15)
+
+
+def everything_outlives_a_kill(node: AmqpNode) -> None:
+    name = "zahlungen: ä@b; 100%"
+    channel = confirming(connect(node.address))
+    channel.exchange_declare(name, "topic")
+    channel.queue_declare(name)
+    own = channel.queue_declare("", exclusive=True).method.queue
+    channel.queue_bind(name, name, "a.#")
+    for body in "out", "ready":
+        channel.basic_publish(name, "a.b", body)
+    next_message(channel, name)
+    node.kill()
+    node.begin()
+    with connect(node.address) as connection:
+        channel = confirming(connection)
+        channel.basic_publish(name, "a", "later", pika.BasicProperties(headers={"CC": ["b"], "BCC": ["a.c"]}))
+        must("what was out says so", next_message(channel, name, True)[0].redelivered)
+        must("the ready one is there", next_message(channel, name, True)[2] == b"ready")
+        delivery, properties, _ = next_message(channel, name, True)
+        must("the binding holds, and BCC is hidden", not delivery.redelivered and properties.headers == {"CC": ["b"]})
+        until("the dead process's exclusive queue is gone", lambda: own not in node.topics())
+        must("the books balance", node.waybill.audit()[0] == 0)
+
+
+def the_settings_change_nack_and_expiry(node: AmqpNode) -> None:
+    with connect(node.address) as connection:
+        must("the product is the given one", connection._impl.server_properties["product"] == "RabbitMQ")
+        channel = confirming(connection)
+        channel.queue_declare("jobs", arguments={"x-delivery-limit": 0})
+        channel.basic_publish("", "jobs", "x")
+        for _ in range(3):
+            channel.basic_nack(next_message(channel, "jobs")[0].delivery_tag)
+        channel.basic_reject(next_message(channel, "jobs")[0].delivery_tag)
+        channel.basic_publish("", "jobs", "y", pika.BasicProperties(expiration="1"))
+        until("a reject counts, and the expired one stays", lambda: len(node.letters("jobs")) == 2)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
+        for scene in (topics_are_open_to_both_sides, attempts_end_in_a_dead_letter, a_client_that_vanishes_counts_an_attempt,
+                      dead_letters_go_round_a_retry_queue, what_expires_is_counted, queues_go_only_as_their_owner_said,
+                      a_transaction_takes_effect_at_its_commit, prefetch_follows_at_once):
+            with connect(node.address) as connection:
+                scene(node, connection)
+            say(scene.__name__.replace("_", " "))
+        everything_outlives_a_kill(node)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
+            AmqpNode(binaries, pathlib.Path(folder), "--amqp.nack-counts=false", "--amqp.keep-expired=true",
+                     "--amqp.product=RabbitMQ") as node:
+        the_settings_change_nack_and_expiry(node)
+    say("a kill loses nothing, and the settings hold")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+"""TLS, logins, grants and limits of users, as AMQP clients meet them.
+
+Example: tests/amqp/gateway/users_test.py --bin build/release/apps
+"""
+import pathlib
+import re
+import ssl
+import sys
+import tempfile
+from typing import Any, Callable
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from clients import AmqpNode, bodies_of, confirming, connect, refused, until  # noqa: E402
+from programs import free_port, must, parse_bin, run, say  # noqa: E402
+
+
+def is_turned_away(words: str, attempt: Callable[[], Any]) -> None:
+    try:
+        attempt()
+    except pika.exceptions.AMQPConnectionError as error:
+        must(f"the client hears `{words}`", words in repr(error), error)
+    else:
+        must(f"the client is refused with `{words}`", False)
+
+
+def token_of(node: AmqpNode, user: str, *grants: str) -> str:
+    return str(re.findall(r"wb_\w+", node.waybill.call("user", "add", user, "--token", *grants))[0])
+
+
+def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> None:
+    owner.exchange_declare("bank", "fanout")
+    owner.queue_declare("bank")
+    channel = confirming(shop)
+    channel.exchange_declare("shop.events", "fanout")
+    channel.queue_declare("shop.orders")
+    channel.queue_bind("shop.orders", "shop.events")
+    channel.basic_publish("shop.events", "", "mine", pika.BasicProperties(user_id="shop"))
+    must("a user works within its grants", bodies_of(channel, "shop.orders") == ["mine"])
+    to_bank = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "bank"}
+    attempts: list[Callable[[Any], Any]] = [
+        lambda c: c.basic_publish("", "bank", "x"), lambda c: c.basic_publish("bank", "", "x"),
+        lambda c: c.basic_publish("waybill.topics", "bank", "x"),
+        lambda c: c.basic_publish("", "shop.orders", "x", pika.BasicProperties(headers={"CC": ["bank"]})),
+        lambda c: c.basic_get("bank"), lambda c: c.basic_consume("bank", print), lambda c: c.queue_purge("bank"),
+        lambda c: c.queue_delete("bank"), lambda c: c.exchange_delete("bank"), lambda c: c.queue_declare("other"),
+        lambda c: c.queue_bind("shop.orders", "bank"), lambda c: c.queue_bind("bank", "shop.events"),
+        lambda c: c.exchange_bind("bank", "shop.events"), lambda c: c.exchange_bind("shop.events", "bank"),
+        lambda c: c.queue_declare("shop.dying", arguments=to_bank),
+        lambda c: c.exchange_declare("shop.rest", arguments={"alternate-exchange": "bank"})]
+    for attempt in attempts:
+        with refused(shop, 403, "waybill user set shop --") as channel:
+            attempt(channel)
+    with refused(shop, 406, "authenticated user was 'shop'") as channel:
+        channel.basic_publish("shop.events", "", "x", pika.BasicProperties(user_id="bank"))
+    must("nothing has reached the other queue", bodies_of(owner, "bank") == [])
+    must("the access log has the changes", "amqp exchange declare shop.events" in pathlib.Path(node.log.name).read_text())
+
+
+def limits_and_changes_of_a_user_hold(node: AmqpNode, shop: Any, log_in: Callable[[], Any]) -> None:
+    node.waybill.call("user", "set", "shop", "--limit", "partitions=1", "--limit", "connections=1")
+    with refused(shop, 406, "partitions") as channel:
+        channel.queue_declare("shop.second")
+    must("a refusal leaves nothing", "shop.second" not in node.waybill.call("amqp", "queues"))
+    is_turned_away("users.connections-max", log_in)
+    channel = shop.channel()
+    channel.basic_consume("shop.orders", print)
+    node.waybill.call("user", "set", "shop", "--no-consume", "shop.*/*")
+    until("the consumer ends with its grant", lambda: shop.process_data_events(0.01) or channel.is_closed)
+    node.waybill.call("user", "remove", "shop", "--yes")
+    is_turned_away("Stream", lambda: until("the connection ends with its user", lambda: shop.process_data_events(0.01)))
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder:
+        work = pathlib.Path(folder)
+        run(binaries / "waybill" / "waybill", "certs", "new", work / "certs", "waybill-1=127.0.0.1")
+        secured = f"127.0.0.1:{free_port()}"
+        tls = pika.SSLOptions(ssl.create_default_context(cafile=work / "certs" / "waybill-1" / "ca.crt"), "127.0.0.1")
+        with AmqpNode(binaries, work, f"--amqp.tls-listen={secured}", f"--tls.directory={work}/certs/waybill-1") as node:
+            owner = confirming(connect(node.address))
+            token = token_of(node, "shop", "--manage", "shop.*", "--publish", "shop.*", "--consume", "shop.*/*")
+            is_turned_away("user or secret is wrong", lambda: connect(secured, ssl_options=tls))
+            is_turned_away("user or secret is wrong", lambda: connect(secured, "shop", token[:-1], ssl_options=tls))
+            is_turned_away("amqps://", lambda: connect(secured, "shop", token))
+            connect(node.address, "shop", token, ssl_options=tls).close()
+            shop = connect(secured, "shop", token, ssl_options=tls)
+            say("TLS at both ports, and a token as the password")
+            grants_bound_every_way_to_a_queue(node, shop, owner)
+            limits_and_changes_of_a_user_hold(node, shop, lambda: connect(node.address, "shop", token))
+            say("grants and limits hold as for native clients")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,97 @@
+// A message between AMQP and its topic, and a dead letter on its way to an exchange.
+#include "actors/rules/amqp/deaths.hpp"
+#include "actors/rules/amqp/field_table.hpp"
+
+#include <catch2/catch.hpp>
+
+using namespace waybill;
+using namespace waybill::amqp;
+
+namespace {
+
+envelope an_order(std::string_view exchange, const std::string& headers = {}) {
+  properties given;
+  given[property::headers] = headers;
+  given[property::expiration] = "500";
+  envelope made{exchange, "eu"};
+  made.properties = given.write();
+  made.body = "two boxes";
+  return made;
+}
+
+envelope dies(const envelope& message, const std::string& queue, failed_because why) {
+  dead_letter letter;
+  letter.why = why;
+  return dead_lettered(letter, message.stored(),
+                       {.name = queue, .terms = {.dead_letter_exchange = "next"}});
+}
+
+std::string headers_of(const envelope& message) {
+  return std::string{properties::read(message.properties)->headers()};
+}
+
+} // namespace
+
+TEST_CASE(
+    "a consumer gets the properties byte for byte, and the count from the second attempt on") {
+  const auto sent = an_order("shop", table_builder{}.add({"odd", 'D', "\2abcd"}).bytes());
+  const opened_message first{sent.stored(), "topic", 1}, third{sent.stored(), "topic", 3};
+  CHECK(first.properties == sent.properties);
+  CHECK((first.exchange == "shop" && first.routing_key == "eu" && first.body == "two boxes"));
+  CHECK(find_integer(properties::read(third.properties)->headers(), "x-delivery-count") == 2);
+}
+
+TEST_CASE("a header amqp that a native producer has made up is shown as any other") {
+  const message_view native{"key", {{"amqp", "nonsense"}, {"amqp-to", "\xFF"}}, "body"};
+  const opened_message opened{native, "orders", 1};
+  const auto headers = properties::read(opened.properties)->headers();
+  CHECK((opened.exchange == topics_exchange && opened.routing_key == "orders"));
+  CHECK(find_text(headers, "amqp") == "nonsense");
+  CHECK(find_text(headers, key_header) == "key");
+}
+
+TEST_CASE("a message to a topic has its key and its texts as headers, but none of the broker's") {
+  const auto sent = an_order(topics_exchange, table_builder{}
+                                                  .text(key_header, "k")
+                                                  .text("a", "b")
+                                                  .integer("n", 1)
+                                                  .text("waybill-redrives", "7")
+                                                  .bytes());
+  const auto stored = sent.stored();
+  CHECK(stored.key == "k");
+  REQUIRE(stored.headers.size() == 3);
+  CHECK(stored.headers.back().first == "a");
+}
+
+TEST_CASE("the shorter time to live counts, from the end of a delay on") {
+  const auto sent = an_order("shop");
+  const auto given = *properties::read(sent.properties);
+  CHECK(spans_of(given, {}, {}).time_to_live == milliseconds{500});
+  CHECK(spans_of(given, {.message_ttl = milliseconds{20}}, milliseconds{100}).time_to_live ==
+        milliseconds{120});
+  CHECK(spans_of({}, {}, {}).time_to_live == milliseconds{0});
+  CHECK(spans_of({}, {.message_ttl = milliseconds{0}}, {}).time_to_live > milliseconds{0});
+}
+
+TEST_CASE("x-death counts each queue and reason, the newest first") {
+  auto message = dies(an_order("shop"), "work", failed_because::nack);
+  CHECK_FALSE((*properties::read(message.properties))[property::expiration]);
+  message = dies(dies(message, "wait", failed_because::expired), "work", failed_because::nack);
+  const auto headers = headers_of(message);
+  const auto deaths = items_of(find_field(headers, "x-death")->value);
+  REQUIRE(deaths.size() == 2);
+  CHECK(find_text(deaths[0].value, "queue") == "work");
+  CHECK(find_integer(deaths[0].value, "count") == 2);
+  CHECK(find_text(deaths[0].value, "original-expiration") == "500");
+  CHECK(find_text(deaths[1].value, "reason") == "expired");
+  CHECK(find_text(headers, "x-first-death-exchange") == "shop");
+  CHECK(find_text(headers, "x-last-death-exchange") == "next");
+}
+
+TEST_CASE("a way back is a cycle only if no client has rejected the message on it") {
+  const auto expired =
+      dies(dies(an_order("shop"), "a", failed_because::expired), "b", failed_because::expired);
+  CHECK(is_cycle(headers_of(expired), "a"));
+  CHECK_FALSE(is_cycle(headers_of(expired), "c"));
+  CHECK_FALSE(is_cycle(headers_of(dies(expired, "c", failed_because::nack)), "a"));
+}

@@ -1,0 +1,118 @@
+// What AMQP clients may take, driven to its end.
+#include "tests/node/amqp_peer.hpp"
+#include "tests/node/limits_support.hpp"
+
+namespace waybill::test {
+
+namespace {
+
+std::uint16_t amqp_port_of(small_house& house) { return house.node().running().amqp_port(); }
+
+void expect_close(const amqp_peer::heard& told, amqp::method_id which, unsigned code,
+                  const std::string& words) {
+  REQUIRE(told.what == which);
+  CHECK(told.code() == code);
+  CHECK_THAT(told.arguments, Catch::Contains(words));
+}
+
+void amqp_channels() {
+  small_house house{{.flags = {amqp_anywhere, flag("amqp.channels-max", 2)}}};
+  amqp_peer peer{amqp_port_of(house)};
+  peer.open().say(amqp::id::channel_open, 2).u8(0);
+  CHECK(peer.next().what == amqp::id::channel_open_ok);
+  peer.say(amqp::id::channel_open, 3).u8(0);
+  expect_close(peer.next(), amqp::id::connection_close, 530, "amqp.channels-max");
+  house.finish();
+}
+
+void amqp_frames() {
+  small_house house{{.flags = {amqp_anywhere, flag("amqp.frame-max", 4'096)}}};
+  amqp_peer peer{amqp_port_of(house)};
+  peer.open().declare_queue("jobs");
+  peer.select_confirms();
+  peer.publish("jobs", std::string(10'000, 'x'));
+  CHECK(peer.next().what == amqp::id::basic_ack);
+  ++peer.frame_max;
+  peer.publish("jobs", std::string(10'000, 'x'));
+  expect_close(peer.next(), amqp::id::connection_close, 501, "4097 bytes");
+  house.finish();
+}
+
+void amqp_heartbeat() {
+  small_house house{{.flags = {amqp_anywhere, "--amqp.heartbeat=1s"}}};
+  amqp_peer silent{amqp_port_of(house)}, without{amqp_port_of(house)};
+  without.open();
+  CHECK(silent.open(1s).offered_heartbeat == 1);
+  CHECK(silent.is_dropped());
+  CHECK(house.node().has_said("it has sent nothing for two heartbeats"));
+  CHECK(without.declare_queue("jobs").what == amqp::id::queue_declare_ok);
+  house.finish();
+}
+
+void amqp_exchanges() {
+  small_house house{{.flags = {amqp_anywhere, flag("amqp.exchanges-max", 2)}}};
+  amqp_peer peer{amqp_port_of(house)};
+  peer.open();
+  for (const auto* const name : {"a", "b", "a"})
+    CHECK(peer.declare_exchange(name).what == amqp::id::exchange_declare_ok);
+  house.expect_near("amqp.exchanges-max");
+  expect_close(peer.declare_exchange("c"), amqp::id::channel_close, 406, "amqp.exchanges-max");
+  house.finish();
+}
+
+void amqp_bindings() {
+  small_house house{{.flags = {amqp_anywhere, flag("amqp.bindings-max", 2)}}};
+  amqp_peer peer{amqp_port_of(house)}, other{amqp_port_of(house)};
+  peer.open().declare_queue("jobs");
+  for (const auto* const key : {"a", "b", "a"})
+    CHECK(peer.bind("jobs", key).what == amqp::id::queue_bind_ok);
+  house.expect_near("amqp.bindings-max");
+  expect_close(peer.bind("jobs", "c"), amqp::id::channel_close, 406, "amqp.bindings-max");
+  other.open().say(amqp::id::queue_delete).u16(0).short_text("jobs").u8(0);
+  CHECK(other.next().what == amqp::id::queue_delete_ok);
+  house.expect_over("amqp.bindings-max");
+  house.finish();
+}
+
+void amqp_confirm_timeout() {
+  small_house house{{.flags = {amqp_anywhere, "--amqp.confirm-timeout=3s"}}};
+  amqp_peer peer{amqp_port_of(house)};
+  peer.open().declare_queue("jobs");
+  peer.select_confirms();
+  house.hold_disk();
+  peer.publish("jobs", "late");
+  CHECK(peer.next().what == amqp::id::basic_nack);
+  house.let_disk_go();
+  CHECK(house.node().has_said("amqp.confirm-timeout"));
+  peer.publish("jobs", "in time");
+  CHECK(peer.next().what == amqp::id::basic_ack);
+  house.finish();
+}
+
+void amqp_consumer_timeout() {
+  small_house house{{.flags = {amqp_anywhere, "--amqp.consumer-timeout=300ms"}}};
+  amqp_peer peer{amqp_port_of(house)};
+  peer.open().declare_queue("jobs");
+  peer.publish("jobs", "kept");
+  peer.consume("jobs");
+  CHECK(peer.next().what == amqp::id::basic_deliver);
+  expect_close(peer.next(), amqp::id::channel_close, 406, "amqp.consumer-timeout");
+  const auto again = house.admin().subscribe("jobs", "queue").next(patience);
+  REQUIRE(again);
+  CHECK(again->attempt() == 2);
+  house.finish();
+}
+
+} // namespace
+
+void add_amqp_drivers(limit_drivers& to) {
+  to["amqp.channels-max"] = amqp_channels;
+  to["amqp.frame-max"] = amqp_frames;
+  to["amqp.heartbeat"] = amqp_heartbeat;
+  to["amqp.exchanges-max"] = amqp_exchanges;
+  to["amqp.bindings-max"] = amqp_bindings;
+  to["amqp.confirm-timeout"] = amqp_confirm_timeout;
+  to["amqp.consumer-timeout"] = amqp_consumer_timeout;
+}
+
+} // namespace waybill::test
