@@ -11,7 +11,7 @@ namespace waybill {
 
 namespace {
 
-constexpr std::uint64_t mib = 1u << 20;
+constexpr std::uint64_t link_overhead = 2u << 20; ///< bytes that go to a node beside a batch
 
 /// `key` >= `other` + `extra`, in the values as they are.
 struct order_rule {
@@ -26,7 +26,7 @@ constexpr std::array order_rules{
                "the largest message must fit into a batch"},
     order_rule{"net.connection-bytes-max", "net.batch-bytes-max", 0,
                "the largest batch must be able to pass"},
-    order_rule{"links.message-bytes-max", "net.batch-bytes-max", 2 * mib,
+    order_rule{"links.message-bytes-max", "net.batch-bytes-max", link_overhead,
                "the largest batch must reach other nodes, with what goes beside it"},
     order_rule{"links.gathered-bytes-max", "links.message-bytes-max", 0,
                "the largest message must be able to arrive"},
