@@ -1,0 +1,33 @@
+// Outbox and inbox in an SQLite file, 3.35 or newer. Link with waybill::sqlite. Source:
+// docs/ends.md.
+#pragma once
+
+#include "net/ends/database.hpp"
+
+#include <sqlite3.h>
+
+namespace waybill {
+
+/// Names a file on a local disk. A session makes the file if it is missing, puts it into WAL mode,
+/// syncs every commit, and waits five seconds for a lock.
+class sqlite {
+public:
+  using handle = sqlite3*;
+  /// Opens nothing yet.
+  explicit sqlite(std::string file) : file_{std::move(file)} {}
+  /// @throws sql_error
+  [[nodiscard]] std::unique_ptr<session> operator()() const;
+  /// The session's connection, which stays the session's. @pre a `sqlite` opened the session
+  [[nodiscard]] static handle handle_of(session& db);
+
+private:
+  std::string file_;
+};
+
+/// `put` of net/ends/put.hpp, in the open transaction of your own connection. Begin that with BEGIN
+/// IMMEDIATE. The tables must be there: `make_tables`, an `outbox`, or `waybill outbox create`.
+/// `sqlite3_last_insert_rowid` stays as it was.
+std::int64_t put(sqlite3* db, const std::string& topic, const outgoing_message& m,
+                 const log_sink& log = {});
+
+} // namespace waybill
