@@ -35,6 +35,8 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 set(WAYBILL_NODE ON) # all of it, and not the client library alone
+set(WAYBILL_SQLITE ON)
+set(WAYBILL_POSTGRESQL ON)
 include(GNUInstallDirs)
 include(own_build)
 
@@ -45,6 +47,8 @@ find_package(nlohmann_json REQUIRED)
 find_package(Catch2 2 REQUIRED)
 find_package(CAF 0.17.6 EXACT REQUIRED)
 find_package(zookeeper REQUIRED)
+find_package(SQLite3 3.35 REQUIRED)
+find_package(pqxx REQUIRED)
 
 waybill_precompile(caf HEADERS <caf/all.hpp> LIBRARIES CAF::core)
 waybill_precompile(catch HEADERS <catch2/catch.hpp> LIBRARIES Catch2::Catch2)

@@ -46,8 +46,8 @@ std::uint64_t forget_done(session& db, const std::string& group, const std::stri
 inline constexpr milliseconds inbox_merge_after{60'000};
 inline constexpr std::uint64_t inbox_ranges_max = 10'000; ///< beyond it: the alarm `inbox-holes`
 
-/// Makes one row of neighbours that are at least `age` old. Gaps stay. Works in short transactions,
-/// each under the lock of `waybill_relay`'s row; any number of processes may call it.
+/// Makes one row of neighbours that are at least `age` old. Gaps stay. Works in short transactions;
+/// any number of processes may call it.
 /// @returns how many rows of that age are left
 std::uint64_t merge_inbox(session& db, milliseconds age = inbox_merge_after);
 

@@ -9,8 +9,8 @@ namespace waybill {
 
 /// Writes the message into the outbox, in the session's open transaction: it is sent if that
 /// commits. Change your own rows first, so that messages about a row keep the order of the commits.
-/// @param log hears of `outbox-without-relay`, at most once a minute in a process: no relay has
-/// worked on this database for a minute
+/// @param log hears `outbox-without-relay: …`, once a minute for a database: no relay has
+/// worked on it for a minute
 /// @returns the row's id
 /// @throws client_error `limit_reached`: the relay has found the outbox full; `bad_name`;
 /// `bad_argument`: the times contradict each other. Nothing is written then, and the transaction

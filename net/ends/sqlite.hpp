@@ -13,8 +13,10 @@ namespace waybill {
 class sqlite {
 public:
   using handle = sqlite3*;
-  /// Opens nothing yet.
-  explicit sqlite(std::string file) : file_{std::move(file)} {}
+  using preparation = std::function<void(sqlite3*)>;
+  /// Opens nothing yet. `prepare` gets each new connection, for `PRAGMA foreign_keys` and the like.
+  explicit sqlite(std::string file, preparation prepare = {})
+      : file_{std::move(file)}, prepare_{std::move(prepare)} {}
   /// @throws sql_error
   [[nodiscard]] std::unique_ptr<session> operator()() const;
   /// The session's connection, which stays the session's. @pre a `sqlite` opened the session
@@ -22,6 +24,7 @@ public:
 
 private:
   std::string file_;
+  preparation prepare_;
 };
 
 /// `put` of net/ends/put.hpp, in the open transaction of your own connection. Begin that with BEGIN

@@ -10,7 +10,7 @@ namespace waybill {
 inline constexpr std::int64_t tables_version = 1;
 
 /// The statements that make the tables, for a database that has none. They leave
-/// `waybill_relay.home` empty.
+/// `waybill_relay.home` and `name` empty, for `make_tables` to fill.
 [[nodiscard]] std::string tables_text(sql_dialect dialect);
 
 /// Makes the tables unless they are there; several processes may do so at once. If `home` is empty,

@@ -49,10 +49,11 @@ PARTS = {
     "actors/": STORE | {"actors/", "config/limits.hpp", "config/link_limits.hpp"},
     "config/": NOUNS | {"actors/messages.hpp", "actors/extensions.hpp", "actors/extension_board.hpp",
                         "actors/links/system_name.hpp", "actors/rules/delivery/placement.hpp"},
-    "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp"},
+    "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/"},
     "net/amqp/": STORE | SCHEMA | {"net/rpc/", "net/tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
                                    "actors/coordination/cluster_records.hpp", "actors/rules/"},
     "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"net/tls/"},
+    "net/ends/": NOUNS | {"net/client/client.hpp"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "config/"},
     "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
                                               "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
@@ -72,7 +73,9 @@ LIBRARIES = {
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
+    "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql\.[ch]pp$|examples/|tests/"),
     "OpenSSL": (r"openssl/", r"net/tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
+    "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite\.[ch]pp$|examples/|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
     "zstd": (r"zstd.*\.h$", r"storage/.*\.cpp$|tests/"),
 }
@@ -81,6 +84,7 @@ LIBRARIES = {
 NEVER_REACH = {
     "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
+    "net/ends/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "storage/model/": ["CAF", "LevelDB", "ZooKeeper"],
     "storage/": ["CAF", "ZooKeeper"],
 }

@@ -1,0 +1,19 @@
+# Outbox and inbox. The library knows no database; each driver is a library of its own.
+add_library(waybill_ends STATIC
+  database.cpp tables.cpp put.cpp headers_json.cpp inbox_table.cpp inbox.cpp)
+target_link_libraries(waybill_ends PUBLIC waybill_client)
+
+if(WAYBILL_SQLITE)
+  add_library(waybill_sqlite STATIC sqlite.cpp)
+  target_link_libraries(waybill_sqlite PUBLIC waybill_ends SQLite::SQLite3)
+endif()
+if(WAYBILL_POSTGRESQL)
+  add_library(waybill_postgresql STATIC postgresql.cpp)
+  target_link_libraries(waybill_postgresql PUBLIC waybill_ends pqxx::pqxx)
+endif()
+
+# Both drivers, chosen by a text: for this tree's own programs.
+if(PROJECT_IS_TOP_LEVEL)
+  add_library(waybill_databases STATIC open_database.cpp)
+  target_link_libraries(waybill_databases PUBLIC waybill_sqlite waybill_postgresql)
+endif()

@@ -1,0 +1,107 @@
+// `put`: one statement writes the row, and asks whether the outbox has room and a relay.
+#include "net/ends/put.hpp"
+
+#include "net/ends/parts.hpp"
+#include "storage/model/records_codec.hpp"
+
+#include <limits>
+#include <map>
+#include <mutex>
+
+namespace waybill {
+namespace {
+
+constexpr milliseconds unrelayed_max{60'000};
+
+// Both give the row's id, and how long ago the relay's lease ended. No id: the row was refused.
+const std::string sqlite_put =
+    "INSERT INTO waybill_outbox (topic, part, key, headers, body, deliver_at, delay_ms, expires, "
+    "ttl_ms) SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9 FROM waybill_relay WHERE one = 1 AND "
+    "is_full = 0 AND version = 1 RETURNING id, created - (SELECT leased_until FROM waybill_relay)";
+const std::string postgresql_put = "SELECT * FROM waybill_put($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+sql_value column_of(const std::optional<milliseconds>& span) {
+  return span ? sql_value{std::int64_t{span->count()}} : sql_value{};
+}
+
+sql_value column_of(const std::optional<wall_time>& at) {
+  return at ? column_of(std::optional{at->time_since_epoch()}) : sql_value{};
+}
+
+void check_message(const std::string& topic, const outgoing_message& m) {
+  if (!is_valid_name(topic))
+    throw client_error{{ec::bad_name, "`" + topic.substr(0, 128) +
+                                          "` is no topic's name: use 1 to 128 of a-z A-Z 0-9 . _ -, "
+                                          "and no dot at the beginning"}};
+  std::optional<std::string> objection;
+  if (m.partition > std::uint32_t{std::numeric_limits<std::int32_t>::max()})
+    objection = "a partition that no topic has";
+  if (!objection && m.has_times()) {
+    const asked_times times{m.deliver_at, m.delay, m.expires, m.time_to_live};
+    const auto now = std::chrono::floor<milliseconds>(std::chrono::system_clock::now());
+    objection = objection_to(times);
+    if (!objection)
+      objection = objection_to(times_at(times, now));
+  }
+  if (objection)
+    throw client_error{{ec::bad_argument, "the message for " + topic + " has " + *objection}};
+}
+
+[[noreturn]] void refuse_row(const ends::put_connection& db) {
+  const auto relay = db.run("SELECT version, waiting, bytes FROM waybill_relay", {});
+  ends::check_version(db.name(), relay);
+  throw client_error{{ec::limit_reached,
+                      "the outbox in " + db.name() + " is full, with " + sql_bytes(relay[0][1]) +
+                          " messages of " + sql_bytes(relay[0][2]) +
+                          " bytes: see why they wait with `waybill outbox status`, or raise the "
+                          "relay's `bytes_max`"}};
+}
+
+/// True once a minute for each database.
+bool is_time_to_warn(const std::string& name) {
+  static std::mutex mutex;
+  static std::map<std::string, std::chrono::steady_clock::time_point> quiet_until;
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock{mutex};
+  std::erase_if(quiet_until, [&](const auto& each) { return each.second <= now; });
+  return quiet_until.emplace(name, now + unrelayed_max).second;
+}
+
+} // namespace
+
+std::vector<sql_value> ends::outbox_values(const std::string& topic, const outgoing_message& m) {
+  check_message(topic, m);
+  std::vector<sql_value> values;
+  values.reserve(9);
+  values.emplace_back(topic);
+  values.push_back(m.partition ? sql_value{std::int64_t{*m.partition}} : sql_value{});
+  values.emplace_back(blob{m.key});
+  values.emplace_back(headers_to_json(m.headers));
+  values.emplace_back(blob{m.body});
+  values.insert(values.end(), {column_of(m.deliver_at), column_of(m.delay), column_of(m.expires),
+                               column_of(m.time_to_live)});
+  return values;
+}
+
+std::int64_t ends::put_by(const put_connection& db, const std::string& topic,
+                          const outgoing_message& m, const log_sink& log) {
+  const auto values = outbox_values(topic, m);
+  const auto rows = db.run(db.dialect == sql_dialect::sqlite ? sqlite_put : postgresql_put, values);
+  if (rows.empty() || is_null(rows[0][0]))
+    refuse_row(db);
+  if (milliseconds{sql_number(rows[0][1])} > unrelayed_max && is_time_to_warn(db.name()))
+    write_line(log, "outbox-without-relay: nobody has sent from the outbox in " + db.name() +
+                        " for over a minute, so its messages wait: start `waybill relay`, or a "
+                        "`waybill::outbox`");
+  return sql_number(rows[0][0]);
+}
+
+std::int64_t put(session& db, const std::string& topic, const outgoing_message& m,
+                 const log_sink& log) {
+  return ends::put_by({db.dialect(),
+                       [&](const auto& text, const auto& values) { return db.run(text, values); },
+                       [&] { return db.name(); }},
+                      topic, m, log);
+}
+
+} // namespace waybill

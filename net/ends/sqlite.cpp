@@ -1,0 +1,279 @@
+// The driver for SQLite.
+#include "net/ends/sqlite.hpp"
+
+#include "net/ends/parts.hpp"
+
+#include <charconv>
+#include <cstring>
+#include <fstream>
+#include <map>
+#include <thread>
+#include <unistd.h>
+
+namespace waybill {
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr milliseconds lock_patience{5'000};
+constexpr std::size_t kept_statements_max = 256;
+
+struct finalizer {
+  void operator()(sqlite3_stmt* statement) const noexcept { sqlite3_finalize(statement); }
+  void operator()(sqlite3* db) const noexcept { sqlite3_close_v2(db); }
+};
+using statement_ptr = std::unique_ptr<sqlite3_stmt, finalizer>;
+
+std::string file_of(sqlite3* db) {
+  const char* file = sqlite3_db_filename(db, "main");
+  return file && *file ? file : "a database in memory";
+}
+
+sql_error ended_by_handler(const std::string& file) {
+  return {sql_error::kind::other, "the transaction in " + file +
+                                      " was ended inside the work, and nothing of it is kept: "
+                                      "leave COMMIT and ROLLBACK to Waybill"};
+}
+
+/// The connection's last error.
+sql_error error_of(sqlite3* db, const std::string& file) {
+  using kind = sql_error::kind;
+  const int code = sqlite3_extended_errcode(db);
+  const std::string said = sqlite3_errmsg(db);
+  const auto text = "SQLite says of " + file + ": " + said;
+  if (code == SQLITE_CONSTRAINT_PRIMARYKEY || code == SQLITE_CONSTRAINT_UNIQUE ||
+      (code == SQLITE_CONSTRAINT_TRIGGER && said == "waybill: done before"))
+    return {kind::exists, text};
+  if (code == SQLITE_CONSTRAINT_COMMITHOOK)
+    return ended_by_handler(file);
+  switch (code & 0xff) {
+  case SQLITE_BUSY:
+  case SQLITE_LOCKED:
+  case SQLITE_PROTOCOL:
+    return {kind::again, text + "; keep transactions short, and begin them with BEGIN IMMEDIATE"};
+  case SQLITE_FULL:
+    return {kind::again, failure{ec::disk_full, text + "; make room"}};
+  case SQLITE_IOERR:
+  case SQLITE_CORRUPT:
+    return {kind::other, failure{ec::storage_failed, text + "; check the disk and the file"}};
+  case SQLITE_CANTOPEN:
+    return {kind::again, failure{ec::unreachable, text + "; check the folder and its permissions"}};
+  default:
+    return {kind::other, text};
+  }
+}
+
+statement_ptr prepared(sqlite3* db, const std::string& text) {
+  const auto prepare = [db](const char*& rest) {
+    sqlite3_stmt* made = nullptr;
+    if (sqlite3_prepare_v2(db, rest, -1, &made, &rest) != SQLITE_OK)
+      throw error_of(db, file_of(db));
+    return statement_ptr{made};
+  };
+  const char* rest = text.c_str();
+  auto first = prepare(rest);
+  if (!first || (*rest != '\0' && prepare(rest)))
+    throw sql_error{sql_error::kind::other, "give " + file_of(db) + " one statement at a time"};
+  return first;
+}
+
+/// SQLite takes `$2` for a name, and numbers names as they come.
+void bind_values(sqlite3_stmt* statement, const std::vector<sql_value>& values) {
+  auto* db = sqlite3_db_handle(statement);
+  for (int i = 1; i <= sqlite3_bind_parameter_count(statement); ++i) {
+    const char* name = sqlite3_bind_parameter_name(statement, i);
+    std::size_t number = 0;
+    if (name && *name == '$')
+      std::from_chars(name + 1, name + std::strlen(name), number);
+    if (number < 1 || number > values.size())
+      throw sql_error{sql_error::kind::other, "a statement for " + file_of(db) +
+                                                  " has no value for `" + (name ? name : "?") + '`'};
+    const auto& value = values[number - 1];
+    int status = SQLITE_OK;
+    if (const auto* whole = std::get_if<std::int64_t>(&value))
+      status = sqlite3_bind_int64(statement, i, *whole);
+    else if (const auto* text = std::get_if<std::string>(&value))
+      status = sqlite3_bind_text64(statement, i, text->data(), text->size(), nullptr, SQLITE_UTF8);
+    else if (const auto* any = std::get_if<blob>(&value))
+      status = sqlite3_bind_blob64(statement, i, any->bytes.data(), any->bytes.size(), nullptr);
+    if (status != SQLITE_OK)
+      throw error_of(db, file_of(db));
+  }
+}
+
+sql_value value_at(sqlite3_stmt* statement, int column) {
+  const int type = sqlite3_column_type(statement, column);
+  if (type == SQLITE_NULL)
+    return {};
+  if (type == SQLITE_INTEGER)
+    return std::int64_t{sqlite3_column_int64(statement, column)};
+  const void* data = type == SQLITE_BLOB ? sqlite3_column_blob(statement, column)
+                                         : sqlite3_column_text(statement, column);
+  const auto size = static_cast<std::size_t>(sqlite3_column_bytes(statement, column));
+  auto bytes = size > 0 ? std::string{static_cast<const char*>(data), size} : std::string{};
+  return type == SQLITE_BLOB ? sql_value{blob{std::move(bytes)}} : sql_value{std::move(bytes)};
+}
+
+sql_rows rows_of(sqlite3_stmt* statement, const std::vector<sql_value>& values) {
+  const auto reset = [](sqlite3_stmt* used) {
+    sqlite3_reset(used);
+    sqlite3_clear_bindings(used); // they point into `values`
+  };
+  const std::unique_ptr<sqlite3_stmt, decltype(reset)> in_use{statement, reset};
+  bind_values(statement, values);
+  sql_rows rows;
+  int status = SQLITE_OK;
+  while ((status = sqlite3_step(statement)) == SQLITE_ROW) {
+    auto& row = rows.emplace_back();
+    const int columns = sqlite3_column_count(statement);
+    row.reserve(static_cast<std::size_t>(columns));
+    for (int column = 0; column < columns; ++column)
+      row.push_back(value_at(statement, column));
+  }
+  if (auto* db = sqlite3_db_handle(statement); status != SQLITE_DONE)
+    throw error_of(db, file_of(db));
+  return rows;
+}
+
+/// A hash of the machine's id, which is not for others to see; without one, the host's name.
+std::string machine_name() {
+  std::string id;
+  std::ifstream{"/etc/machine-id"} >> id;
+  if (!id.empty())
+    return "machine-" + std::to_string(partition_of_key(id, 0xffff'fffb));
+  char host[256] = {};
+  ::gethostname(host, sizeof host - 1);
+  return host;
+}
+
+class sqlite_session final : public session {
+public:
+  sqlite_session(std::string file, const sqlite::preparation& prepare) : file_{std::move(file)} {
+    sqlite3* opened = nullptr;
+    const int status = sqlite3_open_v2(
+        file_.c_str(), &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX,
+        nullptr);
+    db_.reset(opened);
+    if (status != SQLITE_OK)
+      throw error_of(opened, file_);
+    sqlite3_busy_handler(opened, wait_for_lock, this);
+    if (prepare)
+      prepare(opened);
+    run_script("PRAGMA synchronous = FULL");
+    use_wal();
+    sqlite3_commit_hook(opened, vetoes_commit, this);
+    sqlite3_rollback_hook(opened, note_rollback, this);
+  }
+
+  void begin() override {
+    run("BEGIN IMMEDIATE", {});
+    state_ = state::open;
+  }
+
+  sql_rows run(const std::string& statement, const std::vector<sql_value>& values) override {
+    auto kept = kept_.find(statement);
+    if (kept == kept_.end()) {
+      if (kept_.size() >= kept_statements_max)
+        kept_.clear();
+      kept = kept_.emplace(statement, prepared(db_.get(), statement)).first;
+    }
+    return rows_of(kept->second.get(), values);
+  }
+
+  void run_script(const std::string& statements) override {
+    if (sqlite3_exec(db_.get(), statements.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK)
+      throw error_of(db_.get(), file_);
+  }
+
+  void commit() override {
+    if (state_ != state::open)
+      throw ended_by_handler(file_);
+    state_ = state::none;
+    run("COMMIT", {});
+  }
+
+  void rollback() noexcept override {
+    state_ = state::none;
+    if (!sqlite3_get_autocommit(db_.get()))
+      sqlite3_exec(db_.get(), "ROLLBACK", nullptr, nullptr, nullptr);
+  }
+
+  [[nodiscard]] sql_dialect dialect() const noexcept override { return sql_dialect::sqlite; }
+  [[nodiscard]] std::string name() const override { return file_; }
+  [[nodiscard]] std::string home() override { return machine_name() + ':' + file_of(db_.get()); }
+  [[nodiscard]] sqlite3* handle() const noexcept { return db_.get(); }
+
+private:
+  /// `lost`: rolled back by SQLite after an error, or by the work.
+  enum class state : std::uint8_t { none, open, lost };
+
+  /// SQLite's own handler sleeps up to 100 ms, and so misses the short gaps of a busy writer.
+  static int wait_for_lock(void* self, int tries) {
+    auto& since = static_cast<sqlite_session*>(self)->waits_since_;
+    if (tries == 0)
+      since = steady_clock::now();
+    std::this_thread::sleep_for(std::chrono::microseconds{std::min(100 * (tries + 1), 1'000)});
+    return steady_clock::now() - since < lock_patience;
+  }
+
+  /// Between `begin` and `commit` nothing else may commit: the work would be there without its
+  /// record, or the record without all of its work.
+  static int vetoes_commit(void* self) {
+    return static_cast<sqlite_session*>(self)->state_ != state::none;
+  }
+
+  static void note_rollback(void* self) {
+    if (auto& now = static_cast<sqlite_session*>(self)->state_; now == state::open)
+      now = state::lost;
+  }
+
+  void use_wal() {
+    // When two connections switch at once, one is refused without a wait.
+    for (const auto end = steady_clock::now() + lock_patience;;) {
+      try {
+        if (sql_bytes(run("PRAGMA journal_mode = WAL", {}).at(0).at(0)) == "wal")
+          return;
+        throw sql_error{sql_error::kind::other,
+                        '`' + file_ + "` cannot be put into WAL mode: name a file on a local disk"};
+      } catch (const sql_error& e) {
+        if (e.code() != ec::overloaded || steady_clock::now() > end)
+          throw;
+        std::this_thread::sleep_for(milliseconds{1});
+      }
+    }
+  }
+
+  std::string file_;
+  state state_ = state::none;
+  steady_clock::time_point waits_since_;
+  std::unique_ptr<sqlite3, finalizer> db_;
+  std::map<std::string, statement_ptr> kept_;
+};
+
+} // namespace
+
+std::unique_ptr<session> sqlite::operator()() const {
+  return std::make_unique<sqlite_session>(file_, prepare_);
+}
+
+sqlite::handle sqlite::handle_of(session& db) { return dynamic_cast<sqlite_session&>(db).handle(); }
+
+std::int64_t put(sqlite3* db, const std::string& topic, const outgoing_message& m,
+                 const log_sink& log) {
+  // No statement is kept: it would make the caller's `sqlite3_close` fail.
+  const auto run = [db](const std::string& text, const std::vector<sql_value>& values) {
+    const auto row_before = sqlite3_last_insert_rowid(db);
+    try {
+      auto rows = rows_of(prepared(db, text).get(), values);
+      sqlite3_set_last_insert_rowid(db, row_before);
+      return rows;
+    } catch (const sql_error& e) {
+      if (std::strstr(e.what(), "no such table: waybill_"))
+        throw ends::no_tables(file_of(db));
+      throw;
+    }
+  };
+  return ends::put_by({sql_dialect::sqlite, run, [db] { return file_of(db); }}, topic, m, log);
+}
+
+} // namespace waybill
