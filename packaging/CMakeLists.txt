@@ -35,14 +35,17 @@ install(DIRECTORY ${WAYBILL_WRITTEN_DIRECTORY}/bash/
         DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
 
 # The libraries are archives: what they are made of changes with every version, and a program that
-# holds its own copy goes on as it was tested. They come in two sets, so that whoever wants the
-# client alone needs neither CAF nor LevelDB.
+# holds its own copy goes on as it was tested. They come in sets, so that whoever wants the
+# client alone needs neither CAF nor LevelDB nor a database.
 set(client_libraries waybill_client waybill_tls waybill_wire waybill_format waybill_nouns waybill_options)
 set(node_libraries waybill_node waybill_http waybill_amqp waybill_amqp_rules waybill_rpc
                    waybill_loop waybill_service waybill_access waybill_actors
                    waybill_figures waybill_rules waybill_storage waybill_config waybill_limits)
+set(ends_libraries waybill_ends)
+set(sqlite_libraries waybill_sqlite)
+set(postgresql_libraries waybill_postgresql)
 set(package_directory ${CMAKE_INSTALL_LIBDIR}/cmake/waybill)
-foreach(set client node)
+foreach(set client node ends sqlite postgresql)
   foreach(library ${${set}_libraries})
     string(REPLACE waybill_ "" name ${library})
     set_target_properties(${library} PROPERTIES EXPORT_NAME ${name})
@@ -80,7 +83,8 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION ${CMAKE_INSTALL_DOC
 
 # All that is installed, for whoever wants to install without building the tests.
 add_custom_target(installable
-                  DEPENDS waybill waybilld waybill_written ${client_libraries} ${node_libraries})
+                  DEPENDS waybill waybilld waybill_written ${client_libraries} ${node_libraries}
+                          ${sqlite_libraries} ${postgresql_libraries})
 
 # What depends on the place it is installed to is written when that is known.
 install(CODE "

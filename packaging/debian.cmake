@@ -37,9 +37,10 @@ set(CPACK_DEBIAN_DEV_PACKAGE_NAME waybill-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_DEV_DESCRIPTION "client library of the message broker Waybill, and its node as a library
 For CMake's find_package(waybill): waybill::client, and waybill::node for a
-node in a program of one's own. With the Cap'n Proto schemas, for clients in
-other languages.")
+node in a program of one's own; waybill::sqlite and waybill::postgresql for
+outbox and inbox. With the Cap'n Proto schemas, for clients in other languages.")
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
     "libcapnp-dev (>= ${CapnProto_VERSION}), libcapnp-dev (<< ${CapnProto_VERSION}.1~), libssl-dev, libxxhash-dev, libzstd-dev")
 set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "libcaf-dev, libleveldb-dev, libsnappy-dev, libzookeeper-mt-dev")
+set(CPACK_DEBIAN_DEV_PACKAGE_SUGGESTS "libsqlite3-dev, libpqxx-dev")
 include(CPack)

@@ -3,7 +3,8 @@
 cmake_policy(VERSION 3.25)
 include("${CMAKE_CURRENT_LIST_DIR}/public_headers.cmake")
 waybill_public_headers(headers "${source_directory}"
-                       net/client/client.hpp apps/node/node.hpp actors/context.hpp)
+                       net/client/client.hpp apps/node/node.hpp actors/context.hpp
+                       ${waybill_ends_headers} net/ends/sqlite.hpp net/ends/postgresql.hpp)
 foreach(header ${headers})
   set(place "${CMAKE_INSTALL_PREFIX}/${include_directory}/${header}")
   message(STATUS "Installing: $ENV{DESTDIR}${place}")

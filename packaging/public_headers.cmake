@@ -3,6 +3,10 @@
 # that one would be found. So the copies that others get include each other by the way from one to
 # the other.
 
+# Those of outbox and inbox, without the drivers'.
+set(waybill_ends_headers net/ends/inbox.hpp net/ends/outbox.hpp net/ends/outbox_admin.hpp
+                         net/ends/put.hpp net/ends/tables.hpp)
+
 # waybill_public_headers(RESULT SOURCE_DIRECTORY HEADER…): these and all that they lead to.
 function(waybill_public_headers result source_directory)
   set(wanted ${ARGN})

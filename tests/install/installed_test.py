@@ -48,8 +48,8 @@ class Project:
         must(f"configuring with {flags} fails", status != 0, text)
         return " ".join(text.split())
 
-    def build(self):
-        status, text = self.configure()
+    def build(self, *flags):
+        status, text = self.configure(*flags)
         must(f"the project of a user of waybill::{self.part} is configured", status == 0, text)
         environment = dict(os.environ, CCACHE_BASEDIR=str(self.work), CCACHE_NOHASHDIR="1")
         run("cmake", "--build", self.directory, env=environment)
@@ -64,6 +64,11 @@ def what_is_missing_is_named(prefix, work):
     must("CAF and LevelDB are named, and their packages",
          "waybill::node needs what is not installed: CAF 0.17.6 (Debian: libcaf-dev), LevelDB" in said
          and "libleveldb-dev" in said, said)
+    no_databases = ("-DCMAKE_DISABLE_FIND_PACKAGE_SQLite3=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_pqxx=ON")
+    said = Project(prefix, work, "sqlite;postgresql").refusal(*no_databases)
+    must("the databases' libraries are named", "libsqlite3-dev" in said and "libpqxx-dev" in said, said)
+    status, said = client.configure(*no_databases, "-DALL_THAT_IS_THERE=ON", directory=work / "plain")
+    must("without a list of components, no database is needed", status == 0, said)
     said = Project(prefix, work, "nod").refusal()
     must("an unknown component is named", "no component `nod`: there are `client` and `node`" in said, said)
     said = client.refusal("-DWANTED_VERSION=0.2")
@@ -99,13 +104,24 @@ def a_changed_configuration_stays(build, prefix):
     say("a changed configuration stays")
 
 
+def both_ends(prefix: pathlib.Path, work: pathlib.Path, server: str) -> None:
+    """Each driver is built where the other one's library cannot be found."""
+    program = Project(prefix, work, "sqlite").build("-DCMAKE_DISABLE_FIND_PACKAGE_pqxx=ON")
+    said = run(program, server, work / "shop.db")
+    must("a message went through outbox and inbox", "three boxes, in a transaction\n" in said, said)
+    program = Project(prefix, work, "postgresql").build("-DCMAKE_DISABLE_FIND_PACKAGE_SQLite3=ON")
+    said = run(program, f"host={work} dbname=shop")
+    must("the driver looks for its server", said.startswith("unreachable: no connection to postgresql:"), said)
+    say("programs with waybill::sqlite and waybill::postgresql are built and run")
+
+
 def a_client_alone(prefix, work):
     """Built where neither CAF nor LevelDB can be found; its node is the installed one."""
     project = Project(prefix, work, "client")
     program = project.build()
     links = run("ldd", program)
-    must("a client is linked neither with CAF nor with LevelDB",
-         "libcaf" not in links and "libleveldb" not in links, links)
+    must("a client is linked neither with CAF nor with a database",
+         not any(each in links for each in ("libcaf", "libleveldb", "libsqlite", "libpq")), links)
     port = programs.free_port()
     node = programs.Node(work / "programs", work / "data", port, work / "node.log",
                          f"--config-file={prefix}/etc/waybill/waybilld.ini")
@@ -115,6 +131,7 @@ def a_client_alone(prefix, work):
         must("its message went through", said.endswith("two boxes\n"), said)
         books = run(prefix / "bin" / "waybill", "--server", f"127.0.0.1:{port}", "audit", "--json")
         must("the books balance", '"balances":true' in books, books)
+        both_ends(prefix, work, f"127.0.0.1:{port}")
         node.stop()
     finally:
         node.kill_if_alive()

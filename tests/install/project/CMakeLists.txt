@@ -2,7 +2,11 @@
 cmake_minimum_required(VERSION 3.25)
 project(user LANGUAGES CXX)
 
-find_package(waybill ${WANTED_VERSION} REQUIRED COMPONENTS ${PART})
+if(ALL_THAT_IS_THERE)
+  find_package(waybill ${WANTED_VERSION} REQUIRED)
+else()
+  find_package(waybill ${WANTED_VERSION} REQUIRED COMPONENTS ${PART})
+endif()
 foreach(schema net/waybill.capnp storage/format.capnp)
   if(NOT EXISTS ${waybill_SCHEMA_DIRECTORY}/${schema})
     message(FATAL_ERROR "the schema ${schema} is not in ${waybill_SCHEMA_DIRECTORY}")
