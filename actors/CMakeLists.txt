@@ -1,7 +1,7 @@
 # What the actors decide by: no CAF, no KJ, no LevelDB, no clock.
 add_library(waybill_rules STATIC
   rules/access/grants.cpp rules/access/ip_network.cpp rules/access/logins.cpp rules/access/users.cpp
-  rules/alarms/alarm_book.cpp rules/alarms/alarms.cpp
+  rules/alarms/alarm_book.cpp rules/alarms/alarms.cpp rules/alarms/told_alarms.cpp
   rules/books/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
   rules/books/history.cpp rules/books/ledger.cpp rules/books/lost_list.cpp
   rules/books/message_filter.cpp rules/books/receipts.cpp rules/books/story.cpp

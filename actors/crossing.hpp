@@ -19,7 +19,7 @@
   X(replica_name, 2)                                                                               \
   X(replication, 6)                                                                                \
   X(replica_answer, 7)                                                                             \
-  X(epoch_begin, 3)                                                                                \
+  X(epoch_begin, 4)                                                                                \
   X(follow_request, 7)                                                                             \
   X(following, 4)                                                                                  \
   X(forced_leader, 5)                                                                              \
@@ -35,10 +35,11 @@
   /* publishing */                                                                                 \
   X(publish_request, 10)                                                                           \
   X(publish_outcome, 6)                                                                            \
-  X(opened_here, 2)                                                                                \
+  X(opened_here, 3)                                                                                \
   /* consuming */                                                                                  \
   X(join_request, 6)                                                                               \
-  X(chunk, 4)                                                                                      \
+  X(entry_origin, 3)                                                                               \
+  X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
   X(taken_message, 3)                                                                              \
   X(settle_request, 6)                                                                             \
@@ -51,7 +52,7 @@
   X(policy_update, 7)                                                                              \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
-  X(close_wish, 2)                                                                                 \
+  X(close_wish, 4)                                                                                 \
   X(close_result, 1)                                                                               \
   X(seek_target, 5)                                                                                \
   X(seek_result, 4)                                                                                \
@@ -60,7 +61,7 @@
   X(purge_result, 2)                                                                               \
   X(consumer_view, 7)                                                                              \
   X(finding, 7)                                                                                    \
-  X(dead_letter, 9)                                                                                \
+  X(dead_letter, 10)                                                                               \
   X(redrive_result, 4)                                                                             \
   X(transfer_wish, 2)                                                                              \
   X(letter_transfer, 2)                                                                            \

@@ -219,6 +219,11 @@ interface Session {
   # next news, or after `waitMs` (one minute at the most) without any. Zeros, or the numbers of another
   # process: at once, and with all that is remembered. Who follows asks again and again, one call at a time,
   # and simply ceases to. `overloaded`: too many wait.
+  tellAlarms @38 (source :Text, alarms :List(Alarm), staysMs :UInt64) -> (outcome :Done);
+  # A client's own alarms, for this node's desk: `producer-gave-up`, `inbox-holes`, and those that begin with `outbox-`.
+  # Of each, `name`, `detail` and `raised` count. Their subject is `source` (128 bytes at most), with the user's name.
+  # One that is not told again within `staysMs` (a day at the most) is over. 32 a call; `limitReached`: 100 of
+  # this user stand, or 1,000 of all.
   setTopic @18 (name :Text, retention :Retention, replicas :UInt32 = 0, allowSingleReplica :Bool = false)
       -> (outcome :Done);
   # Changes what is given; every partition goes by it at its next look. `replicas`: how many each partition
@@ -386,6 +391,10 @@ struct OpenProducerOutcome {
       # Partitions that are not served: publishing to them is refused, and of them `last` says nothing.
       # The others are open. With the error `notLeader` there is no leader at this moment: open the
       # producer there (`partitions`) as soon as there is one. Else somebody has to act first.
+      since @5 :List(UInt64);     # per partition: changes when the name is forgotten, and only then; 0: not known
+      # With the same `since` as when a batch was sent, a number above `last` was never taken. With another
+      # one, nobody knows.
+      topicId @6 :UInt64;
     }
     error @2 :Error;
   }
@@ -445,6 +454,7 @@ struct SubscribeOutcome {
       subscription @0 :Subscription;
       leaseMs @1 :UInt64;
       partitions @2 :UInt32;
+      topicId @4 :UInt64;
     }
     error @3 :Error;
   }
@@ -469,6 +479,11 @@ struct Chunk {
   batch @1 :Data;                 # a serialised Batch; compressed (see `publish`) only for who accepts it
   published @2 :Int64;
   deliveries @3 :List(Delivery);
+  epoch @4 :UInt64;               # that wrote the batch
+  redriven @5 :Bool;              # a node made the batch of dead letters: only then do its headers `waybill-original-…` count
+  topicId @6 :UInt64;             # as in SubscribeOutcome, which may come later
+  epochMark @7 :UInt64;           # tells apart epochs with one number, before and after a restore; 0: none
+  # Topic id, partition, epoch, mark and offset name a message for good (docs/delivery.md). 0 in a browse.
 }
 
 struct Delivery {

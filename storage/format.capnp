@@ -64,6 +64,9 @@ struct DeadLetter {
   published @6 :Int64;
   died @7 :Int64;
   message @8 :Data;   # a serialised Message
+  epoch @9 :UInt64;   # that wrote the message's entry; 0: not known
+  mark @10 :UInt64;   # of that epoch
+  redriven @11 :Bool; # a node made that entry's batch of dead letters
 }
 
 struct GroupChanges {
@@ -206,6 +209,7 @@ struct ProducerState {
   batches @5 :List(RememberedBatch);
   naming @6 :UInt8;   # as in ProducerRecord
   user @7 :Text;      # whose the name is; none: nobody's
+  since @8 :UInt64;   # changes when the name is forgotten and comes again; 0: not known
 }
 
 struct AttemptsState {
@@ -296,6 +300,7 @@ struct EpochBegin {
   epoch @0 :UInt64;
   index @1 :UInt64;
   offset @2 :UInt64;
+  mark @3 :UInt64;    # the low half of the first entry's hash, if that entry has a body; else 0
 }
 
 struct PartitionState {

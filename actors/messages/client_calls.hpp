@@ -4,6 +4,7 @@
 
 #include "actors/messages/topics.hpp"
 #include "actors/process_figures.hpp"
+#include "actors/rules/alarms/told_alarms.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -123,6 +124,9 @@ struct list_alarms_call {
   std::uint64_t after = 0; ///< known already
   milliseconds patience{}; ///< for news; none: all at once
 };
+struct tell_alarms_call {
+  told_alarms what;
+};
 struct node_stats_call {
   bool reset_memory_peak = false; ///< once the answer is made
 };
@@ -161,7 +165,7 @@ using admin_call =
                  saw_dropped_call, list_letters_call, redrive_call, audit_call, verify_call,
                  list_alarms_call, node_stats_call, list_nodes_call, move_partition_call,
                  force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
-                 count_group_call, close_partition_call>;
+                 count_group_call, close_partition_call, tell_alarms_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
@@ -172,13 +176,16 @@ struct opened_producer {
   struct place {
     last_batch last;
     failure why{ec::none, {}}; ///< else: out of service, and `last` is not known
+    std::uint64_t since = 0;
   };
   std::vector<place> partitions;
+  topic_id topic{};
 };
 struct subscribed {
   consumer_session_actor session;
   milliseconds lease{};
   std::uint32_t partitions = 0;
+  topic_id topic{};
 };
 struct logged_in {
   admin_session_actor session;

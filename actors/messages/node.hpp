@@ -33,6 +33,8 @@ using link_supervisor_actor = record_follower_actor::extend<
 /// ALARM DESK: collects alarms and hands them to sinks; the same alarm twice is told once.
 using alarm_desk_actor = caf::typed_actor<
     caf::reacts_to<atom::alarm, alarm_report>,
+    // From an admin session: what a client tells of itself.
+    caf::replies_to<atom::alarm, told_alarms>::with<done>,
     // The alarms that are raised now.
     caf::replies_to<atom::list>::with<std::vector<alarm_report>>,
     // From an admin session: the news behind this number. Where there is none it is waited for, so

@@ -107,6 +107,8 @@ struct chunk {
     bool is_first = false;   ///< as in `delivery_order`
   };
   std::vector<message> messages;
+  topic_id topic{}; ///< of a delivery, like `origin`
+  entry_origin origin{};
 };
 using chunks = std::vector<chunk>;
 

@@ -90,6 +90,15 @@ struct alarm_desk_state {
     arm_tick();
   }
 
+  caf::result<done> hear(const told_alarms& what) {
+    const auto news = args.book->hear(what, now_of(*self));
+    if (!news)
+      return to_error(news.error());
+    hand_out(*news);
+    arm_tick();
+    return done{};
+  }
+
   /// A sink is not told that it is behind: failing at that news would cause more without end.
   [[nodiscard]] static bool speaks_of(const alarm_report& report, const alarm_sink& sink) {
     return report.name == sink_behind && report.subject == sink.name;
@@ -161,6 +170,7 @@ alarm_desk(alarm_desk_actor::stateful_pointer<alarm_desk_state> self, alarm_desk
   state.start(std::move(args));
   return {
       [&state](atom::alarm, const alarm_report& report) { state.take(report); },
+      [&state](atom::alarm, const told_alarms& what) { return state.hear(what); },
       [&state](atom::list) { return state.args.book->raised(); },
       [&state](atom::follow, std::uint64_t after, milliseconds patience) {
         return state.follow(after, patience);

@@ -1,6 +1,7 @@
 // Lookups of entries in memory, and chunks made of them.
 #include "actors/partition/delivery_pump.hpp"
 
+#include "actors/rules/delivery/redriven_batch.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
@@ -95,7 +96,8 @@ std::optional<std::uint64_t> delivery_pump::key_of(message_offset offset) {
   return found->keys[offset.value - found->content.first_offset.value];
 }
 
-std::optional<delivery_pump::whole_message> delivery_pump::message_at(message_offset offset) {
+std::optional<delivery_pump::whole_message> delivery_pump::message_at(message_offset offset,
+                                                                      epoch_list epochs) {
   const auto found = find(offset);
   if (!found)
     return std::nullopt;
@@ -103,10 +105,12 @@ std::optional<delivery_pump::whole_message> delivery_pump::message_at(message_of
       static_cast<std::uint32_t>(offset.value - found->content.first_offset.value);
   auto bytes = extract_message(plain_of(*found).view(), position);
   WAYBILL_ASSERT(bytes); // checked on arrival, and by its hash when it was read
-  return whole_message{*std::move(bytes), found->content.stamped};
+  return whole_message{*std::move(bytes), found->content.stamped,
+                       origin_of(found->content, epochs)};
 }
 
-std::map<consumer_id, chunks> delivery_pump::pack(const std::vector<delivery_order>& orders) {
+std::map<consumer_id, chunks> delivery_pump::pack(const std::vector<delivery_order>& orders,
+                                                  epoch_list epochs) {
   // Per entry and consumer: a compressed one is taken apart for all of them in turn.
   std::map<std::pair<message_offset, consumer_id>, std::vector<const delivery_order*>> together;
   std::map<message_offset, cached_entry_ptr> sources;
@@ -122,7 +126,9 @@ std::map<consumer_id, chunks> delivery_pump::pack(const std::vector<delivery_ord
   std::map<consumer_id, chunks> result;
   for (auto& [key, some] : together) {
     std::ranges::sort(some, {}, &delivery_order::offset);
-    result[key.second].push_back(make_chunk(*sources.at(key.first), some));
+    const auto& from = *sources.at(key.first);
+    result[key.second].emplace_back(make_chunk(from, some)).origin =
+        origin_of(from.content, epochs);
   }
   return result;
 }
@@ -131,6 +137,7 @@ chunk delivery_pump::make_chunk(const cached_entry& from,
                                 const std::vector<const delivery_order*>& orders) const {
   chunk result;
   result.partition = partition_.number;
+  result.topic = partition_.topic;
   result.published = from.content.stamped;
   result.messages.reserve(orders.size());
   std::vector<std::uint32_t> positions;

@@ -28,13 +28,17 @@ public:
   /// A number for its key, 0 without one; likewise.
   [[nodiscard]] std::optional<std::uint64_t> key_of(message_offset offset);
   /// The whole message, as bytes of a `Message`, and when it was published; none: it must be read.
+  using epoch_list = std::span<const epoch_begin>; ///< of the log, for the messages' origins
   struct whole_message {
     std::string bytes;
     wall_time published{};
+    entry_origin origin{};
   };
-  [[nodiscard]] std::optional<whole_message> message_at(message_offset offset);
+  [[nodiscard]] std::optional<whole_message> message_at(message_offset offset,
+                                                        epoch_list epochs = {});
   /// What goes to whom. @pre `size_of` answered for each of them since the last `let_go`
-  [[nodiscard]] std::map<consumer_id, chunks> pack(const std::vector<delivery_order>& orders);
+  [[nodiscard]] std::map<consumer_id, chunks> pack(const std::vector<delivery_order>& orders,
+                                                   epoch_list epochs = {});
 
 private:
   [[nodiscard]] cached_entry_ptr find(message_offset offset);

@@ -164,7 +164,7 @@ private:
   actor_record<leader_pointer> record_;
   replica_lines replicas_;
   client_lines clients_{scope_};
-  message_feed feed_{scope_, clients_, figures_};
+  message_feed feed_{scope_, clients_, figures_, served_};
   transfer_lines transfers_{scope_, served_};
   // The rules.
   served_partition served_;

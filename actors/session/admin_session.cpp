@@ -403,6 +403,13 @@ struct admin_session_state : admin_letter_calls {
 
   // ---- Alarms -----------------------------------------------------------------------------------
 
+  void operator()(call_id call, const tell_alarms_call& told) {
+    self->request(find_role<alarm_desk_actor>(self->system(), role::alarm_desk), patience(),
+                  atom::alarm_v, told.what)
+        .then([this, call](done) { answer(call, done{}); },
+              [this, call](const caf::error& why) { refuse(call, why); });
+  }
+
   /// A client that names another process knows none of this process's news.
   void operator()(call_id call, const list_alarms_call& what) {
     const bool known = what.started == args.node->started;

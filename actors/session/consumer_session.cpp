@@ -149,7 +149,7 @@ struct consumer_session_state {
       return;
     opens_by.reset();
     args.port->answer(args.opening,
-                      subscribed{self, lease, static_cast<std::uint32_t>(places.size())});
+                      subscribed{self, lease, static_cast<std::uint32_t>(places.size()), topic});
     for (auto& early : waiting)
       args.port->deliver(what().subscription, std::move(early));
     waiting.clear();

@@ -27,8 +27,7 @@ struct producer_session_state {
 
   struct place {
     partition_leader_actor leader; ///< none: it is being looked up
-    producer_epoch opened;
-    last_batch last;
+    opened_here told;              ///< by the latest opening
     bool open = false;
     bool is_asked_for = true;
     failure closed{ec::none, {}};       ///< why the partition is not open, and will not be
@@ -214,8 +213,7 @@ struct producer_session_state {
     auto& p = places[number];
     if (is_closed(p))
       return; // the client was told so, and asks for the partition again
-    p.opened = opened.opened;
-    p.last = opened.last;
+    p.told = opened;
     p.open = true;
     answer_if_settled();
   }
@@ -226,10 +224,11 @@ struct producer_session_state {
     if (!opening || settled_once < places.size() || !std::ranges::all_of(places, is_settled))
       return;
     opening = false;
-    opened_producer answer{self, {}};
+    opened_producer answer{self, {}, topic};
     for (const auto& each : places)
-      answer.partitions.push_back(
-          {each.last, each.is_asked_for ? each.closed : failure{ec::none, {}}});
+      answer.partitions.push_back({each.told.last,
+                                   each.is_asked_for ? each.closed : failure{ec::none, {}},
+                                   each.told.since});
     args.port->answer(args.opening, std::move(answer));
   }
 
@@ -298,7 +297,7 @@ struct producer_session_state {
     auto& p = places[partition];
     const auto question = next_question++;
     unanswered.emplace(question, asked{call, partition});
-    publish_request request{question, args.producer.name,    p.opened,          number,
+    publish_request request{question, args.producer.name,    p.told.opened,     number,
                             previous, hash_of(batch.view()), checked->messages, checked->timed,
                             {}};
     if (interceptor)

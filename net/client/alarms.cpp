@@ -1,5 +1,6 @@
-// The alarms of a node, and the news of them: one call, and a copy of its answer.
+// The alarms of a node and the news of them, and the alarms that a client tells it.
 #include "net/client/admin_call.hpp"
+#include "net/client/alarm_teller.hpp"
 #include "net/client/client_impl.hpp"
 
 #include <algorithm>
@@ -36,6 +37,14 @@ admin_answer<alarm_list> read_list(wire::AlarmsOutcome::Reader outcome) {
 } // namespace
 
 alarm_list client::alarms() { return alarms_after({}, milliseconds{0}); }
+
+void client::tell_alarms(const std::string& source, const std::vector<told_alarm>& alarms,
+                         milliseconds stays) {
+  impl_->core->post([core = impl_->core.get(), source, alarms, stays] {
+    for (const auto& each : alarms)
+      core->alarms()->tell(source, each, stays);
+  });
+}
 
 alarm_list client::alarms_after(const alarm_list& known, milliseconds patience) {
   const auto wait = std::clamp(patience, milliseconds{0}, impl_->core->options.call_timeout / 2);

@@ -141,8 +141,13 @@ struct producer_options {
   std::uint32_t waiting_messages_max = 4'000;       ///< not yet confirmed; sends block beyond it
   std::uint32_t batches_in_flight_max = 8;          ///< per partition, in order
   /// Called once, with the reason, for each message that is given up. The error and the log line
-  /// come as well.
+  /// come as well, and the broker's alarm `producer-gave-up` as soon as a node answers.
   std::function<void(const outgoing_message&, const failure&)> alarm{};
+  /// The first batch that fails ends the producer, and so does a node that has forgotten its name.
+  /// No later batch overtakes a failed one, so the node's last number vouches for all lower ones.
+  /// The failed batch hears its own reason first; the others hear `stopping`. For a caller that
+  /// keeps its messages and sends them again, so there is no `producer-gave-up`.
+  bool ends_at_failure = false;
 };
 
 /// A message's state when its producer is closed.
@@ -183,6 +188,11 @@ public:
   /// number 0: none. Nothing is known of a partition that is out of service: sends to it end with
   /// `partition_offline`.
   [[nodiscard]] std::vector<last_batch> last_batches() const;
+  /// Per partition, as at the opening: a number that changes when the partition forgets this name,
+  /// and only then. 0: the partition was not open then, or the node is older than this call.
+  [[nodiscard]] std::vector<std::uint64_t> known_since() const;
+  /// Another one if the topic is deleted and made again. 0: the node is older than this call.
+  [[nodiscard]] std::uint64_t topic_id() const;
   [[nodiscard]] std::uint32_t partitions() const;
   /// Sends lingering batches; returns when every message so far is confirmed or given up.
   void flush();
@@ -218,6 +228,14 @@ public:
   /// message was given back, a seek opened it again, or an earlier leader may have sent it. An
   /// older node never says so.
   [[nodiscard]] bool is_first_delivery() const noexcept { return is_first_delivery_; }
+  /// `log` and `place` name the message for good, which `id` does not: they stay the same over
+  /// redrives, and never come again after a restore or in a topic that is made again. The log is
+  /// empty if the node is older than this call.
+  [[nodiscard]] const std::string& log() const noexcept;
+  [[nodiscard]] message_offset place() const noexcept { return place_; }
+  /// True if the message was a dead letter. Only then did a node write its headers
+  /// `waybill-original-id`, `waybill-redrives` and `waybill-redriven-from`.
+  [[nodiscard]] bool is_redriven() const noexcept { return is_redriven_; }
   [[nodiscard]] wall_time published() const noexcept { return published_; }
   /// The times that the message was published with; the clock's epoch: none.
   [[nodiscard]] wall_time deliver_at() const noexcept { return deliver_at_; }
@@ -232,7 +250,9 @@ private:
   waybill::headers headers_;
   std::string body_;
   std::uint32_t attempt_ = 1;
-  bool is_first_delivery_ = false;
+  bool is_first_delivery_ = false, is_redriven_ = false;
+  std::shared_ptr<const std::string> log_; ///< shared by the messages of a batch
+  message_offset place_;
   wall_time published_{};
   wall_time deliver_at_{}, expires_{};
 };
@@ -303,6 +323,12 @@ public:
 
 private:
   std::shared_ptr<impl> impl_;
+};
+
+/// An alarm of a program's outbox or inbox; docs/alarms.md has the names.
+struct told_alarm {
+  std::string name, detail;
+  bool raised = true; ///< false: it is over
 };
 
 class client {
@@ -442,6 +468,11 @@ public:
   /// name.
   void set_node_standing(const std::string& node, node_standing how);
   alarm_list alarms();
+  /// Tells a node of these alarms as soon as one answers, each by its newest word. Never blocks.
+  /// @param source what they are about, in 128 bytes at most
+  /// @param stays an alarm that is not told again within this span is over
+  void tell_alarms(const std::string& source, const std::vector<told_alarm>& alarms,
+                   milliseconds stays);
   /// Waits for news after `known`, for at most `patience` and at most half of the call time-out.
   /// After a restart of the node, returns all remembered news without waiting.
   alarm_list alarms_after(const alarm_list& known, milliseconds patience);

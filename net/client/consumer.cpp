@@ -5,7 +5,6 @@
 #include "net/client/wire_values.hpp"
 
 #include <algorithm>
-#include <unistd.h>
 #include <utility>
 
 namespace waybill {
@@ -18,16 +17,9 @@ namespace {
 
 constexpr std::chrono::hours for_ever{24 * 365};
 
-std::string default_name() {
-  char host[256] = {};
-  if (::gethostname(host, sizeof host - 1) != 0)
-    host[0] = '\0';
-  return std::string{host[0] ? host : "host"} + "-" + std::to_string(::getpid());
-}
-
 consume_options sane(consume_options o) {
   if (o.name.empty())
-    o.name = default_name();
+    o.name = client_parts::process_name();
   o.credit_messages = std::max(o.credit_messages, 1u);
   o.credit_bytes = std::max<std::size_t>(o.credit_bytes, 1);
   o.threads = std::max(o.threads, 1u);
@@ -51,6 +43,23 @@ message consumer_impl::make(const std::string& topic, std::uint32_t partition,
   m.deliver_at_ = content.deliver_at;
   m.expires_ = content.expires;
   return m;
+}
+
+void consumer_impl::set_origin(message& m, const partition_id& of, const entry_origin& by,
+                               const std::shared_ptr<const std::string>& log) {
+  m.log_ = log;
+  m.place_ = m.offset_;
+  m.is_redriven_ = by.is_redriven;
+  if (!by.is_redriven)
+    return;
+  auto first = first_place(of, by, m.offset_, m.headers_);
+  m.log_ = std::make_shared<const std::string>(std::move(first.log));
+  m.place_ = first.offset;
+}
+
+const std::string& message::log() const noexcept {
+  static const std::string none;
+  return log_ ? *log_ : none;
 }
 
 consumer::impl::impl(std::shared_ptr<core> owner, std::shared_ptr<lifeline> line,

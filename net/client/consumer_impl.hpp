@@ -16,6 +16,7 @@
 #include "net/client/link.hpp"
 #include "net/client/local_queue.hpp"
 #include "net/client/wire_values.hpp"
+#include "storage/model/origin.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -35,6 +36,9 @@ struct consumer_impl {
                       client_parts::read_message&& content, std::uint32_t attempt,
                       wall_time published);
   static void mark_first(message& m) { m.is_first_delivery_ = true; }
+  /// @param log that of the message's own batch
+  static void set_origin(message& m, const partition_id& of, const entry_origin& by,
+                         const std::shared_ptr<const std::string>& log);
 };
 
 struct consumer::impl final : client_parts::link_user, std::enable_shared_from_this<impl> {

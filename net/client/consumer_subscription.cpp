@@ -342,6 +342,9 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
     return;
   }
   const auto now = steady_clock::now();
+  const partition_id source{topic_id{chunk.getTopicId()}, chunk.getPartition()};
+  const entry_origin origin{epoch{chunk.getEpoch()}, chunk.getEpochMark(), chunk.getRedriven()};
+  const auto log = std::make_shared<const std::string>(log_name(source, origin));
   for (unsigned i = 0; i < deliveries.size(); ++i) {
     auto& content = (*contents)[i];
     const auto bytes = bytes_of(content);
@@ -349,6 +352,7 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
                         topic_, chunk.getPartition(), message_offset{deliveries[i].getOffset()},
                         std::move(content), std::max(deliveries[i].getAttempt(), 1u), published),
                     bytes, now});
+    consumer_impl::set_origin(into.back().content, source, origin, log);
     if (deliveries[i].getFirst())
       consumer_impl::mark_first(into.back().content);
   }

@@ -1,6 +1,7 @@
 // The background thread: an outbox of closures, an eventfd that wakes the loop for many at once.
 #include "net/client/core.hpp"
 
+#include "net/client/alarm_teller.hpp"
 #include "net/client/link.hpp"
 #include "net/client/node_links.hpp"
 
@@ -216,6 +217,8 @@ void core::run() {
     auto& timer = io.provider->getTimer();
     const auto net = std::make_unique<link>(*this, network, timer, destination{servers});
     const auto nodes = std::make_unique<node_links>(*this, network, timer, net->tasks());
+    const auto teller = std::make_shared<alarm_teller>(*this, *net);
+    alarms_ = teller.get();
     link_ = net.get();
     node_links_ = nodes.get();
     auto end = kj::newPromiseAndFulfiller<void>();
@@ -223,10 +226,13 @@ void core::run() {
       end.fulfiller->reject(kj::mv(e));
     });
     end.promise.wait(io.waitScope);
+    teller->last_words().wait(io.waitScope);
+    alarms_ = nullptr;
     link_ = nullptr;
     node_links_ = nullptr;
   } catch (const kj::Exception& e) {
     link_ = nullptr;
+    alarms_ = nullptr;
     node_links_ = nullptr;
     log(std::string{"the library's thread failed: "} + e.getDescription().cStr());
   }
@@ -254,6 +260,13 @@ lifeline::~lifeline() {
 kj::Duration to_kj(steady_clock::duration span) {
   const auto ns = std::chrono::duration_cast<std::chrono::nanoseconds>(span).count();
   return std::max<std::int64_t>(ns, 0) * kj::NANOSECONDS;
+}
+
+std::string process_name() {
+  char host[256] = {};
+  if (::gethostname(host, sizeof host - 1) != 0)
+    host[0] = '\0';
+  return std::string{host[0] ? host : "host"} + "-" + std::to_string(::getpid());
 }
 
 std::string span_text(steady_clock::duration span) {

@@ -21,6 +21,7 @@ namespace waybill::client_parts {
 using steady_clock = std::chrono::steady_clock;
 using steady_time = steady_clock::time_point;
 
+class alarm_teller;
 class link;
 class node_links;
 
@@ -58,6 +59,8 @@ public:
   [[nodiscard]] link* net() const noexcept { return link_; }
   /// The connections to single nodes; likewise.
   [[nodiscard]] node_links* nodes() const noexcept { return node_links_; }
+  /// Tells nodes of this client's alarms; likewise.
+  [[nodiscard]] alarm_teller* alarms() const noexcept { return alarms_; }
   /// A line for people. Any thread.
   void log(const std::string& line) const noexcept;
 
@@ -78,6 +81,7 @@ private:
   int event_fd_ = -1;
   link* link_ = nullptr;
   node_links* node_links_ = nullptr;
+  alarm_teller* alarms_ = nullptr;
   char event_buffer_[8] = {};
   std::atomic<std::thread::id> loop_id_{};
   std::mutex mutex_;
@@ -118,6 +122,8 @@ private:
 };
 
 [[nodiscard]] kj::Duration to_kj(steady_clock::duration span);
+/// The host's name and the process id.
+[[nodiscard]] std::string process_name();
 /// For people: `30 s`, `250 ms`.
 [[nodiscard]] std::string span_text(steady_clock::duration span);
 

@@ -365,9 +365,12 @@ void producer::impl::submit_numbered(std::uint32_t partition, batch_number numbe
     why = wait_for_room(lock, bytes, messages.size());
   }
   if (why) {
+    const auto end = options_.ends_at_failure ? std::optional{stop_taking()} : std::nullopt;
     lock.unlock();
     if (done)
       core_->post([done = std::move(done), w = std::move(*why)]() mutable { done(std::move(w)); });
+    if (end)
+      core_->post([self = shared_from_this(), end] { self->fail_all(*end); });
     return;
   }
   auto b = start_batch(partition);
@@ -460,6 +463,8 @@ void producer::send_numbered(std::uint32_t partition, batch_number number,
   impl_->submit_numbered(partition, number, std::move(batch), std::move(done));
 }
 
+std::vector<std::uint64_t> producer::known_since() const { return impl_->known_since(); }
+std::uint64_t producer::topic_id() const { return impl_->first_topic_id(); }
 std::vector<last_batch> producer::last_batches() const { return impl_->last_batches(); }
 std::uint32_t producer::partitions() const { return impl_->partitions(); }
 void producer::flush() { impl_->flush(); }

@@ -63,6 +63,8 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
   enum class left_behind { handed_back, nobody_asks };
   std::vector<leftover> close(milliseconds patience, left_behind what);
   [[nodiscard]] std::vector<last_batch> last_batches() const { return first_last_; }
+  [[nodiscard]] std::vector<std::uint64_t> known_since() const { return first_since_; }
+  [[nodiscard]] std::uint64_t first_topic_id() const { return first_topic_id_; }
   [[nodiscard]] std::uint32_t partitions() const {
     return static_cast<std::uint32_t>(first_last_.size());
   }
@@ -129,7 +131,8 @@ private:
     opening_turn opening;
     /// This producer opened the lane before, so it goes on and takes nothing over.
     bool was_open = false;
-    batch_number earlier; ///< the node's highest number at the lane's first opening
+    batch_number earlier;    ///< the node's highest number at the lane's first opening
+    std::uint64_t since = 0; ///< as the latest opening has told it
   };
   /// A request to open the producer.
   struct opening {
@@ -219,6 +222,9 @@ private:
   void open_refused(const opening& asked, const failure& why, bool retry);
   void reopen(lane& l);
   void fail_all(const failure& why);
+  /// Under the lock: takes no more batches. @returns the failure of all the others
+  failure stop_taking();
+  void tell_given_up(std::size_t messages, const failure& why);
   std::vector<batch_handle> take_everything();
   void finish(std::vector<leftover>& into, left_behind what);
   void guarded(const std::function<void()>& callback) const;
@@ -238,6 +244,8 @@ private:
   std::condition_variable changed_;
   std::vector<lane> lanes_; ///< made at the first opening, never more or fewer
   std::vector<last_batch> first_last_;
+  std::vector<std::uint64_t> first_since_;
+  std::uint64_t first_topic_id_ = 0;
   std::vector<std::uint32_t> touched_; ///< lanes with something new for the loop
   std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
   bool pump_posted_ = false;
@@ -264,6 +272,7 @@ private:
   steady_time pump_rests_until_{};
   bool is_finished_ = false;
   std::uint64_t sends_ = 0;
+  std::uint64_t given_up_ = 0; ///< messages
   std::uint64_t openings_ = 0;
   opening_turn first_opening_;               ///< of all partitions
   way_handle home_;                          ///< the client's own connection

@@ -424,6 +424,13 @@ void producer::impl::give_up(lane& l, const batch_handle& b, failure why) {
   l.queue.erase(l.queue.begin() + static_cast<std::ptrdiff_t>(*place));
   if (*place < l.next)
     --l.next;
+  if (options_.ends_at_failure) {
+    std::unique_lock lock{mutex_};
+    const auto end = stop_taking();
+    lock.unlock();
+    settle_failed(b, why, true);
+    return fail_all(end);
+  }
   // Later batches named this one as `previous`. A new opening tells whether it was taken.
   if (b->was_sent && b->number > l.known)
     reopen(l);

@@ -2,6 +2,7 @@
 // way to its end.
 #include "net/client/producer_impl.hpp"
 
+#include "net/client/alarm_teller.hpp"
 #include "net/client/node_links.hpp"
 #include "net/client/wire_values.hpp"
 #include "storage/model/assert.hpp"
@@ -19,6 +20,12 @@ namespace {
 constexpr std::uint32_t partitions_max = 100'000; ///< more than any node has: nonsense
 /// Never reached by counting, and safe from wrapping.
 constexpr std::uint64_t number_max = 1ull << 62;
+constexpr std::chrono::minutes gave_up_stays{15};
+
+std::uint64_t since_in(wire::OpenProducerOutcome::Ok::Reader ok, std::uint32_t partition) {
+  const auto all = ok.getSince();
+  return partition < all.size() ? all[partition] : 0;
+}
 } // namespace
 
 // ---- asking -----------------------------------------------------------------------------------
@@ -181,6 +188,7 @@ void producer::impl::first_opened(const way_handle& over,
     const bool is_open = !l.out_of_service && !l.has_no_leader;
     first_last_.push_back({batch_number{last[p]}, p < messages.size() ? messages[p] : 0, is_open});
     l.known = l.last = first_last_.back().number;
+    first_since_.push_back(l.since = is_open ? since_in(ok, p) : 0);
     if (!is_open)
       continue;
     l.over = over;
@@ -188,6 +196,7 @@ void producer::impl::first_opened(const way_handle& over,
     l.was_open = true;
     l.earlier = l.known;
   }
+  first_topic_id_ = ok.getTopicId();
   limits_ = over->net->limits();
   is_ready_ = true;
   changed_.notify_all();
@@ -236,9 +245,13 @@ void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcom
       l.earlier = batch_number{ok.getLast()[partition]};
     open.push_back(partition);
   }
-  for (const auto partition : open)
+  for (const auto partition : open) {
+    // The answer that said "forgotten" may have been lost. `since` tells it all the same.
+    const auto since = since_in(ok, partition);
+    const auto before = std::exchange(lanes_[partition].since, since);
     resume_lane(partition, batch_number{ok.getLast()[partition]}, asked.lanes.at(partition),
-                asked.was_forgotten);
+                asked.was_forgotten || (before != 0 && since != 0 && since != before));
+  }
 }
 
 /// Sends nothing to this partition until a node has told its last batch again.
@@ -283,6 +296,10 @@ void producer::impl::resume_lane(std::uint32_t partition, batch_number told, bat
   l.last = std::max(l.last, told);
   if (has_forgotten || has_lost)
     l.confirmed = told; // said once
+  if (options_.ends_at_failure && (has_forgotten || has_lost))
+    return fail_all({ec::too_old_to_know, partition_text(topic_, partition) +
+                                              " no longer knows all that this producer has sent: "
+                                              "open it again"});
   if (!has_forgotten)
     return;
   const auto all = l.queue;
@@ -351,6 +368,16 @@ void producer::impl::guarded(const std::function<void()>& callback) const {
   }
 }
 
+void producer::impl::tell_given_up(std::size_t messages, const failure& why) {
+  given_up_ += messages;
+  if (auto* const teller = core_->alarms())
+    teller->tell(topic_,
+                 {"producer-gave-up", core_->options.name + " at " + client_parts::process_name() +
+                                          " has given up " + std::to_string(given_up_) +
+                                          " message(s) to " + topic_ + ": " + why.detail},
+                 gave_up_stays);
+}
+
 void producer::impl::settle_failed(const batch_handle& b, const failure& why, bool is_alarm) {
   b->is_settled = true;
   b->encoded = nullptr;
@@ -359,6 +386,8 @@ void producer::impl::settle_failed(const batch_handle& b, const failure& why, bo
     core_->log("gave up on " + std::to_string(b->messages.size()) + " message(s) to " +
                partition_text(topic_, b->partition) + " (" + std::string{to_string(why.code)} +
                "): " + why.detail);
+  if (is_alarm && !options_.ends_at_failure)
+    tell_given_up(b->messages.size(), why);
   for (auto& each : b->messages) {
     if (is_alarm && options_.alarm)
       guarded([&] { options_.alarm(each.message, why); });
@@ -388,6 +417,13 @@ std::vector<producer::impl::batch_handle> producer::impl::take_everything() {
   }
   active_.clear();
   return all;
+}
+
+failure producer::impl::stop_taking() {
+  if (!final_)
+    final_ = {ec::stopping, "another batch of this producer has failed: open it again"};
+  changed_.notify_all();
+  return *final_;
 }
 
 void producer::impl::fail_all(const failure& why) {

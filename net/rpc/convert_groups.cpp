@@ -91,6 +91,10 @@ void write(capnp::List<wire::Chunk>::Builder to, const chunk* first) {
     to[i].setPartition(from.partition);
     to[i].setBatch(data_of(from.batch.view()));
     to[i].setPublished(millis(from.published));
+    to[i].setTopicId(from.topic.value);
+    to[i].setEpoch(from.origin.written.value);
+    to[i].setEpochMark(from.origin.mark);
+    to[i].setRedriven(from.origin.is_redriven);
     auto deliveries = to[i].initDeliveries(static_cast<kj::uint>(from.messages.size()));
     for (kj::uint k = 0; k < deliveries.size(); ++k) {
       deliveries[k].setOffset(from.messages[k].offset.value);

@@ -35,6 +35,7 @@ struct terms_by_call {
   call_terms operator()(const trace_call& c) const { return {{{look, c.topic}}}; }
   call_terms operator()(const find_messages_call& c) const { return {{{look, c.topic}}}; }
   call_terms operator()(const list_alarms_call&) const { return {{{oversee}}}; }
+  call_terms operator()(const tell_alarms_call&) const { return {}; }
   call_terms operator()(const node_stats_call&) const { return {{{oversee}}}; }
   call_terms operator()(const list_nodes_call&) const { return {{{oversee}}}; }
 

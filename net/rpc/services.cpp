@@ -33,10 +33,12 @@ void write_places(wire::OpenProducerOutcome::Ok::Builder to,
   const auto count = static_cast<kj::uint>(places.size());
   auto last = to.initLast(count);
   auto messages = to.initLastMessages(count);
+  auto since = to.initSince(count);
   std::vector<kj::uint> out;
   for (kj::uint i = 0; i < count; ++i) {
     last.set(i, places[i].last.number.value);
     messages.set(i, places[i].last.messages);
+    since.set(i, places[i].since);
     if (places[i].why.code != ec::none)
       out.push_back(i);
   }
@@ -90,6 +92,7 @@ public:
       auto ok = outcome.initOk();
       ok.setProducer(serve_producer(over_, opened->session, on));
       write_places(ok, opened->partitions);
+      ok.setTopicId(opened->topic.value);
     });
   }
 
@@ -126,6 +129,7 @@ public:
       ok.setSubscription(serve_subscription(over_, found->session, id, on));
       ok.setLeaseMs(static_cast<std::uint64_t>(found->lease.count()));
       ok.setPartitions(found->partitions);
+      ok.setTopicId(found->topic.value);
     });
   }
 
@@ -272,6 +276,18 @@ public:
                list_alarms_call{wall_time{milliseconds{params.getStarted()}}, params.getAfter(),
                                 milliseconds{static_cast<std::int64_t>(std::min<std::uint64_t>(
                                     params.getWaitMs(), alarms_wait_ms_max))}});
+  }
+  kj::Promise<void> tellAlarms(TellAlarmsContext context) override {
+    const auto params = context.getParams();
+    const auto stays = std::min<std::uint64_t>(params.getStaysMs(), told_stays_max.count());
+    told_alarms what{over_->guest().has_name() ? over_->guest().who().user : std::string{},
+                     read(params.getSource()),
+                     {},
+                     milliseconds{static_cast<std::int64_t>(stays)}};
+    for (const auto each : params.getAlarms())
+      if (what.alarms.size() <= told_at_once_max) // one too many is enough for the refusal
+        what.alarms.push_back({read(each.getName()), read(each.getDetail()), each.getRaised()});
+    return ask(context, tell_alarms_call{std::move(what)});
   }
   kj::Promise<void> listNodes(ListNodesContext context) override {
     return ask(context, list_nodes_call{});

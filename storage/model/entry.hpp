@@ -37,6 +37,9 @@ struct entry {
   shared_bytes body;
 };
 
+/// An epoch that begins with this body has a mark (`entry_origin`). Commit 1880a80 wrote none.
+inline constexpr std::string_view epoch_start_body{"\1\0\0\0\0\0\0\0", 8};
+
 /// Bytes of an entry on disk before its body.
 inline constexpr std::size_t entry_header_bytes = 88;
 

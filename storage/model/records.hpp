@@ -4,6 +4,7 @@
 #pragma once
 
 #include "storage/model/entry.hpp"
+#include "storage/model/origin.hpp"
 #include "storage/model/tally.hpp"
 #include "storage/model/types.hpp"
 
@@ -73,6 +74,7 @@ struct dead_letter {
   /// A serialised `Message` of storage/format.capnp. Empty in what the rules propose; the shell
   /// fills it in before the entry is appended; never empty on disk.
   std::string message;
+  entry_origin origin{}; ///< filled in with `message`; not known in letters of commit 1880a80
   friend bool operator==(const dead_letter&, const dead_letter&) = default;
 };
 
@@ -308,7 +310,8 @@ struct producer_snapshot {
   batch_number last;                     ///< the highest number taken
   std::vector<remembered_batch> batches; ///< the newest ones, ascending
   naming named = naming::untold;
-  std::string user{}; ///< the name's owner; empty: none
+  std::string user{};      ///< the name's owner; empty: none
+  std::uint64_t since = 0; ///< as `producers::known_since`
   friend bool operator==(const producer_snapshot&, const producer_snapshot&) = default;
 };
 
@@ -341,6 +344,7 @@ struct epoch_begin {
   epoch written;
   log_index first;
   message_offset first_offset;
+  std::uint64_t mark = 0; ///< as in `entry_origin`
   friend bool operator==(const epoch_begin&, const epoch_begin&) = default;
 };
 

@@ -49,24 +49,6 @@ naming naming_of(std::uint8_t number) {
   return static_cast<naming>(number);
 }
 
-void put(format::Mark::Builder out, const retention_mark& m) {
-  out.setOffset(m.offset.value);
-  out.setBytesBefore(m.bytes_before);
-  out.setStampedBefore(stamp_of(m.stamped_before));
-}
-retention_mark take(format::Mark::Reader in) {
-  return {message_offset{in.getOffset()}, in.getBytesBefore(), time_of(in.getStampedBefore())};
-}
-
-void put(format::EpochBegin::Builder out, const epoch_begin& e) {
-  out.setEpoch(e.written.value);
-  out.setIndex(e.first.value);
-  out.setOffset(e.first_offset.value);
-}
-epoch_begin take(format::EpochBegin::Reader in) {
-  return {epoch{in.getEpoch()}, log_index{in.getIndex()}, message_offset{in.getOffset()}};
-}
-
 milliseconds milliseconds_of(std::uint64_t span) {
   if (span > static_cast<std::uint64_t>(std::numeric_limits<milliseconds::rep>::max()))
     throw bad_content{"a span of time is too long"};
@@ -164,6 +146,9 @@ void put(format::DeadLetter::Builder out, const dead_letter& d) {
   out.setPublished(stamp_of(d.published));
   out.setDied(stamp_of(d.died));
   out.setMessage(data_of(d.message));
+  out.setEpoch(d.origin.written.value);
+  out.setMark(d.origin.mark);
+  out.setRedriven(d.origin.is_redriven);
 }
 dead_letter take(format::DeadLetter::Reader in) {
   return {.offset = message_offset{in.getOffset()},
@@ -174,7 +159,8 @@ dead_letter take(format::DeadLetter::Reader in) {
           .first_delivered = time_of(in.getFirstDelivered()),
           .published = time_of(in.getPublished()),
           .died = time_of(in.getDied()),
-          .message = bytes_of(in.getMessage())};
+          .message = bytes_of(in.getMessage()),
+          .origin = {epoch{in.getEpoch()}, in.getMark(), in.getRedriven()}};
 }
 
 void put(format::GroupChanges::Builder out, const group_changes& g) {
@@ -239,6 +225,7 @@ void put(format::ProducerState::Builder out, const producer_snapshot& p) {
   out.setNaming(static_cast<std::uint8_t>(p.named));
   if (!p.user.empty())
     out.setUser(text_of(p.user));
+  out.setSince(p.since);
 }
 producer_snapshot take(format::ProducerState::Reader in) {
   return {.producer = name_of(in.getProducer()),
@@ -248,7 +235,8 @@ producer_snapshot take(format::ProducerState::Reader in) {
           .last = batch_number{in.getLast()},
           .batches = take_list<remembered_batch>(in.getBatches()),
           .named = naming_of(in.getNaming()),
-          .user = in.hasUser() ? name_of(in.getUser()) : ""};
+          .user = in.hasUser() ? name_of(in.getUser()) : "",
+          .since = in.getSince()};
 }
 
 void put(format::AttemptsState::Builder out, const attempts_item& item) {

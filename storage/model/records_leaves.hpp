@@ -52,4 +52,24 @@ inline log_position take(format::Position::Reader in) {
   return {log_index{in.getIndex()}, epoch{in.getEpoch()}, {in.getHashHigh(), in.getHashLow()}};
 }
 
+inline void put(format::Mark::Builder out, const retention_mark& m) {
+  out.setOffset(m.offset.value);
+  out.setBytesBefore(m.bytes_before);
+  out.setStampedBefore(stamp_of(m.stamped_before));
+}
+inline retention_mark take(format::Mark::Reader in) {
+  return {message_offset{in.getOffset()}, in.getBytesBefore(), time_of(in.getStampedBefore())};
+}
+
+inline void put(format::EpochBegin::Builder out, const epoch_begin& e) {
+  out.setEpoch(e.written.value);
+  out.setIndex(e.first.value);
+  out.setOffset(e.first_offset.value);
+  out.setMark(e.mark);
+}
+inline epoch_begin take(format::EpochBegin::Reader in) {
+  return {epoch{in.getEpoch()}, log_index{in.getIndex()}, message_offset{in.getOffset()},
+          in.getMark()};
+}
+
 } // namespace waybill::detail

@@ -22,7 +22,7 @@ END = "<!-- end of alarms -->\n"
 LITERAL = r'"(?:\\.|[^"\\])*"'
 TEXT = rf"((?:\s*{LITERAL})+)\s*"  # literals side by side are one text
 OPENING = r"\balarm_kind\s*\{"
-KIND = re.compile(rf"{OPENING}{TEXT},{TEXT},{TEXT}(?:,\s*(event|while_so)\s*)?,?\s*\}}")
+KIND = re.compile(rf"{OPENING}{TEXT},{TEXT},{TEXT}(?:,\s*(event|while_so|while_told)\s*)?,?\s*\}}")
 
 
 class Alarm(NamedTuple):

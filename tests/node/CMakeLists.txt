@@ -61,5 +61,7 @@ waybill_test(topic_retention_test SOURCES retention_test.cpp LIBRARIES waybill_h
              LABELS sanitize)
 waybill_test(trace_test SOURCES trace_test.cpp LIBRARIES waybill_hosted_node waybill_node
              LABELS sanitize)
+waybill_test(origin_test SOURCES origin_test.cpp LIBRARIES waybill_hosted_node waybill_node
+             LABELS sanitize)
 waybill_test(queue_test SOURCES queue_test.cpp LIBRARIES waybill_hosted_node waybill_node
              LABELS sanitize)

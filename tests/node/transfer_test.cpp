@@ -65,8 +65,10 @@ TEST_CASE("dead letters go to another topic, by their keys, with where they came
     CHECK(m->body() == "body " + std::to_string(was));
     CHECK(m->partition() == partition_of_key(m->key(), 2));
     const auto id = message_id("orders", 0, message_offset{was});
-    const headers wanted{
-        {"waybill-original-id", id}, {"waybill-redrives", "1"}, {"waybill-redriven-from", id}};
+    const headers wanted{{"waybill-original-id", id},
+                         {"waybill-redrives", "1"},
+                         {"waybill-redriven-from", id},
+                         {"waybill-original-log", m->log() + "@" + std::to_string(was)}};
     CHECK(m->headers() == wanted);
     reader.ack_and_wait(*m);
   }

@@ -1,5 +1,6 @@
 // A simulated leader's sessions, reads, and reports to the witness.
 #include "hosted_leader.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
 
 #include "planted_mistakes.hpp"
 #include "storage/model/entry_cache.hpp"
@@ -198,7 +199,8 @@ std::optional<whole_message> hosted_leader::message_at(message_offset offset) {
   if (scene_.makes(mistake::buries_apart))
     planted_mistakes::settle_apart(served_, offset);
   const auto position = static_cast<std::uint32_t>(offset.value - source->first_offset.value);
-  return whole_message{*extract_message((*cached)->batch.view(), position), source->stamped};
+  return whole_message{*extract_message((*cached)->batch.view(), position), source->stamped,
+                       origin_of(*source, served_.lead().state().epochs())};
 }
 
 void hosted_leader::read(message_offset offset, host_answer<bool> then) {

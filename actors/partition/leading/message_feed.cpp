@@ -18,10 +18,10 @@ std::optional<message_facts> message_feed::facts_of(message_offset offset, wants
 }
 
 std::optional<whole_message> message_feed::message_at(message_offset offset) {
-  auto found = pump_.message_at(offset);
+  auto found = pump_.message_at(offset, epochs());
   if (!found)
     return std::nullopt;
-  return whole_message{std::move(found->bytes), found->published};
+  return whole_message{std::move(found->bytes), found->published, found->origin};
 }
 
 void message_feed::read(message_offset offset, host_answer<bool> then) {
@@ -41,7 +41,7 @@ void message_feed::read(message_offset offset, host_answer<bool> then) {
 }
 
 void message_feed::hand_out(const std::vector<delivery_order>& orders) {
-  for (auto& [consumer, messages] : pump_.pack(orders)) {
+  for (auto& [consumer, messages] : pump_.pack(orders, epochs())) {
     figures_.count_delivered(consumer, messages);
     clients_.deliver(consumer, std::move(messages));
   }

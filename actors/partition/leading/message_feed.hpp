@@ -4,15 +4,16 @@
 #include "actors/partition/delivery_pump.hpp"
 #include "actors/partition/leading/client_lines.hpp"
 #include "actors/partition/leading/figures_teller.hpp"
+#include "actors/rules/serving/served_partition.hpp"
 
 namespace waybill {
 
 class message_feed final : public message_host, public partition_observer {
 public:
-  message_feed(const leader_scope& scope, client_lines& clients, figures_teller& figures)
-      : scope_{scope}, clients_{clients}, figures_{figures}, pump_{scope.partition,
-                                                                   scope.node->cache,
-                                                                   scope.node->plain} {}
+  message_feed(const leader_scope& scope, client_lines& clients, figures_teller& figures,
+               served_partition& served)
+      : scope_{scope}, clients_{clients}, figures_{figures}, served_{served},
+        pump_{scope.partition, scope.node->cache, scope.node->plain} {}
 
 private:
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
@@ -25,10 +26,12 @@ private:
 
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
   void turned() override { pump_.let_go(); }
+  [[nodiscard]] delivery_pump::epoch_list epochs() const { return served_.lead().state().epochs(); }
 
   const leader_scope& scope_;
   client_lines& clients_;
   figures_teller& figures_;
+  served_partition& served_;
   delivery_pump pump_;
 };
 

@@ -48,8 +48,25 @@ std::vector<alarm_report> alarm_book::take(alarm_report report, const moment& no
   return told;
 }
 
+result<std::vector<alarm_report>> alarm_book::hear(const told_alarms& what, const moment& now) {
+  auto reports = of_clients_.take(what, now.steady);
+  if (!reports)
+    return reports;
+  std::vector<alarm_report> told;
+  for (auto& each : *reports)
+    put(std::move(each), now, told);
+  return told;
+}
+
+std::optional<milliseconds> alarm_book::next_tick() const {
+  const auto own = restarts_.next(), others = of_clients_.next();
+  return own && others ? std::min(own, others) : own ? own : others;
+}
+
 std::vector<alarm_report> alarm_book::tick(const moment& now) {
   std::vector<alarm_report> told;
+  for (auto& each : of_clients_.over(now.steady))
+    put(std::move(each), now, told);
   for (const auto& subject : restarts_.over(now.steady))
     put({"restarts-often", subject, alarm_level::warning,
          subject_text(subject) + " has not been started again for supervision.restarts-within",

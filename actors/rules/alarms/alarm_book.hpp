@@ -4,6 +4,7 @@
 
 #include "actors/rules/alarms/alarms.hpp"
 #include "actors/rules/alarms/restart_watch.hpp"
+#include "actors/rules/alarms/told_alarms.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
 
 #include <deque>
@@ -33,10 +34,12 @@ public:
 
   /// @returns the reports to announce; none if the alarm is known already
   std::vector<alarm_report> take(alarm_report report, const moment& now);
+  /// Likewise for what a client tells. @errors as `told_alarm_list::take`
+  result<std::vector<alarm_report>> hear(const told_alarms& what, const moment& now);
   /// Lets time pass. @returns the reports to announce
   std::vector<alarm_report> tick(const moment& now);
   /// When `tick` has something to do; none: not before the next report.
-  [[nodiscard]] std::optional<milliseconds> next_tick() const { return restarts_.next(); }
+  [[nodiscard]] std::optional<milliseconds> next_tick() const;
 
   [[nodiscard]] std::uint64_t last() const noexcept { return last_; }
   /// All standing alarms, by name and subject.
@@ -47,6 +50,7 @@ private:
   void put(alarm_report report, const moment& now, std::vector<alarm_report>& told);
 
   restart_watch restarts_;
+  told_alarm_list of_clients_;
   std::map<std::pair<std::string, std::string>, alarm_report> raised_; ///< by name and subject
   std::deque<alarm_report> changes_;
   std::uint64_t last_ = 0;

@@ -209,6 +209,55 @@ constexpr std::array kinds{
                "none is left.",
                "Bind a queue to that exchange; `waybill dlq list` shows the letters, and `waybill "
                "dlq purge` removes them."},
+    alarm_kind{"producer-gave-up",
+               "A producer has given up messages after its last try, for a quarter of an hour "
+               "after it could tell so.",
+               "Look in that program's log for what it did with them: they may or may not be "
+               "stored. An outbox never gives up (docs/ends.md).",
+               while_told},
+    alarm_kind{
+        "outbox-late",
+        "The oldest message of a client's outbox has waited longer than it should, until none has.",
+        "Do what its words say: the messages are safe in the client's database, and `waybill "
+        "outbox status` shows them.",
+        while_told},
+    alarm_kind{
+        "outbox-near-full",
+        "A client's outbox is beyond four fifths of its bytes, until it is below seven tenths.",
+        "Find out with `waybill outbox status` why its messages wait.", while_told},
+    alarm_kind{"outbox-full",
+               "A client's outbox is full and refuses messages, until it has room again.",
+               "Find out with `waybill outbox status` why its messages wait, or give it more room.",
+               while_told},
+    alarm_kind{"outbox-held", "Messages of a client's outbox need a person, until none does.",
+               "See why with `waybill outbox list`, then `waybill outbox resend` or `waybill "
+               "outbox drop` them.",
+               while_told},
+    alarm_kind{"outbox-restored",
+               "A client's database was put back from a backup, and its outbox sends nothing, "
+               "until a person has said so.",
+               "Run `waybill outbox restored` on that database.", while_told},
+    alarm_kind{
+        "outbox-copied",
+        "A client's outbox is in another database than the one it was made in, and sends nothing.",
+        "Leave a copy as it is. If the database has moved, run the command that its words name.",
+        while_told},
+    alarm_kind{"outbox-unproved",
+               "The broker lacks batches that it had confirmed to a client's outbox, until a "
+               "person has seen that.",
+               "List what was lost with `waybill lost`, have it sent again, and run the command "
+               "that its words name.",
+               while_told},
+    alarm_kind{"outbox-without-relay",
+               "Messages are put into a client's outbox, and no relay has worked on it for a "
+               "minute, until one does.",
+               "Start `waybill relay` on that database.", while_told},
+    alarm_kind{"inbox-holes",
+               "A client's inbox has very many gaps between the messages that it has done, until "
+               "they are fewer.",
+               "Look whether consumers of that group use different databases: each knows only its "
+               "own work.",
+               while_told},
     alarm_kind{"sink-behind",
                "A listener was not told of everything, since it is too slow or fails, until it has "
                "caught up.",

@@ -35,8 +35,9 @@ struct alarm_kind {
   std::string_view means;  ///< when it is raised, and when it is over
   std::string_view advice; ///< a sentence
   enum class lasts : std::uint8_t {
-    while_so, ///< stands until its reporter clears it
-    event     ///< over once announced; the events of one subject are counted together
+    while_so,   ///< stands until its reporter clears it
+    while_told, ///< a client reports it, and it stands while the client repeats it
+    event       ///< over once announced; the events of one subject are counted together
   } how = lasts::while_so;
 };
 

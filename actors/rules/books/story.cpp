@@ -139,7 +139,8 @@ result<void> storyteller::read_batch_of(const struct entry& e, const shared_byte
   for (const auto& [name, value] : message.headers)
     story_.bytes += static_cast<std::uint32_t>(name.size() + value.size());
   story_.key = message.key;
-  story_.came_from = redriven_from(message);
+  if (is_redriven(e))
+    story_.came_from = redriven_from(message);
   return {};
 }
 

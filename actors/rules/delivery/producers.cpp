@@ -23,6 +23,7 @@ struct committed_producer {
   std::deque<remembered_batch> batches; ///< by number, ascending; the newest ones
   naming named = naming::untold;
   std::string user{}; ///< the name's owner; empty: none
+  std::uint64_t since = 0;
 };
 
 /// The order in which producers are forgotten, regardless of their last use.
@@ -208,7 +209,7 @@ producers::producers(const producer_limits& limits, const partition_snapshot& fr
         each.producer,
         committed_producer{each.opened, each.instance, each.last_used, each.last,
                            std::deque<remembered_batch>(each.batches.begin(), each.batches.end()),
-                           each.named, each.user});
+                           each.named, each.user, each.since});
     WAYBILL_ASSERT(is_new);
     impl_->order_of(place->first, each.named).emplace(each.last_used, place->first);
     impl_->highest = std::max(impl_->highest, each.opened.value);
@@ -226,14 +227,23 @@ void producers::apply(const batch_claim& claim, const log_position& entry, messa
   auto& producer = impl_->touch(claim.producer, stamped);
   producer.opened = std::max(producer.opened, claim.opened);
   impl_->record(producer, {claim.number, claim.hash, entry, first, messages});
-  if (!is_known)
-    impl_->forget_but(claim.producer, stamped);
+  if (is_known)
+    return;
+  producer.since = entry.hash.low | 1;
+  impl_->forget_but(claim.producer, stamped);
 }
 
 void producers::apply(const producer_record& r, wall_time stamped) {
   impl_->settle_pending(r);
   impl_->highest = std::max(impl_->highest, r.opened.value);
+  const bool is_known = impl_->find(r.producer) != nullptr;
   auto& producer = impl_->touch(r.producer, stamped, r.named);
+  // An opening's number comes again only after a restore, and then with another stamp.
+  if (!is_known)
+    producer.since = hash_of(std::to_string(r.opened.value) + " " + std::to_string(r.instance) +
+                             " " + std::to_string(stamped.time_since_epoch().count()))
+                         .low |
+                     1;
   if (producer.user.empty())
     producer.user = r.user;
   if (r.opened > producer.opened) {
@@ -254,7 +264,8 @@ void producers::snapshot(partition_snapshot& into) const {
                               each.last,
                               {each.batches.begin(), each.batches.end()},
                               each.named,
-                              each.user});
+                              each.user,
+                              each.since});
 }
 
 // ---- The leader ---------------------------------------------------------------------------------
@@ -389,6 +400,11 @@ std::size_t producers::count() const { return impl_->committed.size(); }
 
 batch_number producers::last_number(std::string_view producer) const {
   return impl_->last_number(producer);
+}
+
+std::uint64_t producers::known_since(std::string_view producer) const {
+  const auto* const known = impl_->find(producer);
+  return known ? known->since : 0;
 }
 
 last_batch producers::last(std::string_view producer) const {

@@ -108,6 +108,9 @@ public:
   [[nodiscard]] batch_number last_number(std::string_view producer) const;
   /// The batch with `last_number`. Its message count is known only once it is committed.
   [[nodiscard]] last_batch last(std::string_view producer) const;
+  /// Stands for the entry from which on the partition has known the name without a gap. It is
+  /// another number after the name was forgotten. 0: the name is not known, or is older than this.
+  [[nodiscard]] std::uint64_t known_since(std::string_view producer) const;
   /// The number of remembered producers, and of those that a client may open again. Something is
   /// lost only when the latter are too many.
   [[nodiscard]] std::size_t count() const;

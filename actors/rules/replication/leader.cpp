@@ -68,7 +68,7 @@ void leader::begin(const recovered_partition& found) {
   followers_.take_replicas(in_sync_.record());
   in_sync_.look();
   look_soon(); // a node that never shows up brings no news
-  append(entry_kind::epoch_start, 0, {});
+  append(entry_kind::epoch_start, 0, shared_bytes{std::string{epoch_start_body}});
 }
 
 /// The epoch's start is on every member's disk, so all entries before it are committed.

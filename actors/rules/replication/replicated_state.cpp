@@ -69,7 +69,9 @@ void replicated_state::note_epoch(const entry& e) {
     return;
   if (epochs_.size() == epochs_max)
     epochs_.erase(epochs_.begin());
-  epochs_.push_back({e.written, e.index, e.first_offset});
+  // An older leader's entry has no body. Some checkpoints have passed it without keeping a mark.
+  const bool is_marked = e.kind == entry_kind::epoch_start && !e.body.view().empty();
+  epochs_.push_back({e.written, e.index, e.first_offset, is_marked ? e.hash.low : 0});
 }
 
 /// Whoever began from a checkpoint knows the last stamp before it, and so marks the same entries.

@@ -27,6 +27,12 @@ close_verdict close_desk::judge(const close_wish& wish) const {
   const auto& lead = context_.lead();
   if (wish.if_unused_for && unused_for() < wish.if_unused_for)
     return close_verdict::in_use;
+  const auto groups = context_.groups().group_names();
+  if (wish.if_one_group && groups.size() > 1)
+    return close_verdict::in_use;
+  for (const auto& each : groups)
+    if (wish.if_no_letters && context_.leases().count_of(each)->dead_held > 0)
+      return close_verdict::not_empty;
   if (wish.if_empty &&
       (lead.log().next_offset() != lead.state().next_offset() || !context_.groups().is_empty()))
     return close_verdict::not_empty;

@@ -242,6 +242,7 @@ bool consumer_desk::fill_letters() {
       if (auto found = messages_.message_at(dead.offset)) {
         dead.message = std::move(found->bytes);
         dead.published = found->published;
+        dead.origin = found->origin;
       } else {
         is_complete = false;
         read(dead.offset);

@@ -32,7 +32,7 @@ void courier::make_batch(const result<letter_list>& letters) {
     return host_.wake_later();
   if (!letters)
     return doubt({ec::damaged, "its dead letters cannot be read: " + letters.error().detail});
-  auto batch = redriven_batch(order_.topic, order_.source.number, **letters);
+  auto batch = redriven_batch(order_.topic, order_.source.number, **letters, order_.source.topic);
   if (!batch || hash_of(*batch) != order_.what.hash)
     return doubt({ec::in_doubt, "the batch cannot be made again as it was sent" +
                                     (batch ? std::string{} : ": " + batch.error().detail)});

@@ -98,7 +98,8 @@ void letter_desk::append_redrive(const std::string& group, const std::vector<dea
     return give_up(*why);
   if (letters.empty())
     return answer(told);
-  auto batch = redriven_batch(lead.terms().topic, lead.terms().partition.number, letters);
+  auto batch = redriven_batch(lead.terms().topic, lead.terms().partition.number, letters,
+                              lead.terms().partition.topic);
   if (!batch)
     return give_up(batch.error());
   for (std::uint64_t i = 0; i < letters.size(); ++i)

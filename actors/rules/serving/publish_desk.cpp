@@ -16,14 +16,16 @@ void publish_desk::open(const opening_request& request, answer_to<opened_here> a
   if (const auto* const why = std::get_if<failure>(&verdict))
     return answer(*why);
   if (const auto* const holder = std::get_if<still_holder>(&verdict))
-    return answer(opened_here{holder->opened, senders.last(request.producer)});
+    return answer(opened_here{holder->opened, senders.last(request.producer),
+                              senders.known_since(request.producer)});
   if (const auto why = context_.no_room())
     return answer(*why);
   const auto& record = std::get<append_opening>(verdict).record;
   context_.append(entry_kind::producer, record,
                   [&senders, record, answer](const result<applied_entry>& outcome) {
                     if (outcome)
-                      answer(opened_here{record.opened, senders.last(record.producer)});
+                      answer(opened_here{record.opened, senders.last(record.producer),
+                                         senders.known_since(record.producer)});
                     else
                       answer(outcome.error());
                   });

@@ -41,6 +41,7 @@ struct publish_outcome {
 struct opened_here {
   producer_epoch opened;
   last_batch last;
+  std::uint64_t since = 0; ///< `producers::known_since`
 };
 
 struct join_request {
@@ -70,6 +71,8 @@ struct close_wish {
   bool if_empty = true; ///< no group has an unsettled message
   /// No consumer has credit, and there has been no other use for so long.
   std::optional<milliseconds> if_unused_for{};
+  bool if_no_letters = false; ///< no group holds a dead letter
+  bool if_one_group = false;  ///< a second group counts as use
 };
 enum class close_verdict : std::uint8_t { closed, not_empty, in_use };
 struct close_result {

@@ -47,6 +47,7 @@ protected:
 struct whole_message {
   std::string bytes; ///< of a `Message`
   wall_time published{};
+  entry_origin origin{};
 };
 
 /// The partition's messages and dead letters, in memory and on the disk.

@@ -116,7 +116,7 @@ void transfer_desk::enter(parcel p, const std::vector<dead_letter>& letters) {
   const auto& terms = context_.lead().terms();
   p.letters = offsets_of(letters);
   ++p.asked_by->open;
-  auto batch = redriven_batch(terms.topic, terms.partition.number, letters);
+  auto batch = redriven_batch(terms.topic, terms.partition.number, letters, terms.partition.topic);
   if (!batch)
     return leave(p, batch.error());
   const auto checked = check_batch(
