@@ -101,6 +101,8 @@ std::string rest_of(const group_books& g) {
   add(g.skipped, "skipped");
   add(g.dropped_unread, "dropped unread");
   add(g.reopened, "opened again");
+  if (g.expired > 0)
+    text += " (" + grouped(g.expired) + " had expired)";
   return text.empty() ? "-" : text;
 }
 

@@ -125,6 +125,8 @@ task<> channel::work() {
       co_await serve_next();
     } else if (ending_) {
       co_await wind_up(*ending_);
+      if (scope_.failed && !scope_.client.failed) // `close-ok` would say that all is stored
+        scope_.client.failed = scope_.failed;
       state_ = state::closed;
     } else {
       break;
@@ -216,8 +218,9 @@ task<verdict> channel::serve_consumer(method what) {
     if (!recovering->no_wait)
       scope_.answer(id::basic_recover_ok);
   } else if (const auto* const flow = std::get_if<channel_flow>(&what)) {
-    consuming_.set_flow(*flow);
-    scope_.write(id::channel_flow_ok).u8(flow->active ? 1 : 0);
+    if (!flow->active) // as in RabbitMQ; a paused consumer would not count as a user of its queue
+      co_return refusal{reply::not_implemented, "active=false: cancel the consumers instead"};
+    scope_.write(id::channel_flow_ok).u8(1);
   } else {
     co_return refusal{reply::command_invalid, "a method of the connection came on a channel"};
   }

@@ -2,6 +2,7 @@
 #include "net/amqp/consuming.hpp"
 
 #include "actors/rules/amqp/deaths.hpp"
+#include "actors/rules/amqp/field_table.hpp"
 #include "net/tls/authority.hpp"
 
 namespace waybill::amqp {
@@ -10,9 +11,16 @@ namespace {
 
 constexpr milliseconds getter_idle_max{30'000};
 constexpr milliseconds take_again{20};
+/// A client that reads nothing for so long leaves its unwritten messages to other consumers.
+constexpr milliseconds stalled_after{3'000};
 constexpr std::string_view requeued_reason = "requeued by an AMQP client";
 constexpr std::string_view oversized_reason =
     "its headers do not fit the frame-max of its consumer";
+
+bool wants_place(const basic_consume& what) {
+  const auto found = find_field(what.arguments, "x-waybill-place");
+  return found && found->shown() == "true";
+}
 
 } // namespace
 
@@ -29,9 +37,10 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   if (consumers_.contains(tag))
     co_return refusal{reply::not_allowed, "attempt to reuse consumer tag '" + escaped(tag) + "'"};
   const auto made = std::make_shared<subscription>(
-      scope_, subscription_terms{queue, tag, what.no_ack, what.exclusive});
-  if (!is_flowing_)
-    made->pause();
+      scope_, subscription_terms{queue, tag, what.no_ack, what.exclusive, wants_place(what)});
+  const bool is_full = !scope_.client.has_room();
+  if (is_full)
+    made->throttle();
   auto why = co_await made->open(credit());
   if (why)
     co_return why;
@@ -43,6 +52,7 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   if (!what.no_wait)
     scope_.write(id::basic_consume_ok).short_text(tag);
   open_.push_back(consumers_[tag] = made);
+  is_throttled_ = is_throttled_ || is_full;
   scope_.flush_soon();
   co_return std::nullopt;
 }
@@ -78,16 +88,6 @@ verdict consuming::set_prefetch(const basic_qos& what) {
     each->set_prefetch(credit());
   scope_.flush_soon();
   return std::nullopt;
-}
-
-void consuming::set_flow(channel_flow what) {
-  is_flowing_ = what.active;
-  for (const auto& [tag, each] : consumers_)
-    if (is_flowing_)
-      each->resume();
-    else
-      each->pause();
-  scope_.flush_soon();
 }
 
 void consuming::hear_of_end(const subscription_ptr& which, const failure& why) {
@@ -126,11 +126,19 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
   auto& client = scope_.client;
   bool fits = false;
   from->pop([&](const held_delivery& which, const message_view& stored) {
-    const opened_message message{stored, from->terms().queue->topic, which.what.attempt};
+    const auto place =
+        from->terms().with_place ? std::optional{from->place_of(which, stored)} : std::nullopt;
+    const opened_message message{stored, from->terms().queue->topic, which.what.attempt,
+                                 place ? &*place : nullptr};
     const content what{message.properties, message.body};
     fits = what.fits(client.frame_max);
-    if (!fits)
-      return from->settle(which, settle_kind::bury, oversized_reason);
+    if (!fits) { // another consumer may have a larger frame-max
+      from->settle(which, settle_kind::nack, oversized_reason);
+      return scope_.fail({{reply::precondition_failed,
+                           "a message's headers do not fit this connection's frame-max: raise it"},
+                          id::basic_deliver});
+    }
+    full_since_.reset();
     {
       auto to = scope_.write(ready ? id::basic_get_ok : id::basic_deliver);
       if (!ready)
@@ -165,7 +173,13 @@ void consuming::deliver_waiting() {
   waits_for_room_ = false;
   if (client.is_mute || client.failed || scope_.failed)
     return;
-  for (std::size_t passed = 0; passed < open_.size();) {
+  waits_for_room_ = is_throttled_ && !client.has_room();
+  if (waits_for_room_)
+    return;
+  if (std::exchange(is_throttled_, false))
+    for (const auto& each : open_)
+      each->end_throttle();
+  for (std::size_t passed = 0; passed < open_.size() && !scope_.failed;) {
     const auto& from = open_[next_turn_ % open_.size()];
     const bool is_due = may_deliver(*from);
     if (is_due && client.who.visitor().delivery_wait().count() > 0)
@@ -198,7 +212,17 @@ void consuming::flush_settlements() {
   std::erase_if(open_, [](const subscription_ptr& each) { return !each->is_open(); });
 }
 
+void consuming::watch_for_stall(milliseconds now) {
+  full_since_ = waits_for_room_ ? std::optional{full_since_.value_or(now)} : std::nullopt;
+  if (!full_since_ || now - *full_since_ < stalled_after)
+    return;
+  is_throttled_ = true;
+  for (const auto& [tag, each] : consumers_)
+    each->throttle();
+}
+
 void consuming::tick(milliseconds now) {
+  watch_for_stall(now);
   for (const auto& each : open_) {
     each->tick(now);
     if (!waits_for_room_ && may_deliver(*each))
@@ -248,7 +272,7 @@ task<verdict> consuming::get(basic_get what, queue_ptr queue) {
     co_await scope_.client.room.next();
   if (const auto wait = scope_.client.who.visitor().delivery_wait(); wait.count() > 0)
     co_await sessions.sleep(wait);
-  for (const auto until = sessions.deadline(); !scope_.client.is_mute;) {
+  for (const auto until = sessions.deadline(); !scope_.client.is_mute && !scope_.failed;) {
     auto why = co_await open_getter(queue);
     if (why)
       co_return why;

@@ -18,7 +18,6 @@ public:
   /// What the consumer has out stays out until it is settled. @returns its queue; null: no such tag
   queue_ptr cancel(std::string_view tag);
   [[nodiscard]] verdict set_prefetch(const basic_qos& what);
-  void set_flow(channel_flow what);
   /// In a transaction it takes effect at `commit`.
   [[nodiscard]] verdict settle(const basic_settle& what);
   /// Gives back all that the client has, uncounted.
@@ -55,6 +54,7 @@ private:
   /// @param ready for `basic.get`: how many messages are left @returns false: it was not written
   bool deliver(const subscription_ptr& from, bool no_ack, std::optional<std::uint64_t> ready);
   void deliver_waiting();
+  void watch_for_stall(milliseconds now);
   [[nodiscard]] settlement meaning_of(const basic_settle& what) const;
   void carry_out(const unacked& what, const settlement& as);
   void hear_of_end(const subscription_ptr& which, const failure& why);
@@ -72,7 +72,9 @@ private:
   std::uint64_t out_of_consumers_ = 0;               ///< what counts against `shared_prefetch_`
   std::size_t next_turn_ = 0;
   milliseconds first_deadline_ = milliseconds::max(); ///< no tag has an earlier one
-  bool is_flowing_ = true, waits_for_room_ = false;
+  bool waits_for_room_ = false;
+  std::optional<milliseconds> full_since_; ///< the output has had no room for a message
+  bool is_throttled_ = false;              ///< some consumer is, until there is room
 };
 
 } // namespace waybill::amqp

@@ -24,6 +24,9 @@ task<verdict> declaring::create(exchange_record wish) {
   auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
   if (!why && wish.alternate && wish.alternate->empty())
     why = not_for_default();
+  if (!why && wish.alternate == topics_exchange)
+    why = refusal{reply::precondition_failed, "the exchange " + std::string{topics_exchange} +
+                                                  " cannot be an alternate exchange"};
   if (!why && wish.alternate)
     why = co_await who_.permit(need_of(need::kind::publish, *wish.alternate));
   if (!why) {
@@ -99,7 +102,7 @@ task<verdict> declaring::find_destination(binding_change what, std::optional<ent
                       named("queue", found.queue->name) + " is a group of a topic, and cannot be " +
                           "bound: publish through the exchange " + std::string{topics_exchange}};
   into = found.queue->id;
-  co_return std::nullopt;
+  co_return co_await who_.permit(need_of(need::kind::publish, found.queue->name));
 }
 
 task<verdict> declaring::change(binding_change what) {
@@ -132,7 +135,7 @@ task<verdict> declaring::change(binding_change what) {
   result<void> changed;
   if (!what.binds)
     changed = co_await all_.exchanges.unbind(binding);
-  else if (why = check_binding(*source, what.arguments); !why)
+  else if (why = check_binding(*source, what.arguments, what.routing_key); !why)
     changed = co_await all_.exchanges.bind(binding);
   co_return why ? why : verdict_of(changed);
 }

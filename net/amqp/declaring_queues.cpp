@@ -27,6 +27,15 @@ need need_for_letters(const queue_terms& terms) {
   return {need::kind::publish, exchange.empty() ? topic_of(*key) : *key};
 }
 
+/// A group has none of a queue's terms. Passing over them would break what their owner relies on.
+verdict objection_to_group(const queue_record& wish) {
+  if (!difference({.name = wish.name, .durable = wish.durable}, wish))
+    return std::nullopt;
+  return refusal{reply::precondition_failed,
+                 named("queue", wish.name) + " is a group of a topic: declare it without " +
+                     "arguments, exclusive and auto-delete, or choose another name"};
+}
+
 } // namespace
 
 // ---- Finding ------------------------------------------------------------------------------------
@@ -53,6 +62,9 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
 
 task<found_queue> declaring::create(queue_record wish) {
   auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
+  if (why && wish.name.starts_with("amq."))
+    why->words = "the node names this queue, so this user needs `manage` and `consume` on '" +
+                 std::string{wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-"} + "*'";
   if (!why && wish.terms.dead_letter_exchange)
     why = co_await who_.permit(need_for_letters(wish.terms));
   if (why)
@@ -78,7 +90,9 @@ task<verdict> declaring::join(queue_ptr group) {
 task<found_queue> declaring::find_or_create(queue_record wish) {
   auto found = co_await find(wish.name, need::kind::know);
   if (found.queue && !found.queue->is_declared()) {
-    found.why = co_await join(found.queue);
+    found.why = objection_to_group(wish);
+    if (!found.why)
+      found.why = co_await join(found.queue);
     co_return found;
   }
   bool has_gone = false;
@@ -96,11 +110,23 @@ task<found_queue> declaring::find_or_create(queue_record wish) {
   co_return found;
 }
 
+/// A responder asks whether its reply still has a reader. That queue is another connection's.
+task<verdict> declaring::look_for_asker(queue_declare what) {
+  const auto found = co_await find(what.name, need::kind::know);
+  if (found.why && found.why->code != reply::resource_locked)
+    co_return found.why;
+  if (!what.no_wait)
+    scope_.write(id::queue_declare_ok).short_text(what.name).u32(0).u32(1);
+  co_return std::nullopt;
+}
+
 task<verdict> declaring::serve(queue_declare what) {
   if (what.name == reply_queue) { // some clients declare every queue that they consume
     scope_.write(id::queue_declare_ok).short_text(what.name).u32(0).u32(1);
     co_return std::nullopt;
   }
+  if (what.passive && what.name.starts_with(reply_queue))
+    co_return co_await look_for_asker(what);
   queue_record wish{.name = std::string{what.name},
                     .durable = what.durable && !what.exclusive,
                     .auto_delete = what.auto_delete,
@@ -201,7 +227,7 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
     const auto* const why = failure_in(told);
     co_return why && why->code != ec::unknown_group ? refusal_of(*why) : verdict{};
   }
-  close_wish wish{.if_empty = what.if_empty};
+  close_wish wish{.if_empty = what.if_empty, .if_no_letters = what.if_empty};
   if (what.if_unused)
     wish.if_unused_for = milliseconds{0};
   const auto removed = co_await all_.queues.remove(queue, wish);
@@ -236,7 +262,8 @@ task<verdict> declaring::serve(queue_delete what) {
 task<> declaring::consumer_left(queue_ptr queue) {
   if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping)
     co_return;
-  const close_wish unused{.if_empty = false, .if_unused_for = milliseconds{0}};
+  const close_wish unused{
+      .if_empty = false, .if_unused_for = milliseconds{0}, .if_one_group = true};
   const auto removed = co_await all_.queues.remove(queue, unused); // else its keeper does it
   if (removed && *removed == close_verdict::closed)
     scope_.client.exclusive_queues.erase(queue->name);

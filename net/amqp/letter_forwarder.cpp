@@ -13,7 +13,8 @@ constexpr std::uint32_t page_letters = 1'000;
 } // namespace
 
 struct letter_forwarder::page {
-  explicit page(scheduler& on) : changed{on} {}
+  page(scheduler& on, progress so_far) : reached{std::move(so_far)}, changed{on} {}
+  const progress reached;
   std::size_t open = 0;
   std::vector<message_offset> gone;
   std::optional<message_offset> waiting;
@@ -22,7 +23,8 @@ struct letter_forwarder::page {
   void stays(message_offset letter) { waiting = std::min(letter, waiting.value_or(letter)); }
 };
 
-class letter_forwarder::forwarded final : public publish_waiter {
+/// One letter on its way to its queues.
+class letter_forwarder::forwarded {
 public:
   forwarded(envelope what, message_offset letter, std::shared_ptr<page> of)
       : message{std::move(what)}, letter_{letter}, page_{std::move(of)} {}
@@ -31,22 +33,18 @@ public:
     open_ = queues;
     ++page_->open;
   }
-  const envelope message;
-
-private:
-  void stored() override {
-    is_stored_ = true;
+  void stored_in(const std::string& topic) {
+    (*page_->reached)[letter_].insert(topic);
     one_less();
   }
-  void queue_gone() override { one_less(); }
-  void failed(const failure& /*why*/) override {
+  void failed() {
     has_failed_ = true;
     one_less();
   }
   void one_less() {
     if (--open_ > 0)
       return;
-    if (is_stored_ && !has_failed_)
+    if (!has_failed_ && page_->reached->erase(letter_) > 0)
       page_->gone.push_back(letter_);
     else
       page_->stays(letter_);
@@ -54,10 +52,28 @@ private:
       page_->changed.notify();
   }
 
+  const envelope message;
+
+private:
   const message_offset letter_;
   const std::shared_ptr<page> page_;
   std::size_t open_ = 0;
-  bool is_stored_ = false, has_failed_ = false;
+  bool has_failed_ = false;
+};
+
+/// One letter on its way to one queue.
+class letter_forwarder::arrival final : public publish_waiter {
+public:
+  arrival(std::shared_ptr<forwarded> of, std::string topic)
+      : of_{std::move(of)}, topic_{std::move(topic)} {}
+
+private:
+  void stored() override { of_->stored_in(topic_); }
+  void queue_gone() override { of_->one_less(); }
+  void failed(const failure& /*why*/) override { of_->failed(); }
+
+  const std::shared_ptr<forwarded> of_;
+  const std::string topic_;
 };
 
 void letter_forwarder::send(const queue_record& queue, const dead_letter& letter,
@@ -86,7 +102,13 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
   waiter->expect(way.queues.size());
   const auto delay = way.is_delayed ? delay_of(given) : milliseconds{0};
   for (const auto& each : way.queues)
-    out_.send(each, partition, {waiter, content, spans_of(given, each->terms, delay)});
+    if (const auto had = of->reached->find(letter.offset);
+        had != of->reached->end() && had->second.contains(each->topic))
+      waiter->one_less();
+    else
+      out_.send(each, partition,
+                {std::make_shared<arrival>(waiter, each->topic), content,
+                 spans_of(given, each->terms, delay)});
 }
 
 task<> letter_forwarder::look_up_topics(queue_ptr queue, letter_list letters) {
@@ -99,12 +121,12 @@ task<> letter_forwarder::look_up_topics(queue_ptr queue, letter_list letters) {
       (void)co_await out_.look_up(each); // the letter stays if there is no such topic
 }
 
-task<std::optional<message_offset>> letter_forwarder::forward(queue_ptr queue,
-                                                              message_offset from) {
+task<std::optional<message_offset>> letter_forwarder::forward(queue_ptr queue, message_offset from,
+                                                              progress reached) {
   const auto& exchange = queue->terms.dead_letter_exchange;
   if (!exchange && expired_ == expired_letters::kept)
     co_return std::nullopt;
-  const auto work = std::make_shared<page>(bridge_.on());
+  const auto work = std::make_shared<page>(bridge_.on(), reached);
   for (;;) {
     const admin_call listing =
         list_letters_call{queue->topic, queue->group, 0, from, page_letters, false};

@@ -7,6 +7,8 @@
 
 #include "net/amqp/publisher.hpp"
 
+#include <set>
+
 namespace waybill::amqp {
 
 class letter_forwarder {
@@ -15,13 +17,18 @@ public:
   letter_forwarder(bridge& over, catalog& records, publisher& out, expired_letters expired)
       : bridge_{over}, records_{records}, out_{out}, expired_{expired} {}
 
+  /// The topics that have a letter already, so that a further try passes over them.
+  using progress = std::shared_ptr<std::map<message_offset, std::set<std::string>>>;
+
   /// Works through the letters from that offset on.
   /// @returns the first letter that should go on and could not; none: there is none
-  [[nodiscard]] task<std::optional<message_offset>> forward(queue_ptr queue, message_offset from);
+  [[nodiscard]] task<std::optional<message_offset>> forward(queue_ptr queue, message_offset from,
+                                                            progress reached);
 
 private:
   struct page;
   class forwarded;
+  class arrival;
   void send(const queue_record& queue, const dead_letter& letter, const std::shared_ptr<page>& of);
   [[nodiscard]] task<> look_up_topics(queue_ptr queue, letter_list letters);
 

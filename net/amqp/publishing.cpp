@@ -9,6 +9,7 @@ namespace {
 
 /// What a message costs beside its bytes, so that empty ones are bounded too.
 constexpr std::uint64_t publication_bytes = 512;
+constexpr std::uint64_t further_queue_bytes = 400; ///< its place in the lane of each further queue
 
 } // namespace
 
@@ -230,6 +231,12 @@ bool publishing::send_at_once(frame_place place) {
 task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
   const std::string key{current_->message.routing_key()};
   if (exchange->name.empty()) {
+    const auto named_so = co_await scope_.all.queues.find(key);
+    if (named_so && *named_so && !(*named_so)->is_declared())
+      co_return refusal{reply::precondition_failed,
+                        named("queue", key) + " is a group of a topic: publish through the " +
+                            "exchange " + std::string{topics_exchange} +
+                            ", or choose another name"};
     const admin_call call = find_leaders_call{topic_of(key)};
     const auto told = co_await scope_.all.sessions.ask(call);
     if (!failure_in(told))
@@ -286,6 +293,9 @@ void publishing::ship(way to, freshness known) {
     what->message.properties = what->given->write();
     what->given = properties::read(what->message.properties);
   }
+  const auto further = to.queues.empty() ? 0 : (to.queues.size() - 1) * further_queue_bytes;
+  what->weight += further;
+  client.gathered_bytes += further;
   if (const auto wait = client.who.visitor().charge_published(what->body_bytes); wait.count() > 0)
     client.reads_from = scope_.all.on().now() + wait;
   if (scope_.is_transactional)

@@ -16,6 +16,9 @@ bool is_refused_with(const client_answer& what, ec code) {
   return why && why->code == code;
 }
 
+/// Only `policy_call` makes such a policy without being asked.
+bool was_queue(const group_policy& of) { return of.factor == 1.0 && of.jitter == 0.0; }
+
 } // namespace
 
 // ---- Owners -------------------------------------------------------------------------------------
@@ -103,8 +106,10 @@ admin_call queue_desk::policy_call(const queue_record& queue) const {
 
 /// A queue's topic outlives its record if the coordinator forgets. Such a topic is taken over with
 /// its messages. Any other one is not: deleting the queue would take the messages of its groups.
+/// A person's topic with just the group `queue` is taken over, but by no queue that goes by itself.
 /// @errors `unknown_topic`, `topic_exists`
-task<result<topic_id>> queue_desk::fitting_topic(std::string topic) {
+task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
+  const auto& topic = wish.topic;
   const admin_call call = describe_topic_call{topic};
   const auto told = co_await bridge_.persist(call);
   if (const auto* const why = failure_in(told))
@@ -114,7 +119,9 @@ task<result<topic_id>> queue_desk::fitting_topic(std::string topic) {
   if (first.state != "leading")
     co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; repeat"};
   if (found.partitions.size() == 1 && first.groups.size() == 1 &&
-      first.groups.front().group == queue_group)
+      first.groups.front().group == queue_group &&
+      (was_queue(first.groups.front().policy) ||
+       !(wish.owner || wish.auto_delete || wish.terms.expires)))
     co_return found.id;
   co_return failure{ec::topic_exists, "the topic " + topic + " exists and is no queue: consume '" +
                                           topic + "/GROUP' and publish through the exchange " +
@@ -136,7 +143,7 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
         co_return finished.error();
       continue;
     }
-    const auto there = co_await fitting_topic(wish.topic);
+    const auto there = co_await fitting_topic(wish);
     if (!there && there.error().code != ec::unknown_topic)
       co_await records_.catch_up(); // another client may be making this very queue
     if (records_.view().find_queue(wish.name))

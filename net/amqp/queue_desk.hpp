@@ -53,7 +53,7 @@ private:
   /// Null: the name is free, or another queue's by now.
   [[nodiscard]] queue_ptr current(const queue_record& queue) const;
   [[nodiscard]] task<result<queue_ptr>> find_group(std::string name);
-  [[nodiscard]] task<result<topic_id>> fitting_topic(std::string topic);
+  [[nodiscard]] task<result<topic_id>> fitting_topic(queue_record wish);
   [[nodiscard]] task<result<topic_id>> make_topic(queue_ptr queue, topic_maker maker);
   [[nodiscard]] task<result<void>> finish_creating(queue_ptr queue, topic_maker maker);
   [[nodiscard]] task<result<void>> destroy(queue_ptr queue);

@@ -117,7 +117,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
   if (bridge_.on().now() >= of.retries_at)
     from = earlier(from, std::exchange(of.waiting_letters, std::nullopt));
   if (from) {
-    const auto left = co_await letters_.forward(queue, *from);
+    const auto left = co_await letters_.forward(queue, *from, of.reached);
     if (left && !of.waiting_letters)
       of.retries_at = bridge_.on().now() + letters_again;
     of.waiting_letters = earlier(of.waiting_letters, left);
@@ -133,8 +133,10 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
                  alarm_level::notice)
         .raise("dead letters of " + queue->topic + " stay where they are: the exchange '" +
                escaped(*exchange) + "' leads to no queue that takes them, or in a circle");
-  if (!of.waiting_letters)
+  if (!of.waiting_letters) {
+    of.reached->clear();
     co_return std::nullopt;
+  }
   co_return of.retries_at - bridge_.on().now();
 }
 
@@ -157,9 +159,10 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
     if (counted->unused_for < *span)
       co_return earlier<milliseconds>(for_owner, *span - counted->unused_for);
     wish.if_unused_for = span;
+    wish.if_one_group = true;
   }
-  (void)co_await queues_.remove(queue, wish);
-  co_return again_soon; // the queue may have been used meanwhile
+  const auto removed = co_await queues_.remove(queue, wish);
+  co_return removed&&* removed == close_verdict::in_use ? std::max(*span, again_soon) : again_soon;
 }
 
 } // namespace waybill::amqp

@@ -27,6 +27,8 @@ private:
     std::optional<message_offset> waiting_letters; ///< likewise; they are tried now and then
     milliseconds retries_at{};
     std::optional<standing_alarm> alarm;
+    letter_forwarder::progress reached =
+        std::make_shared<letter_forwarder::progress::element_type>();
     task<> looking;
   };
   void rung(const std::string& topic, message_offset from);

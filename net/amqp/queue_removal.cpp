@@ -50,12 +50,12 @@ task<bool> queue_desk::is_gone(queue_ptr queue) {
 }
 
 /// A client that rejects a message and deletes the queue expects the message at its dead-letter
-/// exchange. The leader's node is sending it there.
+/// exchange. The leader's node is sending it there, or is removing what has expired.
 task<> queue_desk::await_letters(queue_ptr queue) {
   const admin_call call = count_group_call{queue->topic, {queue->group}};
   const auto until = bridge_.deadline();
   auto fewer_at = bridge_.on().now();
-  for (auto held = UINT64_MAX; queue->terms.dead_letter_exchange;) {
+  for (auto held = UINT64_MAX;;) {
     const auto told = co_await bridge_.ask(call);
     const auto* const counted = std::get_if<group_count>(&told);
     const auto now = bridge_.on().now();
@@ -68,7 +68,8 @@ task<> queue_desk::await_letters(queue_ptr queue) {
 }
 
 task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish) {
-  co_await await_letters(queue);
+  if (queue->terms.dead_letter_exchange || wish.if_no_letters)
+    co_await await_letters(queue);
   if (wish.if_empty || wish.if_unused_for) {
     const admin_call call = close_partition_call{queue->topic, 0, wish, queue->topic_number};
     const auto told = co_await ask(queue, call);

@@ -166,6 +166,11 @@ void subscription::pop(
     waiting_.pop_front();
 }
 
+message_place subscription::place_of(const held_delivery& which, const message_view& stored) const {
+  const auto& from = waiting_.front().what;
+  return first_place({from.topic, from.partition}, from.origin, which.what.offset, stored.headers);
+}
+
 pending<client_answer> subscription::take() {
   const pending<client_answer> told{bridge_.on()};
   is_taking_ = true;
@@ -221,10 +226,25 @@ std::uint64_t subscription::window_bytes() const {
 }
 
 subscription::credit subscription::wanted() const {
+  if (is_throttled_)
+    return {1, 1};
   const auto& bounds = scope_.all.bounds().delivery;
   const auto most = static_cast<std::uint32_t>(bounds.credit_messages_max);
   return {prefetch_ == 0 || terms_.no_ack ? most : std::min(prefetch_, most),
           std::min(bounds.credit_bytes_max, out_bytes_ + window_bytes())};
+}
+
+void subscription::grant(credit next) {
+  granted_ = next;
+  caf::anon_send(session_, atom::credit_v, call_id{}, next.messages, next.bytes);
+}
+
+/// The credit falls first. Otherwise what is given back would come here again.
+void subscription::throttle() {
+  if (!std::exchange(is_throttled_, true) && session_ && wants_credit_)
+    grant(wanted());
+  if (waiting_.size() > 1 || (has_waiting() && waiting_.front().what.messages.size() > 1))
+    give_back_waiting();
 }
 
 void subscription::pause() {
@@ -251,8 +271,7 @@ void subscription::flush() {
       (next.messages == granted_.messages && granted_.bytes <= next.bytes + slack &&
        next.bytes <= granted_.bytes + (is_at_most ? 0 : slack)))
     return;
-  granted_ = next;
-  caf::anon_send(session_, atom::credit_v, call_id{}, next.messages, next.bytes);
+  grant(next);
 }
 
 /// The leader extends whatever this consumer holds, and passes over the rest.

@@ -13,6 +13,7 @@ struct subscription_terms {
   queue_ptr queue;
   std::string tag{}; ///< empty: for `basic.get`
   bool no_ack = false, exclusive = false;
+  bool with_place = false; ///< deliveries say where their message stood first, for an inbox
 };
 
 /// A message that the subscription holds.
@@ -40,6 +41,9 @@ public:
   [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
   /// Hands the first waiting message to `write`; it is out with the client from then on.
   void pop(const std::function<void(const held_delivery&, const message_view&)>& write);
+  /// @pre within `write` of `pop`, with its arguments
+  [[nodiscard]] message_place place_of(const held_delivery& which,
+                                       const message_view& stored) const;
   /// Asks the leaders for one message; it is waiting by the time of a `taken_message` that has one.
   [[nodiscard]] pending<client_answer> take();
   /// Gives back what is waiting, uncounted.
@@ -51,14 +55,13 @@ public:
 
   // ---- Credit. The channel can wait for each call that changes a group.
   void set_prefetch(std::uint32_t prefetch) { prefetch_ = prefetch; }
-  /// Nothing more comes until `resume`; what comes all the same is given back.
+  /// Nothing more comes; what comes all the same is given back.
   void pause();
   /// The leaders send nothing more; what they have sent still goes to the client.
   void end_credit();
-  void resume() {
-    is_paused_ = false;
-    wants_credit_ = true;
-  }
+  /// The consumer stays, with credit for one message. Further ones that wait are given back.
+  void throttle();
+  void end_throttle() { is_throttled_ = false; }
   [[nodiscard]] bool is_paused() const { return is_paused_; }
   void flush();
   void tick(milliseconds now);
@@ -84,6 +87,7 @@ private:
   [[nodiscard]] call_id counted_call();
   [[nodiscard]] std::uint64_t window_bytes() const;
   [[nodiscard]] credit wanted() const;
+  void grant(credit next);
   void send(std::uint32_t partition, settle_request request);
   void let_go();
 
@@ -101,7 +105,7 @@ private:
   std::uint64_t out_ = 0, out_bytes_ = 0;
   std::uint32_t prefetch_ = 0;
   credit granted_;
-  bool is_paused_ = false, wants_credit_ = true, is_taking_ = false;
+  bool is_paused_ = false, wants_credit_ = true, is_taking_ = false, is_throttled_ = false;
   milliseconds lease_{}, extends_at_{};
 };
 

@@ -5,9 +5,9 @@ waybill_test(amqp_rules_test
           fuzz/frame_seeds.cpp fuzz/frame_trial.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS queues users cluster)
+foreach(subject IN ITEMS queues pitfalls users cluster)
   set(labels amqp)
-  if(subject STREQUAL queues)
+  if(subject MATCHES "queues|pitfalls")
     list(APPEND labels sanitize)
   endif()
   waybill_program_test(amqp_${subject}

@@ -135,8 +135,8 @@ void amqp_peer::consume(std::string_view queue) {
   REQUIRE(next().what == amqp_id::basic_consume_ok);
 }
 
-void amqp_peer::publish(std::string_view queue, std::string_view body) {
-  say(amqp_id::basic_publish).u16(0).short_text({}).short_text(queue).u8(0);
+void amqp_peer::publish(std::string_view queue, std::string_view body, std::string_view exchange) {
+  say(amqp_id::basic_publish).u16(0).short_text(exchange).short_text(queue).u8(0);
   amqp::write_content(unsent_, 1, {std::string_view{"\0\0", 2}, body}, frame_max);
 }
 

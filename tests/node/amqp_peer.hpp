@@ -43,8 +43,8 @@ public:
   heard bind(std::string_view queue, std::string_view key);
   void select_confirms();
   void consume(std::string_view queue);
-  /// To the default exchange; it leaves like `say`.
-  void publish(std::string_view queue, std::string_view body);
+  /// It leaves like `say`. With an exchange, `queue` is the routing key.
+  void publish(std::string_view queue, std::string_view body, std::string_view exchange = {});
 
   std::uint32_t frame_max = 0;
   std::uint16_t offered_heartbeat = 0;

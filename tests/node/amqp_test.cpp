@@ -198,3 +198,38 @@ TEST_CASE("a publisher is not read while its messages wait, and is read again af
   CHECK(read_confirms(peer, sent) == sent);
   house.finish();
 }
+
+TEST_CASE("a message counts against its connection for each of its queues") {
+  small_house house{{.flags = {amqp_anywhere, flag("net.connection-bytes-max", 8u << 20)}}};
+  amqp_peer peer{port_for_amqp(house)};
+  peer.open();
+  for (int i = 0; i < 20; ++i) {
+    peer.declare_queue("copy-" + std::to_string(i));
+    peer.bind("copy-" + std::to_string(i), "all");
+  }
+  peer.say(amqp::id::tx_select).bytes({});
+  REQUIRE(peer.next().what == amqp::id::tx_select_ok);
+  for (int i = 0; i < 2'000; ++i) // a megabyte, if each counted once
+    peer.publish("all", "", "amq.direct");
+  peer.say(amqp::id::tx_commit).bytes({});
+  const auto told = peer.next();
+  CHECK((told.what == amqp::id::channel_close && told.code() == 406));
+  house.finish();
+}
+
+TEST_CASE("no close-ok comes if an unconfirmed publish is refused while the connection closes") {
+  small_house house{{.flags = {amqp_anywhere}}};
+  amqp_peer peer{port_for_amqp(house)};
+  house.admin().create_topic("orders", 1);
+  peer.open().select_confirms();
+  peer.publish("orders", "the topic is known", "waybill.topics");
+  REQUIRE(peer.next().what == amqp::id::basic_ack);
+  house.admin().delete_topic("orders");
+  amqp_peer closing{port_for_amqp(house)};
+  closing.open().publish("orders", "an order", "waybill.topics");
+  closing.say(amqp::id::connection_close, 0).u16(200).short_text({}).u32(0);
+  const auto told = closing.next();
+  CHECK(told.what != amqp::id::connection_close_ok);
+  CHECK(told.code() == 404);
+  house.finish();
+}

@@ -13,6 +13,7 @@ namespace {
 constexpr std::int64_t span_ms_max = milliseconds{std::chrono::days{3'650}}.count();
 constexpr std::int64_t attempts_most = 1'000'000; ///< the most that a group may have
 constexpr std::int64_t replicas_most = 100;
+constexpr int hashes_max = 8; ///< each multiplies the work of routing, on the loop of all clients
 constexpr std::int64_t retry_delay_ms_max = 3'600'000;
 
 constexpr std::array<std::string_view, 4> type_names{"direct", "fanout", "topic", "headers"};
@@ -151,7 +152,11 @@ verdict read_terms(exchange_record& of) {
   return given.objection();
 }
 
-verdict check_binding(const exchange_record& source, std::string_view arguments) {
+verdict check_binding(const exchange_record& source, std::string_view arguments,
+                      std::string_view key) {
+  if (source.routes == exchange_type::topic && std::ranges::count(key, '#') > hashes_max)
+    return refusal{reply::precondition_failed,
+                   "a binding's key has more than " + std::to_string(hashes_max) + " times '#'"};
   argument_list given{arguments, "a binding of " + named("exchange", source.name)};
   if (source.routes == exchange_type::headers)
     if (const auto how = given.text("x-match").value_or("all");

@@ -14,7 +14,8 @@ inline constexpr std::size_t arguments_bytes_max = 16'384;
 /// @returns why they are refused
 [[nodiscard]] verdict read_terms(queue_record& of);
 [[nodiscard]] verdict read_terms(exchange_record& of);
-[[nodiscard]] verdict check_binding(const exchange_record& source, std::string_view arguments);
+[[nodiscard]] verdict check_binding(const exchange_record& source, std::string_view arguments,
+                                    std::string_view key = {});
 
 /// How a declaration differs from what is there. Arguments without an effect are not compared.
 [[nodiscard]] verdict difference(const queue_record& current, const queue_record& received);

@@ -86,6 +86,7 @@ envelope dead_lettered(const dead_letter& letter, const message_view& stored,
   auto headers =
       headers_with({from.name, reason_of(letter, from.terms), message, given, letter.died});
   const auto& key = from.terms.dead_letter_routing_key;
+  headers = without_field(headers, "BCC"); // only a native producer can have stored one
   if (key)
     headers = without_field(headers, "CC");
   given[property::headers] = headers;

@@ -11,6 +11,8 @@ namespace waybill::amqp {
 
 namespace {
 
+constexpr std::size_t copy_keys_max = 100; ///< each is routed by itself, on the loop of all clients
+constexpr std::string_view log_header = "waybill-log", place_header = "waybill-place";
 constexpr std::string_view properties_header = "amqp";
 constexpr std::string_view address_header = "amqp-to";
 constexpr std::string_view count_header = "x-delivery-count";
@@ -102,6 +104,9 @@ verdict check_properties(const properties& given, std::string_view user) {
       return refusal{reply::precondition_failed, "invalid message: the header " +
                                                      std::string{name} +
                                                      " must be an array of routing keys"};
+  if (!given.headers().empty() && routing_keys({}, given.headers()).size() > 1 + copy_keys_max)
+    return refusal{reply::precondition_failed, "the headers CC and BCC have more than " +
+                                                   std::to_string(copy_keys_max) + " routing keys"};
   return std::nullopt;
 }
 
@@ -121,7 +126,7 @@ message_spans spans_of(const properties& given, const queue_terms& in, milliseco
 }
 
 opened_message::opened_message(const message_view& stored, std::string_view topic,
-                               std::uint32_t attempt)
+                               std::uint32_t attempt, const message_place* place)
     : exchange{topics_exchange}, routing_key{topic}, body{stored.body} {
   // Any producer may have set these two headers, so neither is trusted.
   const auto given = header_of(stored, properties_header);
@@ -131,11 +136,15 @@ opened_message::opened_message(const message_view& stored, std::string_view topi
     exchange = name;
     routing_key = address.rest();
   }
-  if (found && attempt <= 1) {
+  if (found && attempt <= 1 && !place) {
     properties = *given;
     return;
   }
   table_builder headers{found ? without_field(found->headers(), count_header) : table_of(stored)};
+  if (place)
+    headers = table_builder{without_field(without_field(headers.bytes(), log_header), place_header)}
+                  .text(log_header, place->log)
+                  .integer(place_header, static_cast<std::int64_t>(place->offset.value));
   if (attempt > 1)
     headers.integer(count_header, attempt - 1);
   if (!found)

@@ -49,7 +49,9 @@ class opened_message {
 public:
   /// A message that no AMQP client has published shows its headers and its key as a table.
   /// @param topic outlives this @param attempt from the second on, `x-delivery-count` is added
-  opened_message(const message_view& stored, std::string_view topic, std::uint32_t attempt);
+  /// @param place if given, it becomes the headers `waybill-log` and `waybill-place`
+  opened_message(const message_view& stored, std::string_view topic, std::uint32_t attempt,
+                 const message_place* place = nullptr);
   opened_message(const opened_message&) = delete;
   opened_message& operator=(const opened_message&) = delete;
 

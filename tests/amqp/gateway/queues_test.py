@@ -103,6 +103,7 @@ def what_expires_is_counted(node: AmqpNode, connection: Any) -> None:
     def books() -> Any:
         return node.waybill.audit()[1]["brief", 0]["groups"][0]
     until("the books have it as expired, and gone", lambda: (books()["expired"], books()["purged"]) == (1, 1))
+    must("the books say so", "(1 had expired)" in " ".join(node.waybill.try_call("audit", "brief")[1].split()))
     must("the rejected one stays", len(node.letters("brief")) == 1)
     channel.exchange_declare("later", "x-delayed-message", arguments={"x-delayed-type": "fanout"})
     channel.queue_bind("brief", "later")

@@ -55,6 +55,15 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
             attempt(channel)
     with refused(shop, 406, "authenticated user was 'shop'") as channel:
         channel.basic_publish("shop.events", "", "x", pika.BasicProperties(user_id="bank"))
+    for own in lambda c: c.queue_declare("", exclusive=True), lambda c: c.basic_consume("amq.rabbitmq.reply-to", print, True):
+        with refused(shop, 403, "the node names this queue") as channel:
+            own(channel)
+    grants = [word for name in ("amq.gen-*", "amq.rabbitmq.reply-to*") for word in ("--manage", name, "--consume", name + "/*")]
+    with connect(node.address, "asker", token_of(node, "asker", "--manage", "bank", *grants)) as asker:
+        asker.channel().queue_declare("", exclusive=True)
+        asker.channel().basic_consume("amq.rabbitmq.reply-to", print, True)
+        with refused(asker, 403, "--publish") as channel:
+            channel.queue_bind("bank", "bank")
     must("nothing has reached the other queue", bodies_of(owner, "bank") == [])
     must("the access log has the changes", "amqp exchange declare shop.events" in pathlib.Path(node.log.name).read_text())
 

@@ -41,6 +41,11 @@ TEST_CASE(
   CHECK(find_integer(properties::read(third.properties)->headers(), "x-delivery-count") == 2);
 }
 
+TEST_CASE("a stored BCC, which no grant was checked for, leads a dead letter nowhere") {
+  const auto sent = an_order("shop", table_builder{}.array("BCC", 'S', {"bank"}).bytes());
+  CHECK_FALSE(find_field(headers_of(dies(sent, "work", failed_because::nack)), "BCC"));
+}
+
 TEST_CASE("a header amqp that a native producer has made up is shown as any other") {
   const message_view native{"key", {{"amqp", "nonsense"}, {"amqp-to", "\xFF"}}, "body"};
   const opened_message opened{native, "orders", 1};

@@ -1,0 +1,149 @@
+#!/usr/bin/python3
+"""Programs that could lose a message over AMQP without noticing, or cost other clients theirs.
+
+Example: tests/amqp/gateway/pitfalls_test.py --bin build/release/apps
+"""
+import pathlib
+import sys
+import tempfile
+from typing import Any
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from clients import AmqpNode, bodies_of, confirming, connect, exists, next_message, ready_in, refused, until  # noqa: E402
+from programs import must, parse_bin, say  # noqa: E402
+
+TIMED_MAX = 100
+
+
+def closes_connection(node: AmqpNode, code: int, work: Any) -> None:
+    connection = connect(node.address)
+    try:
+        work(connection.channel())
+        connection.close()
+    except pika.exceptions.ConnectionClosedByBroker as closed:
+        must(f"the connection closes with {code}", closed.reply_code == code, closed)
+    else:
+        must(f"the connection closes with {code}", False)
+
+
+def a_group_is_not_taken_for_a_queue(node: AmqpNode, connection: Any) -> None:
+    node.waybill.call("topic", "create", "orders")
+    with refused(connection, 406, "is a group of a topic") as channel:
+        channel.queue_declare("orders/retry", arguments={"x-message-ttl": 100})
+    with refused(connection, 406, "publish through the exchange waybill.topics") as channel:
+        channel.queue_declare("orders/retry", durable=True, arguments={"x-queue-type": "quorum"})
+        channel.basic_publish("", "orders/retry", "x")
+    with refused(connection, 406, "cannot be an alternate") as channel:
+        channel.exchange_declare("rest", arguments={"alternate-exchange": "waybill.topics"})
+
+
+def no_queue_goes_with_what_others_need(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("buried")
+    channel.basic_publish("", "buried", "x")
+    channel.basic_reject(next_message(channel, "buried")[0].delivery_tag, requeue=False)
+    until("it is a dead letter", lambda: node.letters("buried"))
+    with refused(connection, 406, "not empty") as other:
+        other.queue_delete("buried", if_empty=True)
+    node.waybill.call("topic", "create", "native", "--partitions", "1")
+    node.waybill.call("group", "set", "native", "queue")
+    with refused(connection, 406, "is no queue") as other:
+        other.queue_declare("native", exclusive=True)
+    channel.queue_declare("shared", auto_delete=True)
+    node.waybill.call("group", "set", "shared", "archive")
+    channel.basic_cancel(channel.basic_consume("shared", print))
+    must("a second group keeps an auto-delete queue", exists(connection, "shared"))
+    closes_connection(node, 540, lambda other: other.flow(False))
+
+
+def a_letter_reaches_each_queue_once_while_one_refuses(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.exchange_declare("failed", "fanout")
+    channel.queue_declare("work", arguments={"x-dead-letter-exchange": "failed"})
+    channel.queue_declare("takes")
+    channel.queue_declare("refuses", arguments={"x-message-ttl": 3_600_000})
+    for _ in range(TIMED_MAX):
+        channel.basic_publish("", "refuses", "filler")
+    for queue in "takes", "refuses":
+        channel.queue_bind(queue, "failed")
+    channel.basic_publish("", "work", "job")
+    channel.basic_reject(next_message(channel, "work")[0].delivery_tag, requeue=False)
+    until("the letter waits", lambda: "amqp-letters-waiting" in node.waybill.try_call("alarms")[1])
+    channel.queue_purge("refuses")
+    until("the letter has gone on", lambda: not node.letters("work"))
+    must("each has it once", (bodies_of(channel, "takes"), bodies_of(channel, "refuses")) == (["job"], ["job"]))
+
+
+def a_small_frame_max_buries_nothing(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("wide")
+    channel.basic_publish("", "wide", "x", pika.BasicProperties(headers={"note": "n" * 5000}))
+    with connect(node.address, frame_max=4096) as narrow, refused(narrow, 406, "frame-max") as other:
+        other.basic_get("wide")
+    must("another consumer gets it", next_message(channel, "wide")[2] == b"x")
+
+
+def routing_has_bounded_work(node: AmqpNode, connection: Any) -> None:
+    with refused(connection, 406, "more than 8") as channel:
+        channel.queue_declare("hashes")
+        channel.queue_bind("hashes", "amq.topic", "#." * 9)
+    with refused(connection, 406, "more than 100") as channel:
+        channel.basic_publish("amq.topic", "a", "x", pika.BasicProperties(headers={"CC": ["a"] * 101}))
+
+
+def a_client_that_never_reads_leaves_its_messages_to_others(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("heavy")
+    with connect(node.address) as stalled:
+        deaf = stalled.channel()
+        for _ in range(10):
+            deaf.basic_consume("heavy", lambda *_: None)
+        for _ in range(100):
+            channel.basic_publish("", "heavy", "x" * 400_000)
+        # The sockets' buffers take some messages, and each consumer keeps one.
+        until("most are ready again", lambda: ready_in(channel, "heavy") >= 50)
+        must("its consumers still count", channel.queue_declare("heavy", passive=True).method.consumer_count == 10)
+        until("it gets them once it reads", lambda: stalled.process_data_events(0.05) or ready_in(channel, "heavy") == 0)
+
+
+def a_responder_may_look_for_its_asker(node: AmqpNode, connection: Any) -> None:
+    asker = confirming(connection)
+    asker.queue_declare("questions")
+    asker.basic_consume("amq.rabbitmq.reply-to", print, auto_ack=True)
+    asker.basic_publish("", "questions", "?", pika.BasicProperties(reply_to="amq.rabbitmq.reply-to"))
+    with connect(node.address) as responder:
+        must("the asker is there", exists(responder, next_message(responder.channel(), "questions", True)[1].reply_to))
+
+
+def only_the_node_says_where_a_message_stood(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("placed")
+    for _ in range(2):
+        channel.basic_publish("", "placed", "x", pika.BasicProperties(headers={"waybill-log": "forged", "waybill-place": 7}))
+    deliveries = channel.consume("placed", arguments={"x-waybill-place": True})
+    first, (delivery, second, _) = next(deliveries)[1].headers, next(deliveries)
+    must("they have the node's places", first["waybill-log"] == second.headers["waybill-log"] != "forged"
+         and (first["waybill-place"], second.headers["waybill-place"]) == (0, 1), first)
+    channel.basic_reject(delivery.delivery_tag, requeue=False)
+    until("it is a dead letter", lambda: node.letters("placed"))
+    node.waybill.call("dlq", "redrive", "placed", "--group", "queue", "--all")
+    must("a redrive keeps the place", next(deliveries)[1].headers == second.headers)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
+            AmqpNode(binaries, pathlib.Path(folder), f"--delivery.timed-max={TIMED_MAX}", "--amqp.confirm-timeout=2s") as node:
+        for scene in (a_group_is_not_taken_for_a_queue, no_queue_goes_with_what_others_need,
+                      a_letter_reaches_each_queue_once_while_one_refuses, a_small_frame_max_buries_nothing,
+                      routing_has_bounded_work, a_client_that_never_reads_leaves_its_messages_to_others,
+                      a_responder_may_look_for_its_asker, only_the_node_says_where_a_message_stood):
+            with connect(node.address) as connection:
+                scene(node, connection)
+            say(scene.__name__.replace("_", " "))
+
+
+if __name__ == "__main__":
+    main()
