@@ -10,3 +10,5 @@ target_compile_definitions(waybill_ends_support PRIVATE
   WAYBILL_NODE_PROGRAM="$<TARGET_FILE:waybilld>"
   WAYBILL_POSTGRESQL_PROGRAMS="${WAYBILL_POSTGRESQL_PROGRAMS}"
   WAYBILL_POOLER_PROGRAM="${WAYBILL_POOLER}")
+
+add_subdirectory(bench)
