@@ -8,3 +8,5 @@ target_link_libraries(example_consumer PRIVATE waybill_client)
 # A node with behaviours of its own.
 add_executable(example_own_node own_node.cpp)
 target_link_libraries(example_own_node PRIVATE waybill_node)
+
+add_subdirectory(orders)

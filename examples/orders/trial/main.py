@@ -1,0 +1,176 @@
+"""Sends orders through three services and a cluster of three nodes, all on this machine. Meanwhile it kills
+services, relays and nodes, and lets services and relays hang beyond their leases. Then it redrives the dead
+letters, has some messages delivered again, compares the three databases, and audits the broker's books."""
+
+import argparse
+import contextlib
+import json
+import math
+import os
+import random
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import plan
+import verdict
+from broker import Broker
+from databases import NAMES, Databases, Postgresql, Sqlite
+from flow import Flow
+from processes import Trouble
+from services import EXAMPLE, Services
+
+PROGRAMS = ("waybill", "waybilld", "order_service", "payment")
+SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+ORDERS_MAX = 5_000_000
+EPILOG = """\
+With 9 kills every kind of process and every node is killed at least once; with PostgreSQL it takes 10. The seed
+decides the orders and the faults, but not the very moment of a kill. Data and logs lie in a temporary folder,
+which stays if the run fails.
+
+Exit status: 0 every order was charged once and shipped once, and the books balance; 1 not so; 2 wrong usage.
+Examples: examples/orders/run --orders 2000 --kills 6
+          examples/orders/run --orders 2000 --kills 0 --without inbox
+"""
+
+
+def number_within(least: int, most: int) -> Callable[[str], int]:
+    def read(text: str) -> int:
+        if not (text.isdecimal() and len(text) < 20 and least <= int(text) <= most):
+            raise argparse.ArgumentTypeError(f"wants a number from {least} to {most}, not `{text[:40]}`")
+        return int(text)
+    return read
+
+
+def read_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="examples/orders/run", description=__doc__, epilog=EPILOG,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--orders", metavar="N", type=number_within(1, ORDERS_MAX), default=100_000, help="so many orders (100000)")
+    add("--kills", metavar="N", type=number_within(0, 10_000), default=50, help="so many SIGKILLs (50)")
+    add("--hangs", metavar="N", type=number_within(0, 10_000), help="so many hangs (a fifth of the kills)")
+    add("--seed", metavar="N", type=number_within(0, 2**53), default=random.randrange(1_000_000), help="(a random one)")
+    add("--database", choices=("sqlite", "postgresql"), default="sqlite", help="files, or a server of the run's own (sqlite)")
+    add("--without", choices=("inbox",), help="make the inboxes forget what is done: the run must fail")
+    add("--bin", metavar="DIR", type=Path, help="build nothing, and take the programs of this build: build/release")
+    add("--json", action="store_true", help="print one object, with every fault in it")
+    options = parser.parse_args()
+    if options.hangs is None:
+        options.hangs = math.ceil(options.kills / 5)
+    faults = options.kills + options.hangs
+    if faults and options.orders < (least := (faults + 1) * plan.ORDERS_PER_FAULT_MIN):
+        parser.error(f"{options.kills} kills and {options.hangs} hangs need {least} orders to fall among: "
+                     "give more --orders, or fewer --kills")
+    return options
+
+
+def find_programs(options: argparse.Namespace) -> dict[str, str]:
+    if options.bin is None:
+        purposes = ["build", "postgresql"] if options.database == "postgresql" else ["build"]
+        if subprocess.run([EXAMPLE / "trial/build", *purposes], stdout=sys.stderr).returncode != 0:
+            raise Trouble("The programs could not be built; the reason stands above.")
+    folder = (options.bin or EXAMPLE / "../../build/release").resolve()
+    build = folder.parent if folder.name == "apps" else folder
+    found = {}
+    for name in PROGRAMS:
+        places = [folder / name, build / "apps" / name / name, build / "examples/orders" / name]
+        found[name] = next((str(each) for each in places if each.is_file() and os.access(each, os.X_OK)), "")
+        if not found[name]:
+            raise Trouble(f"`{name}` is not in {folder}: build it, or leave out --bin.")
+    return found
+
+
+def make_tables(options: argparse.Namespace, orders: list[plan.Order], broker: Broker, databases: Databases) -> None:
+    databases.start()
+    for name in NAMES:
+        databases.execute(name, (EXAMPLE / f"{name}.sql").read_text())
+        broker.must("outbox", "create", databases.address(name))
+        if options.without:
+            databases.execute(name, databases.FORGETFUL_INBOX)
+    bad_cards = [f"({each.card}, NULL)" for each in orders if plan.is_blocked(each)]
+    bad_cards += [f"({each.card}, 2)" for each in orders if plan.is_shaky(each)]
+    if bad_cards:
+        databases.execute("billing", "INSERT INTO bad_cards (card, declines) VALUES " + ", ".join(bad_cards))
+
+
+def carry_out(flow: Flow, faults: list[plan.Fault], dice: random.Random) -> dict[str, Any]:
+    """A flow that gets stuck is compared all the same, which shows where the orders are."""
+    result: dict[str, Any] = {"faults": flow.struck, "repeats": None, "books": None, "trouble": None}
+    try:
+        flow.run(faults, dice)
+        after_faults = flow.services.repeats()
+        flow.deliver_again()
+        flow.until("three replicas in sync", flow.broker.is_whole, pause=0.1)
+        result["books"] = flow.broker.audit()
+        result["repeats"] = {"after_faults": after_faults, "on_purpose": flow.services.repeats() - after_faults}
+    except Trouble as why:
+        result["trouble"] = str(why)
+    flow.services.end()
+    result |= verdict.compare(flow.orders, flow.databases)
+    for each in result["first_wrong"]:
+        each["trace"] = flow.broker.trace(each["order"])
+    return result | {"passed": not result["trouble"] and not result["wrong"] and result["books"]["balance"]}
+
+
+def run_trial(options: argparse.Namespace, programs: dict[str, str], folder: Path) -> dict[str, Any]:
+    dice = random.Random(options.seed)
+    has_server = options.database == "postgresql"
+    orders = plan.draw_orders(options.orders, dice)
+    faults = plan.draw_faults(options.orders, kills=options.kills, hangs=options.hangs, has_server=has_server, dice=dice)
+    with contextlib.ExitStack() as at_the_end:
+        try:
+            broker = Broker(programs, folder)
+            at_the_end.callback(broker.cluster.kill)
+            broker.cluster.start()
+            databases = Postgresql(folder) if has_server else Sqlite(folder)
+            at_the_end.callback(databases.end)
+            make_tables(options, orders, broker, databases)
+            broker.await_start()
+            services = Services(programs, broker, databases, folder)
+            at_the_end.callback(services.end)
+            result = carry_out(Flow(orders, broker, databases, services), faults, dice)
+        finally:
+            for each in SIGNALS:  # nothing may break off the ending
+                signal.signal(each, signal.SIG_IGN)
+            if sys.stderr.isatty():
+                print("\r\033[K", end="", file=sys.stderr, flush=True)
+    return result
+
+
+def main() -> int:
+    options = read_options()
+    for each in SIGNALS:
+        signal.signal(each, signal.default_int_handler)
+    folder = None
+    try:
+        programs = find_programs(options)
+        folder = Path(tempfile.mkdtemp(prefix="waybill-orders-"))
+        began = time.monotonic()
+        result = run_trial(options, programs, folder)
+    except Trouble as why:
+        words = f"{why} The logs are in {folder}." if folder else str(why)
+        print(f"orders: {words}", file=sys.stderr)
+        if options.json:
+            print(json.dumps({"passed": False, "trouble": words}))
+        return 1
+    except KeyboardInterrupt:
+        if folder:
+            shutil.rmtree(folder, ignore_errors=True)
+        print("orders: broken off; every process is ended.", file=sys.stderr)
+        return 130
+    if result["passed"]:
+        shutil.rmtree(folder)
+    result = {"orders": options.orders, "database": options.database, "seed": options.seed, "without": options.without,
+              "seconds": round(time.monotonic() - began, 1), "folder": None if result["passed"] else str(folder)} | result
+    print(json.dumps(result) if options.json else verdict.as_text(result))
+    return 0 if result["passed"] else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
