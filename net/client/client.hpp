@@ -19,6 +19,7 @@
 #include <optional>
 #include <span>
 #include <stdexcept>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -148,6 +149,8 @@ struct producer_options {
   /// The failed batch hears its own reason first; the others hear `stopping`. For a caller that
   /// keeps its messages and sends them again, so there is no `producer-gave-up`.
   bool ends_at_failure = false;
+  /// Once a stop is requested, `client::producer` waits no longer, and throws `stopping`.
+  std::stop_token stop_opening{};
 };
 
 /// A message's state when its producer is closed.
@@ -352,6 +355,13 @@ public:
   /// @returns how many messages were acknowledged
   std::uint64_t consume(const std::string& topic, const std::string& group,
                         std::function<void(const message&)> handler, consume_options options = {});
+  /// Gets messages, and returns for each what its work threw, or null.
+  using together_handler = std::function<std::vector<std::exception_ptr>(std::span<const message>)>;
+  /// As `consume`, but `handler` gets up to `most` messages, if so many are there. An exception of
+  /// `handler` itself gives them all back, and ends the call.
+  std::uint64_t consume_together(const std::string& topic, const std::string& group,
+                                 std::uint32_t most, const together_handler& handler,
+                                 consume_options options = {});
   /// Ends every `consume` of this client for good: a later `consume` returns at once. Any thread.
   /// Takes a lock, so a signal handler must not call it. Use a thread that waits for the signal, as
   /// in examples/consumer.cpp.

@@ -16,20 +16,23 @@ namespace {
 /// The state that the threads of one `consume` share.
 class work {
 public:
-  work(consumer::impl& from, const std::function<void(const message&)>& handler,
+  work(consumer::impl& from, std::uint32_t most, const client::together_handler& handler,
        const consume_options& options)
-      : from_{from}, handler_{handler}, options_{options} {}
+      : from_{from}, most_{most}, handler_{handler}, options_{options} {}
 
   /// Each thread's loop. Ends when the `consume` ends.
   void run() noexcept {
     try {
       if (options_.idle_exit)
         (void)from_.is_idle(*options_.idle_exit); // the silence begins with this question
-      while (!is_done_)
-        if (auto m = from_.next(patience()))
-          handle(*m);
-        else if (must_end())
+      std::vector<message> taken;
+      while (!is_done_) {
+        const bool is_last = gather(taken);
+        if (!taken.empty())
+          handle(taken);
+        if (is_last || (taken.empty() && must_end()))
           end();
+      }
     } catch (...) {
       {
         const std::lock_guard lock{mutex_};
@@ -65,16 +68,46 @@ private:
     from_.interrupt();
   }
 
-  void handle(const message& m) {
-    const auto place = started_.fetch_add(1);
-    if (options_.messages_max && place >= *options_.messages_max) {
-      from_.give_back(m);
-      end();
-      return;
+  /// Waits for the first message only. @returns whether `messages_max` is reached
+  bool gather(std::vector<message>& taken) {
+    taken.clear();
+    while (taken.size() < most_) {
+      auto m = from_.next(taken.empty() ? patience() : milliseconds{0});
+      if (!m)
+        break;
+      const auto place = started_.fetch_add(1);
+      if (options_.messages_max && place >= *options_.messages_max) {
+        from_.give_back(*m);
+        return true;
+      }
+      from_.begin_work(taken.emplace_back(std::move(*m)));
+      if (options_.messages_max && place + 1 >= *options_.messages_max)
+        return true;
     }
-    from_.begin_work(m);
+    return false;
+  }
+
+  void handle(const std::vector<message>& taken) {
+    std::vector<std::exception_ptr> thrown;
     try {
-      handler_(m);
+      thrown = handler_(taken);
+      if (thrown.size() != taken.size())
+        throw client_error{{ec::bad_argument, "the handler must return a value for each message"}};
+    } catch (...) {
+      for (const auto& m : taken) {
+        from_.give_back(m);
+        from_.end_work(m);
+      }
+      throw;
+    }
+    for (std::size_t i = 0; i < taken.size(); ++i)
+      settle(taken[i], thrown[i]);
+  }
+
+  void settle(const message& m, const std::exception_ptr& thrown) {
+    try {
+      if (thrown)
+        std::rethrow_exception(thrown);
       from_.ack(m);
     } catch (const not_worked_on&) {
       from_.give_back(m);
@@ -86,12 +119,11 @@ private:
       from_.nack(m, "the handler threw something that is no std::exception", std::nullopt);
     }
     from_.end_work(m);
-    if (options_.messages_max && place + 1 >= *options_.messages_max)
-      end();
   }
 
   consumer::impl& from_;
-  const std::function<void(const message&)>& handler_;
+  const std::uint32_t most_;
+  const client::together_handler& handler_;
   const consume_options& options_;
   std::atomic<std::uint64_t> started_{0};
   std::atomic<bool> is_done_{false};
@@ -104,6 +136,21 @@ private:
 std::uint64_t client::consume(const std::string& topic, const std::string& group,
                               std::function<void(const message&)> handler,
                               consume_options options) {
+  const auto one = [&](std::span<const message> taken) {
+    std::vector<std::exception_ptr> thrown(1);
+    try {
+      handler(taken[0]);
+    } catch (...) {
+      thrown[0] = std::current_exception();
+    }
+    return thrown;
+  };
+  return consume_together(topic, group, 1, one, std::move(options));
+}
+
+std::uint64_t client::consume_together(const std::string& topic, const std::string& group,
+                                       std::uint32_t most, const together_handler& handler,
+                                       consume_options options) {
   if (options.on_request)
     throw client_error{{ec::bad_argument,
                         "`consume` would get no message on request: use `subscribe` and `take`"}};
@@ -127,7 +174,7 @@ std::uint64_t client::consume(const std::string& topic, const std::string& group
   });
   // The handle closes the consumer whatever happens here.
   waybill::consumer handle{from};
-  work shared{*from, handler, options};
+  work shared{*from, std::max(most, 1u), handler, options};
   {
     std::vector<std::jthread> others;
     for (std::uint32_t i = 1; i < std::max(options.threads, 1u); ++i)

@@ -67,6 +67,13 @@ std::shared_ptr<producer::impl> producer::impl::open(std::shared_ptr<core> owner
     if (auto* net = made->core_->net())
       made->join(*net);
   });
+  const std::stop_callback on_stop{
+      made->options_.stop_opening, [made] {
+        const std::lock_guard held{made->mutex_};
+        if (!made->is_ready_ && !made->final_)
+          made->final_ = {ec::stopping, "the program has stopped waiting for this producer"};
+        made->changed_.notify_all();
+      }};
   std::unique_lock lock{made->mutex_};
   made->changed_.wait_until(lock, until, [&made] { return made->is_ready_ || made->final_; });
   if (made->is_ready_ && !made->final_)

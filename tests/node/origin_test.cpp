@@ -185,6 +185,17 @@ TEST_CASE("no batch overtakes a failed one of a producer that ends at a failure"
   CHECK_FALSE(house.alarm("producer-gave-up"));
 }
 
+TEST_CASE("a stop ends the wait for a producer whose node is away") {
+  origin_house house;
+  house.node.end();
+  std::stop_source stop;
+  auto opening = std::async(std::launch::async, [&] {
+    house.depot->producer("orders", {.stop_opening = stop.get_token()});
+  });
+  stop.request_stop();
+  CHECK_THROWS_WITH(opening.get(), Catch::Contains("stopped waiting"));
+}
+
 TEST_CASE("a producer that has given up tells a node as soon as one is there") {
   origin_house house;
   auto till = house.depot->producer("orders", {.retry = {.delivery_timeout = 100ms}});
