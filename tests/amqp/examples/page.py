@@ -1,4 +1,4 @@
-"""The files and commands that stand in a section of docs/amqp.md."""
+"""The files and commands that stand in a section of docs/amqp.md, or of a page of the same form."""
 import re
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -33,10 +33,10 @@ class Section:
         return [each for each in self.commands if each not in self.taken]
 
 
-def sections() -> dict[str, Section]:
+def sections(page: Path = PAGE) -> dict[str, Section]:
     """Those with blocks of code, by their headings."""
     found: dict[str, Section] = {}
-    for part in re.split(r"^## ", PAGE.read_text(encoding="utf-8"), flags=re.MULTILINE)[1:]:
+    for part in re.split(r"^## ", page.read_text(encoding="utf-8"), flags=re.MULTILINE)[1:]:
         heading = part.partition("\n")[0]
         for language, text in BLOCK.findall(part):
             section = found.setdefault(heading, Section())
