@@ -25,7 +25,7 @@ std::vector<std::string> names_of(const CLI::Option& option, as what) {
 }
 
 value_kind kind_of(const std::string& word) {
-  if (word == "FILE")
+  if (word == "FILE" || word == "DB")
     return value_kind::file;
   if (word == "DIR")
     return value_kind::directory;

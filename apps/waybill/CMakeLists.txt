@@ -11,6 +11,8 @@ add_library(waybill_cli_parts STATIC
   cluster/plan.cpp cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp)
 target_link_libraries(waybill_cli_parts PUBLIC waybill_limits nlohmann_json::nlohmann_json PRIVATE waybill_tls)
 
+find_package(CURL REQUIRED)
+
 # All commands: the program's, and what the manual is written from.
 add_library(waybill_commands STATIC
   alarms.cpp all_commands.cpp audit.cpp backlog.cpp command.cpp ends.cpp consume.cpp consume_exec.cpp dlq.cpp group.cpp group_seek.cpp letter_moves.cpp line_sender.cpp
@@ -24,9 +26,14 @@ add_library(waybill_commands STATIC
   access.cpp certs.cpp certs_folder.cpp login.cpp user.cpp user_views.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp
-  amqp.cpp)
+  amqp.cpp consume_options.cpp publish_options.cpp
+  work/behind_inbox.cpp work/bound_statement.cpp work/http_line.cpp work/post.cpp work/sql_work.cpp
+  work/work.cpp work/worker.cpp work/worker_process.cpp
+  tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp tables/parts.cpp
+  tables/relay_command.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
-                      PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls)
+                      PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls
+                              waybill_databases CURL::libcurl)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
 target_precompile_headers(waybill_commands PRIVATE <CLI/CLI.hpp> <nlohmann/json.hpp>)
 

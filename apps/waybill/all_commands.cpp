@@ -103,6 +103,9 @@ void add_all_commands(CLI::App& app, context& c) {
   add_import_command(app, c);
   add_group_commands(app, c);
   add_dlq_commands(app, c);
+  add_relay_command(app, c);
+  add_outbox_commands(app, c);
+  add_inbox_commands(app, c);
   add_amqp_commands(app, c);
   add_audit_command(app, c);
   add_verify_command(app, c);

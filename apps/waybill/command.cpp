@@ -48,6 +48,11 @@ void context::expect_node() {
 client context::connect() {
   as.settle(servers);
   expect_node();
+  return connect_later();
+}
+
+client context::connect_later() {
+  as.settle(servers);
   client_options options;
   options.name = "waybill-cli";
   options.ledger = ledger;

@@ -37,6 +37,8 @@ struct context {
   /// @throws client_error `unreachable`, at once, when all servers are on this machine and nothing
   ///   listens there. Not if a node was just started, or `timeout` is given
   [[nodiscard]] client connect();
+  /// The same for a command that has work to do while no node is there: looks for none.
+  [[nodiscard]] client connect_later();
 
 private:
   void expect_node();
@@ -124,6 +126,9 @@ void add_certs_commands(CLI::App& app, context& c);
 void add_node_commands(CLI::App& app, context& c);
 void add_partition_commands(CLI::App& app, context& c);
 void add_rebalance_command(CLI::App& app, context& c);
+void add_relay_command(CLI::App& app, context& c);
+void add_outbox_commands(CLI::App& app, context& c);
+void add_inbox_commands(CLI::App& app, context& c);
 void add_amqp_commands(CLI::App& app, context& c);
 void add_cluster_commands(CLI::App& app, context& c);
 

@@ -15,55 +15,6 @@ namespace waybill::cli {
 
 namespace {
 
-constexpr const char* consume_explanation =
-    R"(Example:
-  waybill consume orders --group billing >> orders.txt
-  waybill consume orders --group billing --max 10 --format json | jq .body
-  waybill consume orders --group billing --exec ./charge --jobs 4 --never-again 65
-  waybill consume orders --group audit --from latest    (a new group, from now on)
-  waybill consume orders --group billing --no-ack       (a look at what comes next)
-
-A message is acknowledged when its line was handed to standard output, not before; so one that was
-written out may come again after a crash, and none is missed. What was not written out is given back,
-uncounted. With `raw`, a body that holds newlines makes several lines.
-
-Into a pipe a message is acknowledged when the reader has taken it out. When the reader ends (`| head -2`),
-what it left in the pipe is given back. A reader may take out more than it uses, as `head` does: so it gets
-one message at a time, and later at most a hundredth of what it has taken, until that is 1 MiB.
-
---no-ack takes what comes within a second (--idle-exit), at most --credit messages or --max, gives all
-of it back uncounted, and then writes it out.
-
---ids FILE gets the id of each message that was written out, before its acknowledgement is sent; a
-message that came twice stands there twice.
-
---exec CMD gives each message to a command, `/bin/sh -c CMD`, on its standard input (the body; with
---format json: id, key, headers and body as an object). Exit status 0 acknowledges it. Anything else is
-a failed attempt: it comes again by the group's policy, and ends in the dead letters, each of which is told.
-The reason is the last line that the command wrote to its standard error, or else its status: `waybill dlq
-list` shows it, and `waybill dlq redrive --reason` finds it. What the command leaves running is read on for
-as long as consume runs; after that it needs a standard error of its own.
-
---never-again 65 is for messages that no attempt will help: when the command ends with that status (65 is
-`EX_DATAERR` of sysexits.h), the message is a dead letter at once. Without it every status is tried again.
-
-The command finds WAYBILL_ID, WAYBILL_KEY, WAYBILL_ATTEMPT, WAYBILL_HEADERS (JSON),
-WAYBILL_TOPIC, WAYBILL_GROUP, WAYBILL_PARTITION, WAYBILL_OFFSET and WAYBILL_PUBLISHED in its environment.
-WAYBILL_ENVELOPE names a file with id, key, headers, attempt and time as a JSON object. It has them always;
-WAYBILL_KEY and WAYBILL_HEADERS are not set when no environment can hold them: beyond 128 KiB, or with a NUL.
-The message's lease is kept for as long as the command runs: --exec-timeout bounds that. A command that the
-system does not start is no failed attempt: the message is given back, and consume ends with 1.
-
-Without --max and --idle-exit it goes on until SIGINT or SIGTERM, which end it cleanly: commands that
-run are waited for. A second signal ends it at once.
-
---idle-exit says that nothing came: every partition was there to deliver for so long. When no node is there
-for as long (three seconds at the least), it ends with 1. When a partition has no leader, the time begins
-anew; after --timeout (and not before --idle-exit) that ends it with 1, too.
-
-Exit status: 0 done; 3 commands failed; 1 stopped before --max, the reader of the output left, nobody
-answered, or any other failure.)";
-
 // A signal does not end a wait of the library, so the wait must be too short to be felt.
 constexpr milliseconds wait_at_once{100};
 constexpr std::size_t written_bytes_at_once = 1 << 20;
@@ -392,51 +343,6 @@ private:
 
 } // namespace
 
-void add_consume_command(CLI::App& app, context& c) {
-  auto* command =
-      app.add_subcommand("consume", "Write messages out, and acknowledge what was written");
-  auto s = std::make_shared<consume_settings>();
-  command->add_option("TOPIC", s->topic, "Where from")->required();
-  command
-      ->add_option("-g,--group", s->group, "The group that shares the work; created if it is new")
-      ->type_name("GROUP")
-      ->required();
-  add_from(*command, s->from);
-  command->add_option("-n,--max", s->max, "End after so many messages")->type_name("N");
-  add_duration(*command, "--idle-exit", s->idle_exit, "End after so long without a message");
-  command->add_option("--format", s->format, "raw (bodies) or json; with --json: json")
-      ->check(CLI::IsMember({"raw", "json"}));
-  auto* look =
-      command->add_flag("--no-ack", s->no_ack, "Look only: everything is given back, uncounted");
-  auto* exec = command->add_option("--exec", s->exec, "Run this by the shell for each message")
-                   ->type_name("CMD")
-                   ->excludes(look);
-  command->add_option("--jobs", s->jobs, "Commands at once (1)")
-      ->type_name("N")
-      ->check(CLI::Range(1u, 1'000u))
-      ->needs(exec);
-  add_duration(*command, "--exec-timeout", s->exec_timeout, "A command that takes longer is killed")
-      ->needs(exec);
-  command
-      ->add_option("--never-again", s->never_again,
-                   "With this exit status the message is a dead letter at once")
-      ->type_name("STATUS")
-      ->check(whole_number(1, 255))
-      ->needs(exec);
-  command
-      ->add_option("--credit", s->credit,
-                   "Messages held unacknowledged at once (1,000; with --exec: twice the jobs)")
-      ->type_name("N")
-      ->check(CLI::Range(1u, 100'000u));
-  command->add_option("--ids", s->ids, "Gets a message id per line written out")->type_name("FILE");
-  command->add_option("--name", s->name, "This consumer's name, for people");
-  add_ledger(*command, c);
-  command->footer(consume_explanation);
-  command->callback([s, &c] {
-    c.run = [s, &c] {
-      return s->exec.empty() ? consume_run{c, *s}.run() : consume_by_command(c, *s);
-    };
-  });
-}
+status consume_to_output(context& c, const consume_settings& s) { return consume_run{c, s}.run(); }
 
 } // namespace waybill::cli

@@ -1,4 +1,4 @@
-// The settings of `waybill consume`, and its second mode: a user's command for each message.
+// The settings of `waybill consume`, and its second mode: work for each message.
 #pragma once
 
 #include "apps/waybill/command.hpp"
@@ -14,17 +14,27 @@ struct consume_settings {
   std::optional<milliseconds> idle_exit;
   bool no_ack = false;
   std::optional<std::uint32_t> credit;
-  std::string exec; ///< empty: messages are written out
+  std::string exec, worker, post; ///< one at most, and none of them with `sql`
+  std::string post_headers;       ///< a file; empty: none
+  std::string inbox;              ///< a database; empty: none
+  std::vector<std::string> sql;
+  std::uint32_t together = 1; ///< messages in a transaction of `sql`
   std::optional<milliseconds> exec_timeout;
-  std::optional<int> never_again; ///< the exit status that makes a dead letter at once
+  std::optional<int> never_again; ///< the exit or HTTP status that makes a dead letter at once
   std::uint32_t jobs = 1;
+  /// False: messages are written out.
+  [[nodiscard]] bool has_work() const {
+    return !exec.empty() || !worker.empty() || !post.empty() || !sql.empty();
+  }
   [[nodiscard]] bool as_json(const context& c) const {
-    return format == "json" || (format.empty() && exec.empty() && c.json_wanted);
+    return format == "json" || (format.empty() && !has_work() && c.json_wanted);
   }
 };
 
-/// Runs the command for each message, `jobs` at once. Exit status 0 acknowledges. Anything else is
-/// a nack, with the command's last words as its reason.
-[[nodiscard]] status consume_by_command(context& c, const consume_settings& s);
+/// Has each message worked on, `jobs` at once. Success acknowledges. A failure is a nack, with the
+/// last words of the work as its reason. @pre `s.has_work()`
+[[nodiscard]] status consume_by_work(context& c, const consume_settings& s);
+/// Writes the messages to standard output. @pre not `s.has_work()`
+[[nodiscard]] status consume_to_output(context& c, const consume_settings& s);
 
 } // namespace waybill::cli

@@ -1,11 +1,10 @@
-// `waybill consume --exec`: a command per message, acknowledged when it has succeeded.
+// `waybill consume` with work for each message, which is acknowledged when that has succeeded.
 #include "apps/waybill/consume.hpp"
-#include "apps/waybill/last_line.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/output.hpp"
-#include "apps/waybill/shell_command.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
+#include "apps/waybill/work/sql_work.hpp"
+#include "apps/waybill/work/work.hpp"
 
 #include <atomic>
 #include <limits>
@@ -19,7 +18,7 @@ namespace waybill::cli {
 
 namespace {
 
-/// Why a command failed, as the library passes it on to the node.
+/// Why the work failed, as the library passes it on to the node.
 struct command_failed : std::runtime_error {
   using runtime_error::runtime_error;
 };
@@ -27,12 +26,10 @@ struct command_failed : std::runtime_error {
 /// A group's policy may be changed while its commands run.
 constexpr std::chrono::seconds policy_known_for{10};
 
-/// The command's last words. If the command was ended from outside, the reason says that too.
-std::string reason_of(const command_failure& why, const std::string& said) {
-  if (said.empty())
-    return why.words;
-  return why.status >= 0 ? said : why.words + ": " + said;
-}
+/// The pauses between tries while nobody is there to work; each is twice the last.
+constexpr milliseconds first_pause{50}, longest_pause{2'000};
+/// How long one message waits for that, unless --timeout says otherwise.
+constexpr milliseconds usual_holding{30'000};
 
 /// Ends a client's `consume` at the first signal. Running commands are waited for.
 class stop_watch {
@@ -52,19 +49,22 @@ private:
 
 class exec_run {
 public:
-  exec_run(context& c, const consume_settings& s) : c_{c}, s_{s}, command_{s.exec, s.exec_timeout} {
+  exec_run(context& c, const consume_settings& s) : c_{c}, s_{s} {
     if (!s_.ids.empty())
       ids_.emplace(s_.ids, output_file::opening::anew);
   }
 
   status run() {
+    prepare_work();
     client depot = c_.connect();
     depot_ = &depot;
+    if (work_ && !s_.inbox.empty())
+      work_ = work_behind_inbox(c_, depot, s_, std::move(work_));
     consume_options options;
     options.name = s_.name;
     options.threads = s_.jobs;
     // A small credit: a message that waits here for a free job could go to another consumer.
-    options.credit_messages = s_.credit.value_or(2 * s_.jobs);
+    options.credit_messages = s_.credit.value_or(std::min(2 * s_.jobs * s_.together, 100'000u));
     options.idle_exit = s_.idle_exit;
     options.messages_max = s_.max;
     is_new_group_ = begin_group(c_, depot, s_.topic, s_.group, s_.from);
@@ -72,13 +72,14 @@ public:
     try {
       const progress shown{c_.err, [this] { return progress_line(); }, STDOUT_FILENO};
       const stop_watch watch{depot};
-      acknowledged_ = depot.consume(
-          s_.topic, s_.group, [this](const message& m) { work_on(m); }, options);
+      acknowledged_ = consume(depot, options);
     } catch (const client_error&) {
-      c_.err.note("Before that " + counted(succeeded_, "command") + " succeeded, " +
-                  grouped(failed_) + " failed.");
+      c_.err.note("Before that " + counted(succeeded(), s_.exec.empty() ? "message" : "command") +
+                  " succeeded, " + grouped(failed()) + " failed.");
       throw;
     }
+    repeats_ = sql_ ? sql_->counts().repeats.load() : work_->repeats();
+    work_.reset(); // the last words of workers stand before the summary
     if (trouble_.empty())
       trouble_ = ledger_trouble(depot);
     return summary();
@@ -87,44 +88,85 @@ public:
 private:
   using clock = std::chrono::steady_clock;
 
+  void prepare_work() {
+    if (!s_.sql.empty())
+      sql_.emplace(c_, s_);
+    else if (!s_.post.empty())
+      work_ = work_by_server(s_);
+    else
+      work_ = s_.worker.empty() ? work_by_command(c_, s_) : work_by_worker(c_, s_);
+  }
+
+  std::uint64_t consume(client& depot, const consume_options& options) {
+    if (sql_)
+      return sql_->consume(depot, options,
+                           [this](const message& m, const work_failure& why) { fail(m, why); });
+    return depot.consume(
+        s_.topic, s_.group, [this](const message& m) { work_on(m); }, options);
+  }
+
   void work_on(const message& m) {
-    const auto input = s_.as_json(c_) ? json_text(m) : m.body();
-    last_line said;
-    if (const auto why = result_of(m, input, said)) {
-      ++failed_;
-      const auto reason = reason_of(*why, said.text());
-      tell(m, *why, said.text());
-      if (s_.never_again == why->status) {
-        tell_death(m, why->words + ": " + reason);
-        throw never_again{reason};
-      }
-      if (m.attempt() >= attempts_max())
-        tell_death(m, counted(m.attempt(), "attempt") + ": " + reason);
-      throw command_failed{reason};
-    }
+    if (const auto why = result_of(m))
+      fail(m, *why);
     ++succeeded_;
     write_id(m);
   }
 
-  /// A command that the system cannot start is no failure of the work. The next message's command
-  /// would not start either.
-  std::optional<command_failure> result_of(const message& m, const std::string& input,
-                                           last_line& said) {
-    try {
-      return waybill::cli::run(command_, input, environment_of(m),
-                               attached_file{"WAYBILL_ENVELOPE", envelope_text(m)},
-                               [this, &said](std::string_view bytes) {
-                                 said.add(bytes);
-                                 c_.err.pass(bytes);
-                               });
-    } catch (const not_started& e) {
-      {
-        const std::lock_guard lock{mutex_};
-        trouble_ = m.id() + " is given back, for the command cannot be started: " + e.what() + ".";
-      }
-      depot_->stop();
-      throw not_worked_on{e.what()};
+  [[noreturn]] void fail(const message& m, const work_failure& why) {
+    ++failed_;
+    tell(m, why);
+    if (why.is_for_good) {
+      tell_death(m, why.kind + ": " + why.reason);
+      throw never_again{why.reason};
     }
+    if (m.attempt() >= attempts_max())
+      tell_death(m, counted(m.attempt(), "attempt") + ": " + why.reason);
+    throw command_failed{why.reason};
+  }
+
+  /// Work that cannot begin is no failure of the message, and costs no attempt.
+  std::optional<work_failure> result_of(const message& m) {
+    const auto began = clock::now();
+    for (auto pause = first_pause;; pause = std::min(2 * pause, longest_pause)) {
+      try {
+        auto result = work_->on(m);
+        if (is_waiting_.exchange(false))
+          c_.err.note("The work goes on.");
+        return result;
+      } catch (const not_there& e) {
+        if (!is_waiting_.exchange(true))
+          c_.err.note("Messages wait, and no attempt is counted, for " + std::string{e.what()} +
+                      ".");
+        pollfd asked{stop_signal::descriptor(), POLLIN, 0};
+        ::poll(&asked, 1, static_cast<int>(pause.count()));
+        const bool is_long = clock::now() - began >= c_.timeout.value_or(usual_holding);
+        if (is_long && (s_.max || s_.idle_exit))
+          end_at(m, e.what());
+        // Another consumer of the group may be better off.
+        if (is_long || stop_signal::requested())
+          throw not_worked_on{e.what()};
+      } catch (const cannot_work& e) {
+        end_at(m, e.what());
+      }
+    }
+  }
+
+  [[noreturn]] void end_at(const message& m, const std::string& why) {
+    {
+      const std::lock_guard lock{mutex_};
+      trouble_ = sentence(m.id() + " is given back, for " + why);
+    }
+    depot_->stop();
+    throw not_worked_on{why};
+  }
+
+  /// Messages that were found in the inbox are among them.
+  [[nodiscard]] std::uint64_t succeeded() const {
+    return sql_ ? sql_->counts().done + sql_->counts().repeats : succeeded_.load();
+  }
+
+  [[nodiscard]] std::uint64_t failed() const {
+    return sql_ ? sql_->counts().failed.load() : failed_.load();
   }
 
   /// The work is done even if the file cannot be written, so the message is still acknowledged.
@@ -140,28 +182,12 @@ private:
     }
   }
 
-  [[nodiscard]] environment environment_of(const message& m) const {
-    auto all_headers = json_line(headers_json(m.headers()));
-    all_headers.pop_back();
-    return {{"WAYBILL_SERVERS", c_.servers},
-            {"WAYBILL_TOPIC", m.topic()},
-            {"WAYBILL_GROUP", s_.group},
-            {"WAYBILL_ID", m.id()},
-            {"WAYBILL_PARTITION", std::to_string(m.partition())},
-            {"WAYBILL_OFFSET", std::to_string(m.offset().value)},
-            {"WAYBILL_KEY", m.key()},
-            {"WAYBILL_ATTEMPT", std::to_string(m.attempt())},
-            {"WAYBILL_PUBLISHED", iso_time(m.published())},
-            {"WAYBILL_HEADERS", std::move(all_headers)}};
-  }
-
   /// Reports the first failure of each kind; the summary counts all.
-  void tell(const message& m, const command_failure& why, const std::string& said) {
+  void tell(const message& m, const work_failure& why) {
     const std::lock_guard lock{mutex_};
-    if (++troubles_[why.words] == 1)
-      c_.err.note(m.id() + ", attempt " + std::to_string(m.attempt()) + ": the command " +
-                  (why.status >= 0 ? "ended with " : "") + why.words +
-                  (said.empty() ? "" : ": " + said) + ".");
+    if (++troubles_[why.kind] == 1)
+      c_.err.note(m.id() + ", attempt " + std::to_string(m.attempt()) + ": " + why.told +
+                  (why.said.empty() ? "" : ": " + why.said) + ".");
   }
 
   void tell_death(const message& m, const std::string& after) {
@@ -184,11 +210,11 @@ private:
   }
 
   [[nodiscard]] std::string progress_line() const {
-    const auto handled = succeeded_ + failed_;
+    const auto handled = succeeded() + failed();
     const double fraction =
         s_.max && *s_.max > 0 ? static_cast<double>(handled) / static_cast<double>(*s_.max) : -1;
     auto text = progress_text({handled, "message", seconds(), fraction});
-    return failed_ == 0 ? text : text + ", " + grouped(failed_) + " failed";
+    return failed() == 0 ? text : text + ", " + grouped(failed()) + " failed";
   }
 
   [[nodiscard]] double seconds() const {
@@ -196,13 +222,14 @@ private:
   }
 
   status summary() {
-    const auto late = succeeded_ - std::min(acknowledged_, succeeded_.load());
+    const auto late = succeeded() - std::min(acknowledged_, succeeded());
     if (c_.json_wanted) {
       std::string line = json_line({{"topic", s_.topic},
                                     {"group", s_.group},
                                     {"new_group", is_new_group_},
-                                    {"succeeded", succeeded_.load()},
-                                    {"failed", failed_.load()},
+                                    {"succeeded", succeeded()},
+                                    {"done_before", repeats_},
+                                    {"failed", failed()},
                                     {"dead_letters", dead_.load()},
                                     {"acknowledged", acknowledged_},
                                     {"too_late", late},
@@ -211,27 +238,30 @@ private:
       line.pop_back();
       c_.err.line(line);
     } else {
-      std::string text = counted(acknowledged_, "message") + " done and acknowledged, " +
-                         grouped(failed_) + " failed" +
+      std::string text = counted(acknowledged_, "message") + " done and acknowledged" +
+                         (repeats_ > 0 ? " (" + grouped(repeats_) + " done before), " : ", ") +
+                         grouped(failed()) + " failed" +
                          (dead_ > 0 ? " (" + counted(dead_, "dead letter") + ")" : "");
       if (late > 0)
         text += "; " + counted(late, "acknowledgement") + " came too late: those come again";
       c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
     }
-    if (trouble_.empty() && s_.max && succeeded_ + failed_ < *s_.max && !s_.idle_exit)
+    if (trouble_.empty() && s_.max && succeeded() + failed() < *s_.max && !s_.idle_exit)
       trouble_ = "Stopped by a signal before " + grouped(*s_.max) + " messages had come.";
     if (!trouble_.empty()) {
       report_error(c_, "stopped", trouble_, true);
       return status::failed;
     }
-    return failed_ == 0 ? status::done : status::given_up;
+    return failed() == 0 ? status::done : status::given_up;
   }
 
   context& c_;
   const consume_settings& s_;
-  const shell_command command_;
-  client* depot_ = nullptr; ///< set while consuming
-  std::mutex mutex_;        // guards the next three
+  std::unique_ptr<message_work> work_; ///< null with --sql
+  std::optional<sql_work> sql_;
+  std::atomic<bool> is_waiting_ = false; ///< for somebody to do the work
+  client* depot_ = nullptr;              ///< set while consuming
+  std::mutex mutex_;                     // guards the next three
   std::optional<output_file> ids_;
   std::string trouble_;
   std::map<std::string, std::uint64_t> troubles_;
@@ -241,11 +271,11 @@ private:
   bool is_new_group_ = false;
   clock::time_point start_;
   std::atomic<std::uint64_t> succeeded_ = 0, failed_ = 0, dead_ = 0; // read by the progress thread
-  std::uint64_t acknowledged_ = 0;
+  std::uint64_t acknowledged_ = 0, repeats_ = 0;
 };
 
 } // namespace
 
-status consume_by_command(context& c, const consume_settings& s) { return exec_run{c, s}.run(); }
+status consume_by_work(context& c, const consume_settings& s) { return exec_run{c, s}.run(); }
 
 } // namespace waybill::cli

@@ -23,20 +23,6 @@ std::optional<T> either(const std::optional<when>& from) {
   return found ? std::optional{*found} : std::nullopt;
 }
 
-outgoing_message message_of(const envelope& e, numbered_line line) {
-  if (e.read)
-    return e.read(line.body);
-  outgoing_message m;
-  m.key = e.key_of(line);
-  m.headers = e.extra;
-  m.body = std::move(line.body);
-  m.deliver_at = either<wall_time>(e.deliver_at);
-  m.delay = either<milliseconds>(e.deliver_at);
-  m.expires = either<wall_time>(e.expires);
-  m.time_to_live = either<milliseconds>(e.expires);
-  return m;
-}
-
 /// The messages' sizes, as the node counts them.
 std::vector<std::uint64_t> bytes_of(const std::vector<outgoing_message>& messages) {
   std::vector<std::uint64_t> all;
@@ -59,6 +45,20 @@ batch_cutter::options cutter_options(const envelope& e) {
 }
 
 } // namespace
+
+outgoing_message message_of(const envelope& e, numbered_line line) {
+  if (e.read)
+    return e.read(line.body);
+  outgoing_message m;
+  m.key = e.key_of(line);
+  m.headers = e.extra;
+  m.body = std::move(line.body);
+  m.deliver_at = either<wall_time>(e.deliver_at);
+  m.delay = either<milliseconds>(e.deliver_at);
+  m.expires = either<wall_time>(e.expires);
+  m.time_to_live = either<milliseconds>(e.expires);
+  return m;
+}
 
 std::string_view envelope::key_of(const numbered_line& line) const {
   if (line.key)

@@ -68,6 +68,8 @@ struct envelope {
   [[nodiscard]] std::string_view key_of(const numbered_line& line) const;
 };
 
+[[nodiscard]] outgoing_message message_of(const envelope& e, numbered_line line);
+
 class line_sender {
 public:
   virtual ~line_sender() = default;

@@ -47,11 +47,13 @@ json envelope_of(const message& m) {
 
 std::string envelope_text(const message& m) { return json_line(envelope_of(m)); }
 
-std::string json_text(const message& m) {
+json delivered_json(const message& m) {
   auto object = envelope_of(m);
   put_bytes(object, "body", m.body());
-  return json_line(object);
+  return object;
 }
+
+std::string json_text(const message& m) { return json_line(delivered_json(m)); }
 
 json message_json(const std::string& topic, const browsed_message& m) {
   json object{{"id", message_id(topic, m.partition, m.offset)}};

@@ -15,6 +15,8 @@ void put_bytes(json& object, const std::string& name, const std::string& bytes);
 [[nodiscard]] std::string envelope_text(const message& m);
 /// The same, and the body.
 [[nodiscard]] std::string json_text(const message& m);
+/// The object of that line.
+[[nodiscard]] json delivered_json(const message& m);
 /// The same for a message that was not delivered: its attempt is 0.
 [[nodiscard]] json message_json(const std::string& topic, const browsed_message& m);
 

@@ -250,6 +250,8 @@ bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, error_
   return true;
 }
 
+} // namespace
+
 std::optional<command_failure> failure_of(int status) {
   if (WIFSIGNALED(status))
     return command_failure{"ended by signal " + std::to_string(WTERMSIG(status)) + " (" +
@@ -259,8 +261,6 @@ std::optional<command_failure> failure_of(int status) {
                            WEXITSTATUS(status)};
   return std::nullopt;
 }
-
-} // namespace
 
 std::optional<command_failure> run(const shell_command& what, const std::string& input,
                                    const environment& more,

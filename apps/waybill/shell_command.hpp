@@ -38,6 +38,9 @@ struct command_failure {
   int status = -1;   ///< the exit status; -1: there is none
 };
 
+/// @param status as `waitpid` gives it @returns nothing for exit status 0
+[[nodiscard]] std::optional<command_failure> failure_of(int status);
+
 /// Gets what a command writes to its standard error, as it comes.
 using error_reader = std::function<void(std::string_view)>;
 

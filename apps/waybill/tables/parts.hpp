@@ -1,0 +1,24 @@
+// What the commands about a program's own database share.
+#pragma once
+
+#include "apps/waybill/command.hpp"
+#include "net/ends/outbox.hpp"
+
+namespace waybill::cli {
+
+/// The argument `DB`.
+CLI::Option* add_database(CLI::App& command, std::string& to);
+/// A connection to a database that exists and has the tables. @throws client_error
+[[nodiscard]] std::unique_ptr<session> open_with_tables(const std::string& typed);
+/// The usual options, with the relay's lines as notes. `c` outlives the outbox.
+[[nodiscard]] outbox_options noting_options(context& c);
+/// Sends until nothing waits, `patience` is over (none: never), or a signal comes. Also ends when
+/// only a person can help. @param seen hears the state about five times a second
+outbox_state flush_outbox(outbox& box, std::optional<milliseconds> patience,
+                          const std::function<void(const outbox_state&)>& seen = {});
+/// `sent`, `waiting`, `held`.
+[[nodiscard]] json left_json(const outbox_state& left);
+/// The same in a sentence, and the commands that go on with it. @param typed the database
+[[nodiscard]] std::string left_text(const outbox_state& left, const std::string& typed);
+
+} // namespace waybill::cli

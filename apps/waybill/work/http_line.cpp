@@ -1,0 +1,114 @@
+// HTTP requests by libcurl.
+#include "apps/waybill/work/http_line.hpp"
+
+#include <algorithm>
+#include <array>
+#include <curl/curl.h>
+#include <new>
+
+namespace waybill::cli {
+
+namespace {
+
+constexpr std::chrono::milliseconds connecting_at_most{5'000};
+
+std::size_t keep_beginning(char* bytes, std::size_t, std::size_t count, void* to) {
+  auto& kept = *static_cast<std::string*>(to);
+  kept.append(bytes, std::min(count, http_line::kept_bytes_max - kept.size()));
+  return count;
+}
+
+/// Empty: the URL has no such part.
+std::string part_of_url(CURLU* url, CURLUPart which) {
+  char* text = nullptr;
+  if (::curl_url_get(url, which, &text, 0) != CURLUE_OK)
+    return {};
+  const std::unique_ptr<char, void (*)(void*)> owned{text, ::curl_free};
+  return text;
+}
+
+} // namespace
+
+std::string objection_to_url(const std::string& url) {
+  const std::unique_ptr<CURLU, void (*)(CURLU*)> parts{::curl_url(), ::curl_url_cleanup};
+  const bool is_url = ::curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
+  const auto scheme = is_url ? part_of_url(parts.get(), CURLUPART_SCHEME) : "";
+  if (scheme != "http" && scheme != "https")
+    return "wants a URL of http or https, such as http://127.0.0.1:8080/orders";
+  if (!part_of_url(parts.get(), CURLUPART_USER).empty() ||
+      !part_of_url(parts.get(), CURLUPART_PASSWORD).empty())
+    return "takes no user or password, for `ps` shows arguments to everybody: write an "
+           "Authorization header into the file of --post-headers";
+  return {};
+}
+
+std::string percent_encoded(std::string_view bytes) {
+  constexpr std::string_view digits = "0123456789ABCDEF", marks = "-._~";
+  std::string text;
+  for (const char each : bytes) {
+    const auto byte = static_cast<unsigned char>(each);
+    if ((each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
+        (each >= '0' && each <= '9') || marks.find(each) != marks.npos)
+      text += each;
+    else
+      text += {'%', digits[byte >> 4], digits[byte & 15]};
+  }
+  return text;
+}
+
+http_line::http_line(const std::string& url, std::chrono::milliseconds at_most)
+    : handle_{::curl_easy_init(), ::curl_easy_cleanup} {
+  auto* line = handle_.get();
+  if (!line)
+    throw std::bad_alloc{};
+  ::curl_easy_setopt(line, CURLOPT_URL, url.c_str());
+  ::curl_easy_setopt(line, CURLOPT_PROXY, "");
+  ::curl_easy_setopt(line, CURLOPT_NOSIGNAL, 1L);
+  ::curl_easy_setopt(line, CURLOPT_USERAGENT, "waybill/" WAYBILL_VERSION);
+  ::curl_easy_setopt(line, CURLOPT_TIMEOUT_MS, static_cast<long>(at_most.count()));
+  ::curl_easy_setopt(line, CURLOPT_CONNECTTIMEOUT_MS,
+                     static_cast<long>(connecting_at_most.count()));
+  ::curl_easy_setopt(line, CURLOPT_WRITEFUNCTION, keep_beginning);
+}
+
+http_reply http_line::post(const std::vector<std::string>& fields, std::string_view body) {
+  ::curl_easy_setopt(handle_.get(), CURLOPT_CUSTOMREQUEST, "POST");
+  ::curl_easy_setopt(handle_.get(), CURLOPT_POSTFIELDSIZE_LARGE,
+                     static_cast<curl_off_t>(body.size()));
+  ::curl_easy_setopt(handle_.get(), CURLOPT_POSTFIELDS, body.empty() ? "" : body.data());
+  return perform(fields);
+}
+
+http_reply http_line::probe(const std::vector<std::string>& fields) {
+  ::curl_easy_setopt(handle_.get(), CURLOPT_HTTPGET, 1L); // without the last request's body
+  ::curl_easy_setopt(handle_.get(), CURLOPT_CUSTOMREQUEST, "OPTIONS");
+  return perform(fields);
+}
+
+http_reply http_line::perform(const std::vector<std::string>& fields) {
+  auto* line = handle_.get();
+  // Without this field a large body would wait a second for `100 Continue`.
+  const std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{
+      ::curl_slist_append(nullptr, "Expect:"), ::curl_slist_free_all};
+  for (const auto& each : fields)
+    if (!list || !::curl_slist_append(list.get(), each.c_str()))
+      throw std::bad_alloc{};
+  http_reply reply;
+  std::array<char, CURL_ERROR_SIZE> words{};
+  ::curl_easy_setopt(line, CURLOPT_HTTPHEADER, list.get());
+  ::curl_easy_setopt(line, CURLOPT_WRITEDATA, &reply.body);
+  ::curl_easy_setopt(line, CURLOPT_ERRORBUFFER, words.data());
+  const auto outcome = ::curl_easy_perform(line);
+  ::curl_easy_setopt(line, CURLOPT_ERRORBUFFER, static_cast<char*>(nullptr));
+  long status = 0, request_bytes = 0;
+  ::curl_easy_getinfo(line, CURLINFO_RESPONSE_CODE, &status);
+  ::curl_easy_getinfo(line, CURLINFO_REQUEST_SIZE, &request_bytes);
+  reply.was_sent = request_bytes > 0;
+  if (outcome == CURLE_OK)
+    reply.status = static_cast<int>(status);
+  else
+    reply.trouble = words[0] != '\0' ? words.data() : ::curl_easy_strerror(outcome);
+  return reply;
+}
+
+} // namespace waybill::cli
