@@ -1,7 +1,14 @@
+# What a relay decides, without I/O: the simulation runs it too.
+add_library(waybill_relay_rules STATIC relay_rules.cpp relay_rules_alarms.cpp relay_rules_rows.cpp
+  relay_rules_topics.cpp relay_rules_unread.cpp)
+target_link_libraries(waybill_relay_rules PUBLIC waybill_nouns)
+
 # Outbox and inbox. The library knows no database; each driver is a library of its own.
 add_library(waybill_ends STATIC
-  database.cpp tables.cpp put.cpp headers_json.cpp inbox_table.cpp inbox.cpp)
-target_link_libraries(waybill_ends PUBLIC waybill_client)
+  database.cpp tables.cpp put.cpp headers_json.cpp inbox_table.cpp inbox.cpp
+  outbox.cpp outbox_admin.cpp outbox_rows.cpp outbox_writer.cpp
+  relay.cpp relay_producers.cpp relay_tables.cpp)
+target_link_libraries(waybill_ends PUBLIC waybill_client waybill_relay_rules)
 
 if(WAYBILL_SQLITE)
   add_library(waybill_sqlite STATIC sqlite.cpp)

@@ -41,15 +41,19 @@ struct outbox_options {
   /// Another relay takes over when this one has been silent for so long, by the database's clock.
   milliseconds lease{5'000};
   /// Lines for people: alarms, takeovers, a database that fails. Default: stderr.
-  std::function<void(const std::string&)> log{};
+  log_sink log{};
+  /// The relay that works also merges the inbox's records of this age, and this often.
+  milliseconds merge_after{60'000};
 };
 
 /// Sends what lies in a database's outbox. Of several on one database one works, and the others
-/// stand by.
+/// stand by. A database that fails is tried again. After `storage_failed` nobody knows what is on
+/// the disk, so this object writes no more, and its calls throw that error.
 class outbox {
 public:
   /// Makes missing tables and starts the relay's thread. Waits for no broker. `depot` must outlive
-  /// this object. @throws sql_error
+  /// this object. @throws sql_error; client_error `bad_argument`: an option is 0, or a span is
+  /// longer than a day
   outbox(client& depot, database where, outbox_options options = {});
   /// An outbox without a relay: it only writes, and another process sends. @throws sql_error
   explicit outbox(database where, outbox_options options = {});

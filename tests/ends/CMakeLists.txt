@@ -12,3 +12,9 @@ target_compile_definitions(waybill_ends_support PRIVATE
   WAYBILL_POOLER_PROGRAM="${WAYBILL_POOLER}")
 
 add_subdirectory(bench)
+add_subdirectory(commands)
+
+waybill_test(inbox_test SOURCES tables_test.cpp inbox_test.cpp inbox_failures_test.cpp
+             LIBRARIES waybill_ends_support)
+waybill_test(outbox_test SOURCES outbox_support.cpp outbox_test.cpp outbox_failures_test.cpp
+             LIBRARIES waybill_ends_support)

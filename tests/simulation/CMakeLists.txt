@@ -15,3 +15,6 @@ waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_st
              LIBRARIES waybill_simulation)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed 1 --histories 50
                      PROGRAMS waybill-simulate)
+
+waybill_test(relay_test SOURCES relay_test.cpp relay_process.cpp relay_world.cpp
+             LIBRARIES waybill_rules waybill_relay_rules)
