@@ -5,6 +5,7 @@
 #include "net/ends/put.hpp"
 #include "net/ends/tables.hpp"
 
+#include <algorithm>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -157,7 +158,8 @@ private:
     auto thrown = failed.thrown;
     const auto code = failed.sql->code();
     // A database that is away or full must not turn a whole topic into dead letters.
-    if (code == ec::disk_full || (code == ec::unreachable && failed.at != setback::stage::committing)) {
+    if (code == ec::disk_full ||
+        (code == ec::unreachable && failed.at != setback::stage::committing)) {
       write_line(call_.options.log, std::string{failed.sql->what()} + "; messages wait for it");
       thrown = std::make_exception_ptr(not_worked_on{failed.sql->what()});
       std::this_thread::sleep_for(call_.options.try_interval);
@@ -169,6 +171,18 @@ private:
   const once_call& call_;
   std::unique_ptr<session> db_;
 };
+
+bool is_failure(const std::exception_ptr& thrown) {
+  try {
+    if (thrown)
+      std::rethrow_exception(thrown);
+    return false;
+  } catch (const not_worked_on&) {
+    return false;
+  } catch (...) {
+    return true;
+  }
+}
 
 /// Workers that no thread is using.
 class once_workers {
@@ -186,6 +200,7 @@ public:
       order.push_back(&items.emplace_back(&each, record_of(group, each), &thrown[items.size()]));
     auto worker = take();
     worker->settle(std::move(order));
+    call_.counts.failed += static_cast<std::uint64_t>(std::ranges::count_if(thrown, is_failure));
     const std::lock_guard lock{mutex_};
     idle_.push_back(std::move(worker));
     return thrown;
@@ -220,7 +235,8 @@ void keep_merging(const std::stop_token& stop, client& depot, const std::string&
   do {
     try {
       const auto db = call.db();
-      const auto alarm = inbox_holes(*db, merge_inbox(*db, options.merge_after), options.ranges_max);
+      const auto alarm =
+          inbox_holes(*db, merge_inbox(*db, options.merge_after), options.ranges_max);
       if (alarm.raised != was_raised)
         write_line(options.log, alarm.name + (alarm.raised ? ": " : " is over: ") + alarm.detail);
       if (alarm.raised || was_raised)
@@ -236,7 +252,8 @@ void keep_merging(const std::stop_token& stop, client& depot, const std::string&
 void check_options(const once_options& options) {
   if (options.together < 1 || options.together > together_max)
     throw client_error{{ec::bad_argument, "`together` is " + std::to_string(options.together) +
-                                              ": choose from 1 to " + std::to_string(together_max)}};
+                                              ": choose from 1 to " +
+                                              std::to_string(together_max)}};
   if (options.tries < 1 || options.merge_after < milliseconds{1})
     throw client_error{{ec::bad_argument, "`tries` and `merge_after` must be at least 1"}};
 }
@@ -247,10 +264,10 @@ void any_step::send(const std::string& topic, const outgoing_message& m) const {
   put(db_, topic, m, log_);
 }
 
-std::uint64_t consume_once(client& depot, const std::string& topic, const std::string& group,
-                           const database& db,
-                           const std::function<void(const message&, any_step&)>& work,
-                           const once_options& options) {
+std::uint64_t ends::consume_in_steps(client& depot, const std::string& topic,
+                                     const std::string& group, const database& db,
+                                     const std::function<void(const message&, any_step&)>& work,
+                                     const once_options& options) {
   check_options(options);
   auto first = db();
   make_tables(*first);
@@ -260,7 +277,8 @@ std::uint64_t consume_once(client& depot, const std::string& topic, const std::s
                        [&](const std::string& line) {
                          write_line(options.log, line);
                          const auto colon = line.find(": ");
-                         depot.tell_alarms(source, {{line.substr(0, colon), line.substr(colon + 2)}},
+                         depot.tell_alarms(source,
+                                           {{line.substr(0, colon), line.substr(colon + 2)}},
                                            alarm_stay(inbox_merge_after));
                        }};
   once_workers workers{call, std::move(first)};

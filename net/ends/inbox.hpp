@@ -5,7 +5,6 @@
 #include "net/ends/inbox_table.hpp"
 
 #include <atomic>
-#include <type_traits>
 
 namespace waybill {
 
@@ -39,6 +38,7 @@ public:
 struct once_counts {
   std::atomic<std::uint64_t> done{0};        ///< messages whose work was committed
   std::atomic<std::uint64_t> repeats{0};     ///< messages that were found in the inbox
+  std::atomic<std::uint64_t> failed{0};      ///< attempts that failed; not messages given back
   std::atomic<std::uint64_t> tried_again{0}; ///< transactions, after a lock or a lost connection
 };
 
@@ -55,31 +55,37 @@ struct once_options {
   once_counts* counts = nullptr;                ///< must outlive the call
 };
 
+namespace ends {
+/// `consume_once`, without the driver's type.
+std::uint64_t consume_in_steps(client& depot, const std::string& topic, const std::string& group,
+                               const database& db,
+                               const std::function<void(const message&, any_step&)>& work,
+                               const once_options& options);
+} // namespace ends
+
 /// As `client::consume`, but what `work` does in the database takes effect once. A return commits,
 /// synced, and then acknowledges. An exception rolls back, and counts as in `consume`, also
 /// `never_again` and `not_worked_on`. A message that is in the inbox is acknowledged without
 /// `work`. `work` may be called again after a rollback, so only the transaction is once. While the
 /// database cannot be reached, messages are given back and no attempt is counted. Makes missing
 /// tables.
+/// @param work takes `const message&`, and `step<Database>&` for a `sqlite` or a `postgresql`, or
+/// `any_step&` for any `database`
 /// @returns how many messages were acknowledged, repeats among them
 /// @throws client_error as `consume`; `version_unsupported`: the node or the tables; sql_error: the
 /// database cannot be opened at the start, takes no records, or has failed to sync
+template <class Database, class Work>
 std::uint64_t consume_once(client& depot, const std::string& topic, const std::string& group,
-                           const database& db,
-                           const std::function<void(const message&, any_step&)>& work,
-                           const once_options& options = {});
-
-/// The same for a `sqlite` or a `postgresql`, whose own handle `work` gets by `step.tx()`.
-template <class Database, class = typename Database::handle>
-std::uint64_t
-consume_once(client& depot, const std::string& topic, const std::string& group, const Database& db,
-             const std::type_identity_t<std::function<void(const message&, step<Database>&)>>& work,
-             const once_options& options = {}) {
-  const std::function<void(const message&, any_step&)> typed = [&](const message& m, any_step& of) {
-    step<Database> mine{of};
-    work(m, mine);
+                           const Database& db, Work&& work, const once_options& options = {}) {
+  const auto with_step = [&](const message& m, any_step& of) {
+    if constexpr (requires { typename Database::handle; }) {
+      step<Database> typed{of};
+      work(m, typed);
+    } else {
+      work(m, of);
+    }
   };
-  return consume_once(depot, topic, group, database{db}, typed, options);
+  return ends::consume_in_steps(depot, topic, group, database{db}, with_step, options);
 }
 
 } // namespace waybill

@@ -67,9 +67,9 @@ void write_range(session& db, const done_range& r) {
 
 inbox_record record_of(const std::string& group, const message& m) {
   if (m.log().empty())
-    throw client_error{{ec::version_unsupported,
-                        "the node does not say where " + m.id() +
-                            " first stood, which an inbox needs: upgrade the node"}};
+    throw client_error{
+        {ec::version_unsupported, "the node does not say where " + m.id() +
+                                      " first stood, which an inbox needs: upgrade the node"}};
   return {group, m.log(), m.place()};
 }
 
@@ -106,8 +106,9 @@ std::vector<bool> ends::which_are_done(session& db, record_list records) {
       found.push_back(!below.empty() && sql_number(below[0][0]) >= place_of(*each));
       // Its writer may not have synced, or died before its sync. A change makes this commit sync.
       if (found.back() && is_null(below[0][1]))
-        db.run("UPDATE waybill_inbox SET done = done + 1 WHERE grp = $1 AND log = $2 AND first = $3",
-               key);
+        db.run(
+            "UPDATE waybill_inbox SET done = done + 1 WHERE grp = $1 AND log = $2 AND first = $3",
+            key);
     }
   });
   return found;

@@ -10,7 +10,7 @@ namespace waybill {
 /// One message of one group, by where the message first stood.
 struct inbox_record {
   std::string group;
-  std::string log; ///< `TOPIC-ID/PARTITION/EPOCH`
+  std::string log; ///< as `message::log`; begins with `TOPIC-ID/PARTITION/`
   message_offset place;
   /// `LOG/PLACE`: the same for every delivery, also after a redrive.
   [[nodiscard]] std::string id() const { return log + '/' + std::to_string(place.value); }

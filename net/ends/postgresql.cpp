@@ -91,7 +91,8 @@ std::optional<std::string> plain_arguments(const std::vector<sql_value>& values)
   std::string list;
   for (const auto& value : values) {
     const auto text = sql_bytes(value);
-    if (is_null(value) || std::holds_alternative<blob>(value) || !std::ranges::all_of(text, is_plain))
+    if (is_null(value) || std::holds_alternative<blob>(value) ||
+        !std::ranges::all_of(text, is_plain))
       return std::nullopt;
     list += (list.empty() ? "('" : ",'") + text + '\'';
   }
@@ -123,8 +124,12 @@ sql_error error_for(const std::string& name, const pqxx::failure& e) {
     return {kind::again, text};
   if (dynamic_cast<const pqxx::disk_full*>(&e))
     return {kind::again, failure{ec::disk_full, text}};
+  // An error without a state is libpq's own: a failed write, after which it still seems connected.
+  const bool is_cut = typeid(e) == typeid(pqxx::failure) ||
+                      (typeid(e) == typeid(pqxx::sql_error) && state.empty()) ||
+                      state.starts_with("08") || state.starts_with("57P");
   // 25006: after a failover the old primary is read-only, and a new connection may find the new.
-  if (dynamic_cast<const pqxx::broken_connection*>(&e) || state == "25006")
+  if (is_cut || dynamic_cast<const pqxx::broken_connection*>(&e) || state == "25006")
     return unreachable(name, e);
   if (state == "25P02")
     return {kind::other, "a statement failed in " + name +
@@ -218,7 +223,8 @@ public:
     } catch (const pqxx::usage_error& e) {
       return sql_error{sql_error::kind::other, "the transaction in " + name_ +
                                                    " is Waybill's to commit or abort, but libpqxx "
-                                                   "says: " + first_line(e.what())};
+                                                   "says: " +
+                                                   first_line(e.what())};
     } catch (...) {
       return std::nullopt;
     }
@@ -276,8 +282,9 @@ postgresql::postgresql(std::string connection) : connection_{std::move(connectio
   const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options{
       PQconninfoParse(connection_.c_str(), nullptr), PQconninfoFree};
   if (!options)
-    throw client_error{{ec::bad_argument, "libpq cannot read the text that names the database: "
-                                          "write `dbname=shop host=db1`, or `postgresql://db1/shop`"}};
+    throw client_error{{ec::bad_argument,
+                        "libpq cannot read the text that names the database: "
+                        "write `dbname=shop host=db1`, or `postgresql://db1/shop`"}};
   for (const auto* each = options.get(); each->keyword; ++each) {
     const std::string keyword = each->keyword;
     if (!each->val)

@@ -30,9 +30,10 @@ sql_value column_of(const std::optional<wall_time>& at) {
 
 void check_message(const std::string& topic, const outgoing_message& m) {
   if (!is_valid_name(topic))
-    throw client_error{{ec::bad_name, "`" + topic.substr(0, 128) +
-                                          "` is no topic's name: use 1 to 128 of a-z A-Z 0-9 . _ -, "
-                                          "and no dot at the beginning"}};
+    throw client_error{
+        {ec::bad_name, "`" + topic.substr(0, 128) +
+                           "` is no topic's name: use 1 to 128 of a-z A-Z 0-9 . _ -, "
+                           "and no dot at the beginning"}};
   std::optional<std::string> objection;
   if (m.partition > std::uint32_t{std::numeric_limits<std::int32_t>::max()})
     objection = "a partition that no topic has";

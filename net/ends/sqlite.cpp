@@ -87,7 +87,8 @@ void bind_values(sqlite3_stmt* statement, const std::vector<sql_value>& values) 
       std::from_chars(name + 1, name + std::strlen(name), number);
     if (number < 1 || number > values.size())
       throw sql_error{sql_error::kind::other, "a statement for " + file_of(db) +
-                                                  " has no value for `" + (name ? name : "?") + '`'};
+                                                  " has no value for `" + (name ? name : "?") +
+                                                  '`'};
     const auto& value = values[number - 1];
     int status = SQLITE_OK;
     if (const auto* whole = std::get_if<std::int64_t>(&value))
@@ -150,9 +151,9 @@ class sqlite_session final : public session {
 public:
   sqlite_session(std::string file, const sqlite::preparation& prepare) : file_{std::move(file)} {
     sqlite3* opened = nullptr;
-    const int status = sqlite3_open_v2(
-        file_.c_str(), &opened, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX,
-        nullptr);
+    const int status =
+        sqlite3_open_v2(file_.c_str(), &opened,
+                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, nullptr);
     db_.reset(opened);
     if (status != SQLITE_OK)
       throw error_of(opened, file_);

@@ -8,7 +8,8 @@
 namespace waybill {
 namespace {
 
-constexpr std::string_view sqlite_tables = R"sql(-- Waybill's outbox and inbox, for SQLite 3.35 or newer in WAL mode.
+constexpr std::string_view sqlite_tables =
+    R"sql(-- Waybill's outbox and inbox, for SQLite 3.35 or newer in WAL mode.
 -- Times are milliseconds since 1970.
 CREATE VIEW waybill_clock AS
   SELECT CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER) AS now;
@@ -46,7 +47,8 @@ WHEN (SELECT coalesce(last, first) FROM waybill_inbox
 BEGIN SELECT RAISE(ABORT, 'waybill: done before'); END;
 )sql";
 
-constexpr std::string_view postgresql_tables = R"sql(-- Waybill's outbox and inbox, for PostgreSQL 13 or newer.
+constexpr std::string_view postgresql_tables =
+    R"sql(-- Waybill's outbox and inbox, for PostgreSQL 13 or newer.
 -- Times are milliseconds since 1970.
 CREATE FUNCTION waybill_now() RETURNS BIGINT LANGUAGE sql AS
   $$ SELECT (date_part('epoch', clock_timestamp()) * 1000)::bigint $$;
@@ -141,7 +143,8 @@ void ends::check_version(const std::string& name, const sql_rows& relay) {
 void ends::lock_tables(session& db) {
   // SQLite's `begin` has locked the whole file. The number is the letters of `waybill`.
   if (db.dialect() == sql_dialect::postgresql)
-    db.run_script("SET LOCAL lock_timeout = '10s'; SELECT pg_advisory_xact_lock(33602696198581356)");
+    db.run_script(
+        "SET LOCAL lock_timeout = '10s'; SELECT pg_advisory_xact_lock(33602696198581356)");
 }
 
 std::string tables_text(sql_dialect dialect) {

@@ -44,7 +44,11 @@ words node_words(const std::string& data, const std::string& address, const word
 }
 
 words server_words(const folder& place, const words& settings) {
-  words all{WAYBILL_POSTGRESQL_PROGRAMS "/postgres", "-D", place / "data", "-k", place.path(),
+  words all{WAYBILL_POSTGRESQL_PROGRAMS "/postgres",
+            "-D",
+            place / "data",
+            "-k",
+            place.path(),
             "--listen_addresses="};
   for (const auto& each : settings)
     all.push_back("--" + each);

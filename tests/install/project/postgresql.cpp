@@ -1,4 +1,5 @@
-// A user's program with the driver for PostgreSQL: prints why it cannot connect. Usage: PROGRAM TEXT
+// A user's program with the driver for PostgreSQL: prints why it cannot connect. Usage: PROGRAM
+// TEXT
 #include <iostream>
 #include <waybill/net/ends/postgresql.hpp>
 #include <waybill/net/ends/tables.hpp>
