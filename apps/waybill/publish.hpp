@@ -15,8 +15,9 @@ struct publish_settings {
   std::uint32_t attempts = 4;
   int compress_level = 0; ///< 0: not at all
   std::optional<milliseconds> retry_interval, attempt_timeout, delivery_timeout;
-  std::string outbox;                ///< a database; empty: lines go to the broker at once
-  std::optional<milliseconds> flush; ///< how long the outbox sends after the last line
+  std::string outbox;                     ///< a database; empty: lines go to the broker at once
+  std::optional<milliseconds> flush;      ///< how long the outbox sends after the last line
+  std::optional<std::uint64_t> bytes_max; ///< of the outbox
 };
 
 /// Reads the input, sends its lines, and tells how it went.

@@ -94,6 +94,8 @@ void add_outbox_options(CLI::App& command, publish_settings& s) {
   add_duration(command, "--flush", s.flush,
                "Send for so long after the last line (5s); 0: only write")
       ->needs(box);
+  add_size(command, "--bytes-max", s.bytes_max, "The outbox is full with so much in it (1GiB)")
+      ->needs(box);
 }
 
 } // namespace

@@ -21,10 +21,12 @@ public:
     if (const auto why = name_of_something()(s.topic); !why.empty())
       throw client_error{{ec::bad_name, why + "."}};
     const auto where = open_database(s.outbox, missing_file::make);
+    auto options = noting_options(c);
+    options.bytes_max = s.bytes_max.value_or(options.bytes_max);
     if (s.flush == milliseconds{0})
-      box_.emplace(where, noting_options(c));
+      box_.emplace(where, options);
     else
-      box_.emplace(depot_, where, noting_options(c));
+      box_.emplace(depot_, where, options);
   }
 
   void send(numbered_line line) override {

@@ -11,7 +11,9 @@ namespace waybill::cli {
 namespace {
 
 /// A signal does not end a wait of the library, so the wait must be too short to be felt.
-constexpr milliseconds flush_at_once{200};
+/// Counting the rows after each wait costs more the more there are: so many get a millisecond more.
+constexpr milliseconds flush_at_once{200}, flush_at_once_max{2'000};
+constexpr std::uint64_t rows_a_millisecond = 500;
 
 bool sends_nothing(const outbox_state& state) {
   return std::ranges::any_of(state.alarms, [](const outbox_alarm& each) {
@@ -46,8 +48,10 @@ outbox_options noting_options(context& c) {
 outbox_state flush_outbox(outbox& box, std::optional<milliseconds> patience,
                           const std::function<void(const outbox_state&)>& seen) {
   const auto began = std::chrono::steady_clock::now();
-  for (;;) {
-    auto state = box.flush(std::min(flush_at_once, patience.value_or(flush_at_once)));
+  for (auto wait = flush_at_once;;) {
+    auto state = box.flush(std::min(wait, patience.value_or(wait)));
+    wait = std::min(flush_at_once + milliseconds(state.waiting / rows_a_millisecond),
+                    flush_at_once_max);
     if (seen)
       seen(state);
     if (state.waiting == 0 || sends_nothing(state) || stop_signal::requested() ||

@@ -13,7 +13,7 @@ CLI::Option* add_database(CLI::App& command, std::string& to);
 /// The usual options, with the relay's lines as notes. `c` outlives the outbox.
 [[nodiscard]] outbox_options noting_options(context& c);
 /// Sends until nothing waits, `patience` is over (none: never), or a signal comes. Also ends when
-/// only a person can help. @param seen hears the state about five times a second
+/// only a person can help. @param seen hears the state up to five times a second
 outbox_state flush_outbox(outbox& box, std::optional<milliseconds> patience,
                           const std::function<void(const outbox_state&)>& seen = {});
 /// `sent`, `waiting`, `held`.

@@ -28,9 +28,11 @@ A password is never an argument: libpq reads ~/.pgpass, PGPASSFILE or a service 
 Alarms go to standard error and to the broker, where `waybill alarms` shows them. With --json each is also a
 line on standard output, with database, alarm, raised and detail.
 
-Exit status: 0 ended by a signal; 1 a database cannot be used.)";
+Exit status: 0 ended by a signal; 1 a database cannot be used, or has failed to sync.)";
 
 constexpr int tending_every_ms = 1'000;
+/// In rounds of tending. Asking a relay for its state counts all of its rows.
+constexpr std::uint64_t asking_every = 30;
 
 struct relay_settings {
   std::vector<std::string> databases;
@@ -83,16 +85,29 @@ void begin_relay(context& c, client& depot, const relay_settings& s, relayed_dat
   }
 }
 
+/// A relay tries again after every failure but that of a sync. Then this process has to end, so
+/// that a service manager notices.
+void expect_relay(const outbox& box) {
+  try {
+    (void)box.state();
+  } catch (const sql_error& e) {
+    if (e.code() == ec::storage_failed)
+      throw;
+  }
+}
+
 status relay_all(context& c, const relay_settings& s) {
   check_relay_settings(s);
   client depot = c.connect_later();
   std::vector<relayed_database> all;
   for (const auto& each : s.databases)
     all.push_back({each, open_database(each, missing_file::refuse)});
-  while (!stop_signal::requested()) {
+  for (std::uint64_t round = 0; !stop_signal::requested(); ++round) {
     for (auto& each : all)
       if (!each.box)
         begin_relay(c, depot, s, each);
+      else if (round % asking_every == 0)
+        expect_relay(*each.box);
     pollfd asked{stop_signal::descriptor(), POLLIN, 0};
     ::poll(&asked, 1, tending_every_ms);
   }
