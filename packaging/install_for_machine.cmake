@@ -35,9 +35,11 @@ endif()
 write_installed("${place}" "${text}")
 
 # systemd looks below /usr and /usr/local; a unit elsewhere is made known by `systemctl link`.
-file(READ "${source_directory}/waybilld.service.in" text)
-string(CONFIGURE "${text}" text @ONLY)
-write_installed("${CMAKE_INSTALL_PREFIX}/lib/systemd/system/waybilld.service" "${text}" WORLD_READ)
+foreach(unit waybilld.service waybill-relay@.service)
+  file(READ "${source_directory}/${unit}.in" text)
+  string(CONFIGURE "${text}" text @ONLY)
+  write_installed("${CMAKE_INSTALL_PREFIX}/lib/systemd/system/${unit}" "${text}" WORLD_READ)
+endforeach()
 file(READ "${source_directory}/waybill.sysusers" text)
 write_installed("${CMAKE_INSTALL_PREFIX}/lib/sysusers.d/waybill.conf" "${text}" WORLD_READ)
 

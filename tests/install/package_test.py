@@ -119,6 +119,16 @@ def the_unit(root, work):
     say("the unit: " + exposure.strip().splitlines()[-1].strip("→ "))
 
 
+def the_relay_unit(root: pathlib.Path, work: pathlib.Path) -> None:
+    unit = (root / "usr/lib/systemd/system/waybill-relay@.service").read_text()
+    for line in ("ExecStart=/usr/bin/waybill relay $DATABASES", "EnvironmentFile=/etc/waybill/relay-%i.env"):
+        must(f"the relay's unit says {line}", f"\n{line}\n" in unit, unit)
+    if shutil.which("systemd-analyze"):
+        copy = work / "waybill-relay@shop.service"
+        copy.write_text(unit.replace("=/usr/bin/waybill", f"={root}/usr/bin/waybill"))
+        must("systemd has nothing to say against it", run("systemd-analyze", "verify", "--man=no", copy) == "")
+
+
 def what_is_unpacked_runs(root, work):
     for name in ("waybill", "waybilld"):
         (work / "programs" / name).mkdir(parents=True)
@@ -189,6 +199,7 @@ def main():
         for package in (runtime, development):
             run("dpkg-deb", "--extract", package.file, root)
         the_unit(root, work)
+        the_relay_unit(root, work)
         what_is_unpacked_runs(root, work)
         if os.geteuid() == 0 and shutil.which("systemd-sysusers"):
             dpkg_installs_and_removes(runtime, development, work)
