@@ -1,7 +1,6 @@
 """Lets the orders flow, strikes with the faults meanwhile, and brings all to rest."""
 
 import random
-import re
 import signal
 import sys
 import time
@@ -77,8 +76,8 @@ class Flow:
             return []
         running = [each for each in self.services.of_kind[fault.kind] if each.runs()]
         if fault.kind == "relay":
-            holder = re.findall(r"\d+", self.databases.rows("shipping", "SELECT holder FROM waybill_relay")[0][0])
-            running = [each for each in running if each.child and str(each.child.pid) in holder]
+            holder = self.databases.rows("shipping", "SELECT holder FROM waybill_relay")[0][0]
+            running = [each for each in running if each.child and f":{each.child.pid}#" in holder]
         return running or None
 
     def strike(self, fault: Fault, dice: random.Random) -> str:

@@ -99,7 +99,7 @@ def make_tables(options: argparse.Namespace, orders: list[plan.Order], broker: B
         databases.execute("billing", "INSERT INTO bad_cards (card, declines) VALUES " + ", ".join(bad_cards))
 
 
-def carry_out(flow: Flow, faults: list[plan.Fault], dice: random.Random) -> dict[str, Any]:
+def carry_out(flow: Flow, faults: list[plan.Fault], dice: random.Random, folder: Path) -> dict[str, Any]:
     """A flow that gets stuck is compared all the same, which shows where the orders are."""
     result: dict[str, Any] = {"faults": flow.struck, "repeats": None, "books": None, "trouble": None}
     try:
@@ -113,8 +113,8 @@ def carry_out(flow: Flow, faults: list[plan.Fault], dice: random.Random) -> dict
         result["trouble"] = str(why)
     flow.services.end()
     result |= verdict.compare(flow.orders, flow.databases)
-    for each in result["first_wrong"]:
-        each["trace"] = flow.broker.trace(each["order"])
+    traces = [f"== order {each['order']}\n{flow.broker.trace(each['order'])}" for each in result["first_wrong"]]
+    (folder / verdict.TRACES).write_text("\n".join(traces))
     return result | {"passed": not result["trouble"] and not result["wrong"] and result["books"]["balance"]}
 
 
@@ -134,7 +134,7 @@ def run_trial(options: argparse.Namespace, programs: dict[str, str], folder: Pat
             broker.await_start()
             services = Services(programs, broker, databases, folder)
             at_the_end.callback(services.end)
-            result = carry_out(Flow(orders, broker, databases, services), faults, dice)
+            result = carry_out(Flow(orders, broker, databases, services), faults, dice, folder)
         finally:
             for each in SIGNALS:  # nothing may break off the ending
                 signal.signal(each, signal.SIG_IGN)

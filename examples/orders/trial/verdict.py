@@ -8,6 +8,7 @@ from databases import Databases
 from plan import Order
 
 WRONG_SHOWN = 10
+TRACES = "traces.txt"  # in the run's folder
 # For each stage: the database, and a query for each order's number, how often it is there, and its cents.
 STAGES = {
     "placed": ("shop", "SELECT order_no, count(*), sum(cents) FROM orders GROUP BY order_no"),
@@ -79,13 +80,14 @@ def as_text(result: dict[str, Any]) -> str:
     lines += [*fault_lines(result["faults"]), "", *table_lines(result), ""]
     if books := result["books"]:
         confirmed = ", ".join(f"{count:,} in `{topic}`" for topic, count in books["confirmed"].items())
-        lines.append(wrapped("broker", f"confirmed {confirmed}; {books['redriven']:,} of these are redriven dead letters"))
-        lines.append(wrapped("repeats", f"{result['repeats']['after_faults']:,} recognised after the faults; then "
-                             f"{books['delivered_again']:,} messages were delivered again on purpose, and "
-                             f"{result['repeats']['on_purpose']:,} recognised"))
+        lines.append(wrapped("broker", f"confirmed {confirmed}, with {books['redriven']:,} redriven"))
+        repeats = result["repeats"]
+        lines.append(wrapped("repeats", f"recognised {repeats['after_faults']:,} that the faults caused, and "
+                             f"{repeats['on_purpose']:,} of {books['delivered_again']:,} delivered again on purpose"))
         lines += [wrapped("books", "balance on every replica" if books["balance"] else "are NOT proved to balance"), ""]
-    for each in result["first_wrong"]:
-        lines += [f"order {each['order']}: {', '.join(each['what'])}", textwrap.indent(each["trace"], "    ")]
+    if result["first_wrong"]:
+        lines += [f"order {each['order']}: {', '.join(each['what'])}" for each in result["first_wrong"]]
+        lines += [f"What happened to their messages: {result['folder']}/{TRACES}", ""]
     if result["passed"]:
         return "\n".join(lines + ["Every order was charged exactly once and shipped exactly once."])
     reasons = [result["trouble"], result["wrong"] and f"Wrong orders: {result['wrong']:,} of {result['orders']:,}."]
