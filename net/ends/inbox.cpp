@@ -236,7 +236,7 @@ void keep_merging(const std::stop_token& stop, client& depot, const std::string&
     try {
       const auto db = call.db();
       const auto alarm =
-          inbox_holes(*db, merge_inbox(*db, options.merge_after), options.ranges_max);
+          inbox_holes(*db, merge_inbox(*db, options.merge_after), {options.ranges_max});
       if (alarm.raised != was_raised)
         write_line(options.log, alarm.name + (alarm.raised ? ": " : " is over: ") + alarm.detail);
       if (alarm.raised || was_raised)

@@ -190,9 +190,9 @@ std::uint64_t merge_inbox(session& db, milliseconds age) {
   return left;
 }
 
-told_alarm inbox_holes(const session& db, std::uint64_t ranges, std::uint64_t ranges_max) {
+told_alarm inbox_holes(const session& db, std::uint64_t ranges, holes_limit limit) {
   const auto count = "the inbox in " + db.name() + " has " + std::to_string(ranges) + " ranges";
-  if (ranges <= ranges_max)
+  if (ranges <= limit.ranges_max)
     return {"inbox-holes", count, false};
   return {"inbox-holes",
           count + ", with messages between them that were not done here: give all consumers of a "

@@ -51,8 +51,11 @@ inline constexpr std::uint64_t inbox_ranges_max = 10'000; ///< beyond it: the al
 /// @returns how many rows of that age are left
 std::uint64_t merge_inbox(session& db, milliseconds age = inbox_merge_after);
 
-/// The alarm `inbox-holes` for what `merge_inbox` returned; not raised up to `ranges_max`.
+struct holes_limit {
+  std::uint64_t ranges_max = inbox_ranges_max;
+};
+/// The alarm `inbox-holes` for what `merge_inbox` returned; raised beyond the limit.
 [[nodiscard]] told_alarm inbox_holes(const session& db, std::uint64_t ranges,
-                                     std::uint64_t ranges_max = inbox_ranges_max);
+                                     holes_limit limit = {});
 
 } // namespace waybill

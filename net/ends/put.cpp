@@ -1,7 +1,8 @@
-// `put`: one statement writes the row, and asks whether the outbox has room and a relay.
+// `put`: writes the row if the outbox has room, and notices when it has no relay.
 #include "net/ends/put.hpp"
 
 #include "net/ends/parts.hpp"
+#include "net/ends/tables.hpp"
 #include "storage/model/records_codec.hpp"
 
 #include <limits>
@@ -13,12 +14,12 @@ namespace {
 
 constexpr milliseconds unrelayed_max{60'000};
 
-// Both give the row's id, and how long ago the relay's lease ended. No id: the row was refused.
-const std::string sqlite_put =
-    "INSERT INTO waybill_outbox (topic, part, key, headers, body, deliver_at, delay_ms, expires, "
-    "ttl_ms) SELECT $1, $2, $3, $4, $5, $6, $7, $8, $9 FROM waybill_relay WHERE one = 1 AND "
-    "is_full = 0 AND version = 1 RETURNING id, created - (SELECT leased_until FROM waybill_relay)";
-const std::string postgresql_put = "SELECT * FROM waybill_put($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+struct written_row {
+  std::int64_t id = 0;
+  milliseconds unrelayed{0}; ///< since the relay's lease ended
+};
+
+wall_time time_now() { return std::chrono::floor<milliseconds>(std::chrono::system_clock::now()); }
 
 sql_value column_of(const std::optional<milliseconds>& span) {
   return span ? sql_value{std::int64_t{span->count()}} : sql_value{};
@@ -39,10 +40,9 @@ void check_message(const std::string& topic, const outgoing_message& m) {
     objection = "a partition that no topic has";
   if (!objection && m.has_times()) {
     const asked_times times{m.deliver_at, m.delay, m.expires, m.time_to_live};
-    const auto now = std::chrono::floor<milliseconds>(std::chrono::system_clock::now());
     objection = objection_to(times);
     if (!objection)
-      objection = objection_to(times_at(times, now));
+      objection = objection_to(times_at(times, time_now()));
   }
   if (objection)
     throw client_error{{ec::bad_argument, "the message for " + topic + " has " + *objection}};
@@ -56,6 +56,27 @@ void check_message(const std::string& topic, const outgoing_message& m) {
                           " messages of " + sql_bytes(relay[0][2]) +
                           " bytes: see why they wait with `waybill outbox status`, or raise the "
                           "relay's `bytes_max`"}};
+}
+
+/// Three plain statements: SQLite prepares them in half the time of one that does it all.
+written_row write_in_sqlite(const ends::put_connection& db, const std::vector<sql_value>& values) {
+  const auto relay = db.run("SELECT version, is_full, leased_until FROM waybill_relay", {});
+  if (relay.empty() || sql_number(relay[0][0]) != tables_version || sql_number(relay[0][1]) != 0)
+    refuse_row(db);
+  db.run("INSERT INTO waybill_outbox (topic, part, key, headers, body, deliver_at, delay_ms, "
+         "expires, ttl_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)",
+         values);
+  return {sql_number(db.run("SELECT last_insert_rowid()", {})[0][0]),
+          time_now().time_since_epoch() - milliseconds{sql_number(relay[0][2])}};
+}
+
+/// One round trip.
+written_row write_in_postgresql(const ends::put_connection& db,
+                                const std::vector<sql_value>& values) {
+  const auto rows = db.run("SELECT * FROM waybill_put($1, $2, $3, $4, $5, $6, $7, $8, $9)", values);
+  if (is_null(rows[0][0]))
+    refuse_row(db);
+  return {sql_number(rows[0][0]), milliseconds{sql_number(rows[0][1])}};
 }
 
 /// True once a minute for each database.
@@ -87,14 +108,13 @@ std::vector<sql_value> ends::outbox_values(const std::string& topic, const outgo
 std::int64_t ends::put_by(const put_connection& db, const std::string& topic,
                           const outgoing_message& m, const log_sink& log) {
   const auto values = outbox_values(topic, m);
-  const auto rows = db.run(db.dialect == sql_dialect::sqlite ? sqlite_put : postgresql_put, values);
-  if (rows.empty() || is_null(rows[0][0]))
-    refuse_row(db);
-  if (milliseconds{sql_number(rows[0][1])} > unrelayed_max && is_time_to_warn(db.name()))
+  const auto row = db.dialect == sql_dialect::sqlite ? write_in_sqlite(db, values)
+                                                     : write_in_postgresql(db, values);
+  if (row.unrelayed > unrelayed_max && is_time_to_warn(db.name()))
     write_line(log, "outbox-without-relay: nobody has sent from the outbox in " + db.name() +
                         " for over a minute, so its messages wait: start `waybill relay`, or a "
                         "`waybill::outbox`");
-  return sql_number(rows[0][0]);
+  return row.id;
 }
 
 std::int64_t put(session& db, const std::string& topic, const outgoing_message& m,

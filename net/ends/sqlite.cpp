@@ -16,6 +16,8 @@ namespace {
 using std::chrono::steady_clock;
 
 constexpr milliseconds lock_patience{5'000};
+constexpr std::chrono::microseconds lock_look_max{1'000}; ///< between two tries of a waiter
+constexpr milliseconds streak_max{50}; ///< of transactions without a gap for other writers
 constexpr std::size_t kept_statements_max = 256;
 
 struct finalizer {
@@ -167,6 +169,7 @@ public:
   }
 
   void begin() override {
+    let_others_in();
     run("BEGIN IMMEDIATE", {});
     state_ = state::open;
   }
@@ -191,12 +194,14 @@ public:
       throw ended_by_handler(file_);
     state_ = state::none;
     run("COMMIT", {});
+    ended_at_ = steady_clock::now();
   }
 
   void rollback() noexcept override {
     state_ = state::none;
     if (!sqlite3_get_autocommit(db_.get()))
       sqlite3_exec(db_.get(), "ROLLBACK", nullptr, nullptr, nullptr);
+    ended_at_ = steady_clock::now();
   }
 
   [[nodiscard]] sql_dialect dialect() const noexcept override { return sql_dialect::sqlite; }
@@ -213,8 +218,18 @@ private:
     auto& since = static_cast<sqlite_session*>(self)->waits_since_;
     if (tries == 0)
       since = steady_clock::now();
-    std::this_thread::sleep_for(std::chrono::microseconds{std::min(100 * (tries + 1), 1'000)});
+    std::this_thread::sleep_for(std::min(lock_look_max / 10 * (tries + 1), lock_look_max));
     return steady_clock::now() - since < lock_patience;
+  }
+
+  /// SQLite has no queue for its lock. A consumer with a backlog would keep the relay out for good.
+  void let_others_in() {
+    constexpr auto gap = lock_look_max * 3 / 2;
+    const auto now = steady_clock::now();
+    if (now - ended_at_ < gap && now - streak_since_ < streak_max)
+      return;
+    std::this_thread::sleep_until(ended_at_ + gap);
+    streak_since_ = now;
   }
 
   /// Between `begin` and `commit` nothing else may commit: the work would be there without its
@@ -246,7 +261,7 @@ private:
 
   std::string file_;
   state state_ = state::none;
-  steady_clock::time_point waits_since_;
+  steady_clock::time_point waits_since_, streak_since_, ended_at_;
   std::unique_ptr<sqlite3, finalizer> db_;
   std::map<std::string, statement_ptr> kept_;
 };
@@ -263,18 +278,22 @@ std::int64_t put(sqlite3* db, const std::string& topic, const outgoing_message& 
                  const log_sink& log) {
   // No statement is kept: it would make the caller's `sqlite3_close` fail.
   const auto run = [db](const std::string& text, const std::vector<sql_value>& values) {
-    const auto row_before = sqlite3_last_insert_rowid(db);
     try {
-      auto rows = rows_of(prepared(db, text).get(), values);
-      sqlite3_set_last_insert_rowid(db, row_before);
-      return rows;
+      return rows_of(prepared(db, text).get(), values);
     } catch (const sql_error& e) {
       if (std::strstr(e.what(), "no such table: waybill_"))
         throw ends::no_tables(file_of(db));
       throw;
     }
   };
-  return ends::put_by({sql_dialect::sqlite, run, [db] { return file_of(db); }}, topic, m, log);
+  // After a plain BEGIN a write must come first: a reader that turns writer waits for no lock.
+  if (!sqlite3_get_autocommit(db) && sqlite3_txn_state(db, nullptr) == SQLITE_TXN_NONE)
+    run("DELETE FROM waybill_outbox WHERE 0", {});
+  const auto row_before = sqlite3_last_insert_rowid(db);
+  const auto id =
+      ends::put_by({sql_dialect::sqlite, run, [db] { return file_of(db); }}, topic, m, log);
+  sqlite3_set_last_insert_rowid(db, row_before);
+  return id;
 }
 
 } // namespace waybill

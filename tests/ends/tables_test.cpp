@@ -140,6 +140,20 @@ TEST_CASE("put shares the fate of the caller's own SQLite transaction") {
   CHECK(shop.db()->run("SELECT body FROM waybill_outbox", {}) == sql_rows{{blob{"COMMIT"}}});
 }
 
+TEST_CASE("put after a plain BEGIN waits for SQLite's lock") {
+  const store shop{sql_dialect::sqlite};
+  const auto rival = shop.db(), own = shop.db();
+  auto* handle = sqlite::handle_of(*own);
+  const auto let_go = [](void* holder, int) {
+    static_cast<session*>(holder)->rollback();
+    return 1;
+  };
+  sqlite3_busy_handler(handle, let_go, rival.get());
+  rival->begin();
+  own->run_script("BEGIN");
+  CHECK(put(handle, "orders", {}) == 1);
+}
+
 TEST_CASE("put shares the fate of the caller's own PostgreSQL transaction") {
   const empty_store shop{sql_dialect::postgresql};
   pqxx::connection own{shared_server().connection(shop.name)};
@@ -291,4 +305,21 @@ TEST_CASE("work that ends or spoils its transaction is not taken for done") {
   }
   CHECK(shop.charges() == 0);
   CHECK(run_once(*db, at(1)));
+}
+
+TEST_CASE("slow SQLite transactions back to back leave other writers their turn") {
+  const store shop{sql_dialect::sqlite};
+  std::atomic<unsigned> rounds{0};
+  const std::jthread busy{[&](const std::stop_token& stop) {
+    for (const auto db = shop.db(); !stop.stop_requested();)
+      in_transaction(*db, [&] {
+        ++rounds;
+        std::this_thread::sleep_for(60ms); // the work
+      });
+  }};
+  const auto other = shop.db();
+  for (std::uint64_t place = 0; place < 8; ++place) {
+    REQUIRE(comes_true([&, before = rounds.load()] { return rounds > before; }));
+    REQUIRE(run_once(*other, at(place)));
+  }
 }
