@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr milliseconds ask_every{250};
+constexpr milliseconds ask_every{250}, gather_max{5};
 constexpr int count_pause_factor = 4;
 
 const std::string insert_text =
@@ -36,23 +36,12 @@ std::vector<std::int64_t> outbox_writer::write(const std::string& topic,
                                                "): raise `bytes_max`"}};
   std::unique_lock lock{mutex_};
   waiting_.push_back(&mine);
+  if (waiting_.size() == expected_)
+    gathered_.notify_one();
   mine.has_turn = !std::exchange(is_writing_, true);
   mine.changed.wait(lock, [&] { return mine.is_done || mine.has_turn; });
-  if (!mine.is_done) {
-    const auto group = std::exchange(waiting_, {});
-    lock.unlock();
-    write_group(group);
-    lock.lock();
-    for (auto* each : group) {
-      each->is_done = true;
-      each->changed.notify_one();
-    }
-    is_writing_ = !waiting_.empty();
-    if (is_writing_) {
-      waiting_.front()->has_turn = true;
-      waiting_.front()->changed.notify_one();
-    }
-  }
+  if (!mine.is_done)
+    take_turn(lock);
   lock.unlock();
   if (mine.refusal)
     throw client_error{*mine.refusal};
@@ -61,16 +50,34 @@ std::vector<std::int64_t> outbox_writer::write(const std::string& topic,
   return std::move(mine.ids);
 }
 
+/// Callers of the last commit are likely to come again at once. Without a short wait for them,
+/// two halves of the callers would take turns, with twice as many syncs.
+void outbox_writer::take_turn(std::unique_lock<std::mutex>& lock) {
+  gathered_.wait_until(lock, gather_until_, [this] { return waiting_.size() >= expected_; });
+  const auto group = std::exchange(waiting_, {});
+  lock.unlock();
+  const auto began = steady_clock::now();
+  write_group(group);
+  const auto ended = steady_clock::now();
+  lock.lock();
+  expected_ = group.size() + waiting_.size();
+  gather_until_ = ended + std::min<steady_clock::duration>((ended - began) / 2, gather_max);
+  for (auto* each : group) {
+    each->is_done = true;
+    each->changed.notify_one();
+  }
+  is_writing_ = !waiting_.empty();
+  if (is_writing_) {
+    waiting_.front()->has_turn = true;
+    waiting_.front()->changed.notify_one();
+  }
+}
+
 void outbox_writer::write_group(const std::vector<request*>& group) noexcept {
   auto error = broken_;
   try {
-    if (!error) {
-      if (!session_)
-        session_ = where_();
-      admit(group);
-      insert(group);
-      return;
-    }
+    if (!error)
+      return try_group(group);
   } catch (const sql_error& e) {
     error = e;
   } catch (const std::exception& e) {
@@ -81,6 +88,29 @@ void outbox_writer::write_group(const std::vector<request*>& group) noexcept {
     broken_ = error;
   for (auto* each : group)
     each->error = error;
+}
+
+/// A connection that lay idle may have been lost long ago, so a new one gets a second try. Not
+/// after a commit, whose outcome is unknown.
+void outbox_writer::try_group(const std::vector<request*>& group) {
+  for (bool is_new = false;; session_.reset()) {
+    if (!session_) {
+      session_ = where_();
+      is_new = true;
+    }
+    is_committing_ = false;
+    try {
+      admit(group);
+      return insert(group);
+    } catch (const sql_error& e) {
+      if (is_new || is_committing_ || e.code() != ec::unreachable)
+        throw;
+    }
+    for (auto* each : group) {
+      each->ids.clear();
+      each->refusal.reset();
+    }
+  }
 }
 
 /// Counting takes as long as the outbox is. So it is done only when the estimate reaches the bound.
@@ -124,6 +154,7 @@ void outbox_writer::insert(const std::vector<request*>& group) {
       if (!each->refusal)
         for (const auto& row : each->rows)
           each->ids.push_back(sql_number(session_->run(insert_text, row).at(0).at(0)));
+    is_committing_ = true;
   });
 }
 

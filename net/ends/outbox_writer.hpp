@@ -29,7 +29,9 @@ private:
     bool is_done = false, has_turn = false;
     std::condition_variable changed{};
   };
+  void take_turn(std::unique_lock<std::mutex>& lock);
   void write_group(const std::vector<request*>& group) noexcept;
+  void try_group(const std::vector<request*>& group);
   void admit(const std::vector<request*>& group);
   void insert(const std::vector<request*>& group);
 
@@ -40,9 +42,13 @@ private:
   std::mutex mutex_;
   std::vector<request*> waiting_;
   bool is_writing_ = false;
+  std::condition_variable gathered_;
+  std::size_t expected_ = 0; ///< callers that were there at the end of the last commit
+  steady_time gather_until_{};
 
   // The writing thread's.
   std::unique_ptr<session> session_;
+  bool is_committing_ = false;
   std::optional<sql_error> broken_;
   std::optional<std::uint64_t> bytes_; ///< as last counted, and all that was written since
   steady_time count_at_{}, ask_at_{};

@@ -142,7 +142,8 @@ public:
   /// Takes the name over in all partitions of the topic. Always answered, unless closed.
   virtual void open(ticket opening, const std::string& topic, const std::string& name) = 0;
   /// The broker must take an opening's batches in this order, and none after one that it has not
-  /// taken. Always answered, unless closed. May throw what the tables throw.
+  /// taken. The rows are read only while the last write's claim holds. Always answered, unless
+  /// closed. May throw what the tables throw.
   virtual void send(const sent_batch& batch, const std::vector<row_id>& ids) = 0;
   virtual void close(ticket opening) = 0;
 };

@@ -84,7 +84,8 @@ bool term_work::tend(instant now) {
     auto& t = each->second;
     if (t.at == stage::open)
       is_news = tend_open(t, now) || is_news;
-    const bool is_done = !has_rows(t) && !t.keys_held_from;
+    // Rows that are to be read again stand in no topic's queue.
+    const bool is_done = !unread_.next() && !has_rows(t) && !t.keys_held_from;
     if (is_done && (further_topics_.from || now - t.used >= limits_.close_idle_after)) {
       close(t);
       each = topics_.erase(each);

@@ -58,6 +58,7 @@ std::optional<claim> sql_tables::write(const changes& what) {
     if (renewed)
       apply(what);
   });
+  written_ = renewed.value_or(claim{});
   return renewed;
 }
 
@@ -169,9 +170,12 @@ tally_page sql_tables::count(row_id after) { return count_page(db(), after); }
 
 result<std::vector<outgoing_message>> sql_tables::read_messages(const std::string& topic,
                                                                 const std::vector<row_id>& ids) {
+  // Without the claim the ids may be those of other rows: the database may have been put back.
   auto rows = db().run(std::string{"SELECT "} + message_columns + " FROM waybill_outbox WHERE " +
-                           id_is_listed(db()) + " ORDER BY id",
-                       {id_list(db(), ids)});
+                           id_is_listed(db()) +
+                           " AND EXISTS (SELECT 1 FROM waybill_relay WHERE term = $2 AND "
+                           "leased_until = $3) ORDER BY id",
+                       {id_list(db(), ids), written_.term, number(written_.leased_until)});
   std::vector<row_id> found;
   for (const auto& row : rows)
     found.push_back(sql_number(row[0]));

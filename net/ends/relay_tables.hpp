@@ -22,7 +22,7 @@ public:
   tally_page count(row_id after) override;
 
   /// In the order of `ids`.
-  /// @errors a row is no message for this topic, or is gone
+  /// @errors a row is no message for this topic, or is gone, or the last write's claim is
   result<std::vector<outgoing_message>> read_messages(const std::string& topic,
                                                       const std::vector<row_id>& ids);
   /// The next call connects again.
@@ -37,6 +37,7 @@ private:
   turns& writers_;
   std::unique_ptr<session> session_;
   std::string here_;
+  claim written_;
 };
 
 } // namespace waybill::relaying

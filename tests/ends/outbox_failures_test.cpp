@@ -116,6 +116,22 @@ TEST_CASE("after a crash no message tells of an order that PostgreSQL had not wr
   CHECK_THAT(s.orders(), Catch::Contains(texts{"loaded", "deleting"}));
 }
 
+TEST_CASE("a send finds a new connection when the old one was lost meanwhile") {
+  shop s{"postgresql"};
+  outbox till{s.db};
+  till.send(s.topic, {.body = "0"});
+  s.db()->run("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = $1 AND "
+              "backend_type = 'client backend' AND pid <> pg_backend_pid()",
+              {s.name});
+  REQUIRE(comes_true([&] {
+    return ends_test::number_in(
+               s.db, "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()") ==
+           1;
+  }));
+  till.send(s.topic, {.body = "1"});
+  CHECK(till.state().waiting == 2);
+}
+
 TEST_CASE("while the broker is away sends return and one alarm stands; then all arrive in order") {
   shop s{GENERATE(from_range(both))};
   auto depot = connect();

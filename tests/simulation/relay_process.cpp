@@ -42,7 +42,7 @@ std::optional<claim> relay_process::write(const changes& what) {
     return std::nullopt;
   const auto until = world_.clock() + what.lease;
   const claim renewed{what.term, until + milliseconds{until == what.expected.leased_until}};
-  db.relay.lease = renewed;
+  db.relay.lease = written_ = renewed;
   db.relay.holder = what.holder;
   for (const auto& each : std::exchange(unwritten_, {}))
     db.notes[{each.log, each.number}] = each;
@@ -122,11 +122,12 @@ void relay_process::send(const sent_batch& batch, const std::vector<row_id>& ids
   const auto found = producers_.find(batch.opening);
   if (found == producers_.end())
     return; // it has ended, and the rules will hear so
+  const bool has_claim = world_.db.relay.lease == written_;
   auto& lane = found->second.lanes.at(batch.partition);
   const batch_number number{batch.number.value + lane.shift};
   batch_under_way what{batch, number, std::exchange(lane.last, number), {}};
   for (const auto id : ids)
-    if (world_.db.rows.contains(id))
+    if (world_.db.rows.contains(id) && (has_claim || world_.planted == mistake::no_term))
       what.messages.push_back(world_.db.rows.at(id).message);
   found->second.unconfirmed.push_back(what);
   if (what.messages.size() != ids.size())

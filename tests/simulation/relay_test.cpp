@@ -39,7 +39,7 @@ TEST_CASE("whatever happens to relays, each row arrives once and in order, or is
 TEST_CASE("each of the five known mistakes of a relay is found, and for what it is") {
   const auto [planted, harm] = GENERATE(table<mistake, std::string>({
       {mistake::note_after_sending, "alarm: restored"},
-      {mistake::no_term, "lost"},
+      {mistake::no_term, "twice"},
       {mistake::no_doubt, "twice"},
       {mistake::only_a_flag, "twice"},
       {mistake::no_restore_check, "twice"},

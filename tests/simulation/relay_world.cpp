@@ -57,7 +57,7 @@ std::string world::run() {
       partition.has_leader = true;
   do {
     if (!comes_to_rest())
-      broken("stuck: a row waits, though no held row of its key is before it");
+      broken("stuck: the outbox does not come to rest with" + rows_text());
   } while (broken_.empty() && person_decides());
   judge();
   return broken_;
@@ -187,7 +187,8 @@ void world::put_back() {
     backup_ = db;
     return;
   }
-  if (std::exchange(was_put_back_, true))
+  // With the same claim only its lost connection would tell a relay, and none is lost here.
+  if (db.relay.lease == backup_->relay.lease || std::exchange(was_put_back_, true))
     return;
   for (auto& each : messages)
     each.is_excused = true;
@@ -248,6 +249,17 @@ bool world::waits_for_nothing(row_id id) const {
            const bool is_same_key = m.topic == mine.topic && m.key == mine.key && !m.key.empty();
            return !other.second.held.empty() && (is_cramped_ || (is_same_key && other.first < id));
          });
+}
+
+std::string world::rows_text() const {
+  std::string text;
+  for (const auto& [id, row] : db.rows)
+    text += "\nrow " + std::to_string(id) + ' ' + messages[row.message].topic + ' ' +
+            messages[row.message].key + ' ' + row.held;
+  for (const auto& [key, each] : db.notes)
+    text += "\nnote " + each.log + ' ' + std::to_string(each.number.value) + " of " +
+            std::to_string(each.ids.size());
+  return text;
 }
 
 bool world::comes_to_rest() {

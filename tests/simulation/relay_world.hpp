@@ -114,6 +114,7 @@ private:
   std::map<ticket, library_producer> producers_;
   std::vector<std::function<void()>> answers_;
   std::vector<note> unwritten_; ///< of `note_after_sending`
+  claim written_;
   relay_rules rules_;
 };
 
@@ -155,6 +156,7 @@ private:
   void put_back();
   [[nodiscard]] bool comes_to_rest();
   [[nodiscard]] bool waits_for_nothing(row_id id) const;
+  [[nodiscard]] std::string rows_text() const;
   [[nodiscard]] bool person_decides();
   void judge();
   void broken(const std::string& what);
