@@ -18,7 +18,8 @@ struct consume_settings {
   std::string post_headers;       ///< a file; empty: none
   std::string inbox;              ///< a database; empty: none
   std::vector<std::string> sql;
-  std::uint32_t together = 1; ///< messages in a transaction of `sql`
+  /// Messages in a transaction of `sql`, or in a line of `worker`, which is then an array.
+  std::optional<std::uint32_t> together;
   std::optional<milliseconds> exec_timeout;
   std::optional<int> never_again; ///< the exit or HTTP status that makes a dead letter at once
   std::uint32_t jobs = 1;

@@ -63,8 +63,11 @@ public:
     consume_options options;
     options.name = s_.name;
     options.threads = s_.jobs;
-    // A small credit: a message that waits here for a free job could go to another consumer.
-    options.credit_messages = s_.credit.value_or(std::min(2 * s_.jobs * s_.together, 100'000u));
+    const auto at_once = std::min(2 * s_.jobs * s_.together.value_or(1), 100'000u);
+    // A message that waits here for a free job could go to another consumer. So commands get a
+    // small credit. For quicker work the library finds out how much is needed.
+    options.credit_messages =
+        s_.credit.value_or(s_.exec.empty() ? std::max(options.credit_messages, at_once) : at_once);
     options.idle_exit = s_.idle_exit;
     options.messages_max = s_.max;
     is_new_group_ = begin_group(c_, depot, s_.topic, s_.group, s_.from);
@@ -101,6 +104,10 @@ private:
     if (sql_)
       return sql_->consume(depot, options,
                            [this](const message& m, const work_failure& why) { fail(m, why); });
+    if (s_.together)
+      return depot.consume_together(
+          s_.topic, s_.group, *s_.together,
+          [this](std::span<const message> all) { return work_on_all(all); }, options);
     return depot.consume(
         s_.topic, s_.group, [this](const message& m) { work_on(m); }, options);
   }
@@ -110,6 +117,28 @@ private:
       fail(m, *why);
     ++succeeded_;
     write_id(m);
+  }
+
+  /// Only a message that has failed alone uses up an attempt. @returns what each one's work threw
+  std::vector<std::exception_ptr> work_on_all(std::span<const message> all) {
+    std::vector<std::exception_ptr> thrown(all.size());
+    if (all.size() > 1 && work_->on_all(all)) {
+      succeeded_ += all.size();
+      for (const auto& each : all)
+        write_id(each);
+      return thrown;
+    }
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      try {
+        work_on(all[i]);
+      } catch (const not_worked_on&) {
+        std::ranges::fill(std::span{thrown}.subspan(i), std::current_exception());
+        break;
+      } catch (const std::exception&) {
+        thrown[i] = std::current_exception();
+      }
+    }
+    return thrown;
   }
 
   [[noreturn]] void fail(const message& m, const work_failure& why) {

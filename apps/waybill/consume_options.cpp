@@ -53,6 +53,8 @@ system does not start is no failed attempt: the message is given back, and consu
 with topic, group, log, place, id, key, headers, attempt and body; bytes that are not UTF-8 come as key_base64
 or body_base64. It answers with exactly one line: `ok` acknowledges, `never` and a reason make a dead letter.
 If it answers otherwise or ends, the attempt has failed, and it is started again. It is killed when consume is.
+With --together a line is an array of such objects, for one transaction and one answer. Unless that is `ok`,
+each of them is given again in an array of one, and only that attempt counts.
 
 --post URL sends each body in a POST, with the headers Waybill-Group, Waybill-Log, Waybill-Place, Waybill-Id,
 Waybill-Attempt, and percent-encoded Waybill-Key and Waybill-Headers. With --format json the body is a
@@ -106,10 +108,11 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
                   ->allow_extra_args(false)
                   ->needs(inbox)
                   ->excludes(look, exec, worker, post);
-  command.add_option("--together", s.together, "Messages in one transaction, at most (1)")
+  command
+      .add_option("--together", s.together,
+                  "Messages in one transaction of --sql, or one line of --worker, at most")
       ->type_name("N")
-      ->check(whole_number(1, 1'000))
-      ->needs(sql);
+      ->check(whole_number(1, 1'000));
   command.add_option("--jobs", s.jobs, "Messages that are worked on at once (1)")
       ->type_name("N")
       ->check(CLI::Range(1u, 1'000u));
@@ -129,6 +132,8 @@ void check_work_options(const CLI::App& command, const consume_settings& s) {
   for (const std::string name : {"--jobs", "--exec-timeout", "--never-again", "--inbox"})
     if (!s.has_work() && command.count(name) > 0)
       throw usage_error{name + " requires --exec, --worker, --post or --sql"};
+  if (s.together && s.sql.empty() && (s.worker.empty() || !s.inbox.empty()))
+    throw usage_error{"--together requires --sql, or --worker without --inbox"};
   if (s.never_again && s.post.empty() && *s.never_again > exit_status_max)
     throw usage_error{"--never-again wants an exit status from 1 to 255"};
   if (s.never_again && !s.post.empty() && *s.never_again < failed_http_min)
@@ -158,7 +163,7 @@ void add_consume_command(CLI::App& app, context& c) {
   add_work_options(*command, *s, look);
   command
       ->add_option("--credit", s->credit,
-                   "Messages held unacknowledged at once (1,000; with work: twice the jobs)")
+                   "Messages held unacknowledged at once (1,000; with --exec: twice the jobs)")
       ->type_name("N")
       ->check(CLI::Range(1u, 100'000u));
   command->add_option("--ids", s->ids, "Gets a message id per line written out")->type_name("FILE");

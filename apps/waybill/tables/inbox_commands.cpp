@@ -50,7 +50,6 @@ status tell_status(context& c, const wishes& w) {
            {"LOG", align::left, overlong::stays_whole},
            {"DONE", align::right},
            {"GAPS", align::right},
-           {"ROWS", align::right},
            {"AGE", align::right}}};
   for (const auto& each : inbox_status(*open_with_tables(w.db))) {
     const auto places = each.last.value - each.first.value + 1;
@@ -66,7 +65,7 @@ status tell_status(context& c, const wishes& w) {
                        {"newest", iso_time(each.newest)}}));
     else
       t.add({printable(each.group, 128), printable(each.log, 80), grouped(each.done), grouped(gaps),
-             grouped(each.rows), age_text(each.newest)});
+             age_text(each.newest)});
   }
   if (!c.json_wanted)
     print(t.empty() ? "Nothing is done yet.\n" : t.text());

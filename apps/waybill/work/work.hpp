@@ -39,6 +39,9 @@ public:
   /// Blocks until the work has ended. Any thread; `jobs` at once.
   /// @returns nothing: the work is done @throws not_there, cannot_work
   [[nodiscard]] virtual std::optional<work_failure> on(const message& m) = 0;
+  /// As `on`, for several at once. @returns whether all are done. False says nothing about any one
+  ///   of them: give each to `on`
+  [[nodiscard]] virtual bool on_all(std::span<const message>) { return false; }
   /// How many messages were found to be done before, and were not worked on.
   [[nodiscard]] virtual std::uint64_t repeats() const { return 0; }
 };

@@ -31,7 +31,7 @@ public:
 
   std::optional<work_failure> on(const message& m) override {
     expect_place(m);
-    const auto line = work_line(m, s_.group);
+    const auto line = s_.together ? array_line({&m, 1}) : work_line(m, s_.group);
     // A worker may have ended since its last message, which is not this message's fault.
     if (auto worker = idle_.take(); worker && worker->is_in_step())
       if (const auto reply = worker->ask(line); reply.was_read)
@@ -43,7 +43,36 @@ public:
     return judge(std::move(worker), reply);
   }
 
+  bool on_all(std::span<const message> all) override {
+    auto worker = idle_.take();
+    try {
+      std::ranges::for_each(all, expect_place);
+      if (!worker || !worker->is_in_step())
+        worker = start();
+    } catch (const cannot_work&) {
+      return false; // `on` meets the same, and tells it
+    }
+    const auto reply = worker->ask(array_line(all));
+    if (!reply.was_read)
+      return false;
+    const auto failed = judge(std::move(worker), reply);
+    if (failed && !has_told_of_parting_.exchange(true))
+      c_.err.note(counted(all.size(), "message") + " are given again one by one, for " +
+                  failed->told + ".");
+    return !failed;
+  }
+
 private:
+  [[nodiscard]] std::string array_line(std::span<const message> all) const {
+    std::string line = "[";
+    for (const auto& each : all) {
+      line += work_line(each, s_.group);
+      line.back() = ',';
+    }
+    line.back() = ']';
+    return line + '\n';
+  }
+
   std::unique_ptr<worker_process> start() {
     try {
       return std::make_unique<worker_process>(
@@ -96,6 +125,7 @@ private:
   const consume_settings& s_;
   idle_ones<worker_process> idle_;
   std::atomic<bool> has_read_ = false; ///< some worker has read a message
+  std::atomic<bool> has_told_of_parting_ = false;
 };
 
 } // namespace

@@ -163,14 +163,15 @@ def wrong_usage_is_refused_and_no_secret_is_repeated(desk: Desk) -> None:
     desk.write("bad-fields", "Accept: */*\nsesame\n")
     desk.write("own-fields", "waybill-place: 7\n")
     with a_server() as server:
-        for status, part, *words in (
-                (2, "http or https", f"file://{desk.folder}/fields"), (2, "http or https", "orders"),
-                (2, "http or https", server.url + "\r\nA: b"), (2, "not empty", ""),
-                (2, "no user or password", server.url.replace("//", "//me:sesame@")),
-                (2, "300 to 599", server.url, "--never-again", "65"),
-                (2, "Line 2", server.url, "--post-headers", "bad-fields"),
-                (2, "Line 1", server.url, "--post-headers", "own-fields"),
-                (1, "cannot be read", server.url, "--post-headers", "no-fields")):
+        cases: list[tuple[Any, ...]] = [
+            (2, "http or https", f"file://{desk.folder}/fields"), (2, "http or https", "orders"),
+            (2, "http or https", server.url + "\r\nA: b"), (2, "not empty", ""),
+            (2, "no user or password", server.url.replace("//", "//me:sesame@")),
+            (2, "300 to 599", server.url, "--never-again", "65"),
+            (2, "Line 2", server.url, "--post-headers", "bad-fields"),
+            (2, "Line 1", server.url, "--post-headers", "own-fields"),
+            (1, "cannot be read", server.url, "--post-headers", "no-fields")]
+        for status, part, *words in cases:
             said = desk.says(status, part, "consume", "wide", "--group", "new", "--post", *words)
             must("no secret is repeated", "sesame" not in said, said)
     must("nothing was sent", not server.requests)

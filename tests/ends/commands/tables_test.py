@@ -6,6 +6,7 @@ Example: tests/ends/commands/tables_test.py --bin build/release/apps
 import contextlib
 import sqlite3
 import sys
+from typing import Any
 
 sys.dont_write_bytecode = True
 from desk import Desk, must, parse_bin, play, until  # noqa: E402
@@ -186,17 +187,18 @@ def replay_does_what_a_restored_database_lacks(desk: Desk) -> None:
 def bad_input_is_refused_in_words(desk: Desk) -> None:
     desk.write("text.db", "This is no database, but long enough to be taken for one.\n" * 20)
     desk.sqlite("bare.db", "CREATE TABLE own (a)")
-    for status, part, *words in (
-            (1, "no file", "relay", "missing.db"), (1, "no file", "outbox", "status", "missing.db"),
-            (1, "no file", "consume", "till", "-g", "g", "--inbox", "missing.db", "--sql", "SELECT 1"),
-            (1, "not a database", "relay", "text.db"), (1, "not a database", "outbox", "create", "text.db"),
-            (1, "has no outbox", "outbox", "list", "bare.db"), (1, "has no outbox", "inbox", "status", "bare.db"),
-            (1, "password", "relay", f"postgresql:host={desk.folder} password=sesame"),
-            (1, "99", "outbox", "show", "held.db", "99"), (2, "whole number", "outbox", "show", "held.db", "x"),
-            (2, "Name the rows", "outbox", "resend", "held.db"), (2, "100ms", "relay", "held.db", "--lease", "0"),
-            (2, "no name", "publish", "a b", "--outbox", "missing.db", "--body", "x"),
-            (2, "excludes", "publish", "till", "--outbox", "missing.db", "--producer", "p"),
-            (2, "requires", "publish", "till", "--flush", "1s")):
+    cases: list[tuple[Any, ...]] = [
+        (1, "no file", "relay", "missing.db"), (1, "no file", "outbox", "status", "missing.db"),
+        (1, "no file", "consume", "till", "-g", "g", "--inbox", "missing.db", "--sql", "SELECT 1"),
+        (1, "not a database", "relay", "text.db"), (1, "not a database", "outbox", "create", "text.db"),
+        (1, "has no outbox", "outbox", "list", "bare.db"), (1, "has no outbox", "inbox", "status", "bare.db"),
+        (1, "password", "relay", f"postgresql:host={desk.folder} password=sesame"),
+        (1, "99", "outbox", "show", "held.db", "99"), (2, "whole number", "outbox", "show", "held.db", "x"),
+        (2, "Name the rows", "outbox", "resend", "held.db"), (2, "100ms", "relay", "held.db", "--lease", "0"),
+        (2, "no name", "publish", "a b", "--outbox", "missing.db", "--body", "x"),
+        (2, "excludes", "publish", "till", "--outbox", "missing.db", "--producer", "p"),
+        (2, "requires", "publish", "till", "--flush", "1s")]
+    for status, part, *words in cases:
         must("no password is repeated", "sesame" not in desk.says(status, part, *words))
     must("no file is made by a mistake", not (desk.folder / "missing.db").exists())
     must("a file that is no database stays as it is", len(desk.lines("text.db")) == 20)

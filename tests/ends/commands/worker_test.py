@@ -39,7 +39,7 @@ def a_line_has_all_of_the_message_in_ascii(desk: Desk) -> None:
     desk.add("lines", {"key": "k", "headers": [{"name": "a", "value": "1"}, {"name": "a", "value": "2"}], "body": large},
              {"key_base64": odd, "body_base64": odd})
     desk.write("copier.py", "import sys\nfor line in sys.stdin.buffer:\n    open('lines', 'ab').write(line)\n"
-                          "    print('ok', flush=True)\nprint('good bye', file=sys.stderr)\n")
+                            "    print('ok', flush=True)\nprint('good bye', file=sys.stderr)\n")
     desk.says(0, "good bye", "consume", "lines", "--group", "g", "--max", "2", "--worker", "python3 copier.py")
     must("lines are ASCII", (desk.folder / "lines").read_bytes().isascii())
     first, second = map(json.loads, desk.lines("lines"))
@@ -68,6 +68,20 @@ def only_the_message_in_hand_pays_for_a_bad_worker(desk: Desk) -> None:
     must("one that is out of step does not", by["chat"] != by["c"] and by["twice"] != by["d"], by)
 
 
+def messages_go_together_and_fail_alone(desk: Desk) -> None:
+    bodies = [str(each) for each in range(200)]
+    desk.topic("many", *map(str.encode, bodies), attempts=1)
+    desk.write("many.py", "import json, sys\nfor line in sys.stdin:\n    bodies = [m['body'] for m in json.loads(line)]\n"
+                          "    assert '7' not in bodies, 'seven'\n    print(*bodies, file=open('many', 'a'), flush=True)\n"
+                          "    print('ok', flush=True)\n")
+    desk.says(3, "199 messages done and acknowledged, 1 failed", "consume", "many", "--group", "g", "--max", "200",
+              "--together", "20", "--worker", "python3 many.py")
+    must("only the culprit pays", desk.dead("many") == {"7": "AssertionError: seven"}, desk.dead("many"))
+    lines = [line.split() for line in desk.lines("many")]
+    must("all others are done once, in order", sum(lines, []) == bodies[:7] + bodies[8:], lines)
+    must("a line has several, and no more than asked", 1 < max(map(len, lines)) <= 20, lines)
+
+
 def a_worker_that_hangs_is_killed(desk: Desk) -> None:
     desk.topic("slow", b"hang", attempts=1)
     desk.call("consume", "slow", "--group", "g", "--max", "1", "--exec-timeout", "300ms", "--worker", "python3 obedient.py",
@@ -80,6 +94,7 @@ def a_program_that_is_no_worker_costs_no_attempt(desk: Desk) -> None:
     consume = ("consume", "typo", "--group", "g", "--max", "1", "--worker")
     desk.says(1, "not found", *consume, "./no-such-worker")
     desk.says(1, "wrote `ok` before it had read a message", *consume, "yes ok")
+    desk.says(1, "not found", *consume, "./no-such-worker", "--together", "5")
     desk.says(1, "exit status 0 before it had read a message", *consume, "true")
     desk.says(0, "1 message done", *consume, "python3 obedient.py")
 
@@ -110,13 +125,14 @@ def wrong_usage_is_refused_before_a_message_is_taken(desk: Desk) -> None:
     consume = ("consume", "usage", "--group", "g", "--max", "1")
     for part, *words in (("not empty", "--worker", ""), ("excludes", "--worker", "a", "--exec", "b"),
                          ("excludes", "--worker", "a", "--no-ack"), ("requires", "--jobs", "2"),
-                         ("requires", "--inbox", "a.db"), ("1 to 255", "--worker", "a", "--never-again", "422")):
+                         ("requires", "--inbox", "a.db"), ("requires", "--together", "2", "--exec", "a"),
+                         ("1 to 255", "--worker", "a", "--never-again", "422")):
         desk.says(2, part, *consume, *words)
     desk.says(0, '"attempt":1', *consume, "--format", "json")
 
 
 if __name__ == "__main__":
     play(parse_bin(__doc__), a_line_has_all_of_the_message_in_ascii, only_the_message_in_hand_pays_for_a_bad_worker,
-         a_worker_that_hangs_is_killed, a_program_that_is_no_worker_costs_no_attempt,
+         messages_go_together_and_fail_alone, a_worker_that_hangs_is_killed, a_program_that_is_no_worker_costs_no_attempt,
          a_worker_that_cannot_start_for_a_while_is_waited_for, no_worker_outlives_its_waybill,
          wrong_usage_is_refused_before_a_message_is_taken)
