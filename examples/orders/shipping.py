@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """The shipping service, with no library of Waybill's: SQL alone. Its table: shipping.sql.
 
-`waybill consume` gives it a line of JSON for each message, and acknowledges the message when it answers `ok`.
+`waybill consume` gives it a line with a JSON array of messages, and acknowledges them when it answers `ok`.
 `waybill relay` sends what it writes into the outbox. Any number of each may run.
 
 Example: waybill relay shipping.db &
-         waybill consume payments --group shipping --worker './shipping.py shipping.db'
+         waybill consume payments --group shipping --together 64 --worker './shipping.py shipping.db'
 """
 
 import json
@@ -42,25 +42,29 @@ class Postgresql:
         self.cursor.execute(statement.replace("?", "%s"), values)
 
 
-def ship(db: Sqlite | Postgresql, m: dict[str, Any]) -> None:
-    """The record, the parcel and the message about it: one transaction. An error ends the process, which rolls back."""
-    db.run(db.BEGIN)
+def ship(db: Sqlite | Postgresql, m: dict[str, Any]) -> bool:
+    """Writes the record, the parcel and the message about it. Returns False if that was done before."""
+    db.run("SAVEPOINT message")
     try:
         db.run("INSERT INTO waybill_inbox (grp, log, first) VALUES (?, ?, ?)", m["group"], m["log"], m["place"])
     except db.Exists:
-        db.run("ROLLBACK")
-        sys.stderr.write("repeats recognised: 1\n")
-        return
+        db.run("ROLLBACK TO message")  # else PostgreSQL refuses the rest of the transaction
+        return False
     db.run("INSERT INTO parcels (order_no) VALUES (?)", int(m["body"].split()[0]))
     db.run(db.SEND, "parcels", m["key"], m["body"])
-    db.run("COMMIT")
+    db.run("RELEASE message")
+    return True
 
 
 def main(where: str) -> None:
     db: Sqlite | Postgresql
     db = Postgresql(where.removeprefix("postgresql:")) if where.startswith("postgresql:") else Sqlite(where)
-    for line in sys.stdin:
-        ship(db, json.loads(line))
+    for line in sys.stdin:  # an error ends the process, which rolls back; the messages come again
+        db.run(db.BEGIN)
+        repeats = sum(not ship(db, m) for m in json.loads(line))
+        db.run("COMMIT")
+        if repeats:
+            sys.stderr.write(f"repeats recognised: {repeats}\n")
         print("ok", flush=True)
 
 

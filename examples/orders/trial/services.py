@@ -34,7 +34,7 @@ class Services:
             "order service": [self.shop],
             "payment": two("payment", programs["payment"], broker.servers, databases.address("billing")),
             "shipping": two("shipping", broker.waybill, "consume", "payments", "--group", "shipping", "--worker", worker,
-                            "--credit", "64"),
+                            "--together", "64"),
             "relay": two("relay", broker.waybill, "relay", shipping, "--lease", f"{LEASE_SECONDS}s"),
         }
         self.all = [each for kind in self.of_kind.values() for each in kind]
