@@ -163,9 +163,10 @@ sample through_inbox(const bench& b, std::uint32_t together) {
 }
 
 sample send_from_threads(const bench& b, std::uint32_t threads) {
-  sample found;
-  found["own"] = plain_rate(
-      b, threads, [&](std::int64_t n) { b.db.plain->insert_outbox_row("bench-0", numbered(n)); });
+  const auto row = [&](std::int64_t n) { b.db.plain->insert_outbox_row("bench-0", numbered(n)); };
+  sample found{{"own", plain_rate(b, 1, row)}};
+  if (threads > 1)
+    found["grouped"] = plain_rate(b, threads, row);
   const fresh_topic topic{b};
   outbox till{b.depot, b.db.for_library, quiet()};
   warm_up(till, topic);

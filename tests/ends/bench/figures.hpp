@@ -27,8 +27,8 @@ enum class waking : std::uint8_t { never, after_each_commit };
 sample through_outbox(const bench& b, waking wakes);
 /// From the first handler until all acks are committed. The work is one insert.
 sample through_inbox(const bench& b, std::uint32_t together);
-/// Until the calls have returned, while the relay works. `own` commits a row for each thread at
-/// once.
+/// Until the calls have returned, while the relay works. `own` is one thread that commits each row;
+/// `grouped` commits as many rows at once as there are threads.
 sample send_from_threads(const bench& b, std::uint32_t threads);
 /// Messages of 1 KiB, from the relay's start until all are confirmed and their rows deleted.
 sample relay_full_table(const bench& b);

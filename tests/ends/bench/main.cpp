@@ -23,7 +23,8 @@ for each database, right after what it is compared with. Numbers and ratios are 
   delay         from a commit to its consumer, with commits 0 to 20 ms apart; also with `wake`
 They are compared with:
   own           the same statements, with the outbox's or inbox's row, but without library, relay and
-                broker; for send-N a commit of N rows
+                broker, from one thread
+  grouped       for send-64: one thread that commits 64 rows at once
   bare          the order or the work alone
   producer      a producer that sends as many messages, without a database
 Example: waybill-ends-bench --rounds 5 --database postgresql --only outbox --only once-64)";
@@ -124,6 +125,8 @@ void print_tables(const std::vector<series>& all, const wishes& wanted) {
   print_table(
       all, "messages a second",
       {{"producer", "producer", 0}, {"waybill", "waybill", 0}, {"of_producer", "of it", 2}});
+  print_table(all, "messages a second",
+              {{"grouped", "grouped", 0}, {"waybill", "waybill", 0}, {"of_grouped", "of it", 2}});
   print_table(all, "milliseconds", {{"p50_ms", "p50", 1}, {"p99_ms", "p99", 1}});
 }
 
