@@ -32,6 +32,14 @@ struct once_item {
 };
 using once_items = std::vector<const once_item*>;
 
+std::vector<const inbox_record*> records_of(const once_items& items) {
+  std::vector<const inbox_record*> records;
+  records.reserve(items.size());
+  for (const auto* each : items)
+    records.push_back(&each->record);
+  return records;
+}
+
 /// Why a transaction did not commit.
 struct setback {
   enum class stage : std::uint8_t { recording, working, committing };
@@ -99,29 +107,36 @@ private:
 
   /// @returns false: all were done before, and no transaction is open
   bool begin(once_items& items) {
+    // Repeats come in runs, and an insert that fails costs more than a look.
+    if (expects_repeats_)
+      drop_done(items);
     while (!items.empty()) {
-      std::vector<const inbox_record*> records;
-      for (const auto* each : items)
-        records.push_back(&each->record);
       try {
-        ends::begin_with_records(*db_, records);
+        ends::begin_with_records(*db_, records_of(items));
         return true;
       } catch (const sql_error& e) {
         if (e.why != sql_error::kind::exists)
           throw;
         db_->rollback();
-        const auto done = ends::which_are_done(*db_, records);
-        once_items left;
-        for (std::size_t i = 0; i < items.size(); ++i)
-          if (!done[i])
-            left.push_back(items[i]);
-        if (left.size() == items.size()) // a message and its own redrive are both in hand
+        if (!drop_done(items)) // a message and its own redrive are both in hand
           throw;
-        call_.counts.repeats += items.size() - left.size();
-        items = std::move(left);
       }
     }
     return false;
+  }
+
+  /// @returns whether any was done
+  bool drop_done(once_items& items) {
+    const auto done = ends::which_are_done(*db_, records_of(items));
+    once_items left;
+    for (std::size_t i = 0; i < items.size(); ++i)
+      if (!done[i])
+        left.push_back(items[i]);
+    const auto repeats = items.size() - left.size();
+    call_.counts.repeats += repeats;
+    expects_repeats_ = left.empty();
+    items = std::move(left);
+    return repeats > 0;
   }
 
   /// After an error that the same transaction would meet again.
@@ -170,6 +185,7 @@ private:
 
   const once_call& call_;
   std::unique_ptr<session> db_;
+  bool expects_repeats_ = false;
 };
 
 bool is_failure(const std::exception_ptr& thrown) {

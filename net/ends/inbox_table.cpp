@@ -63,6 +63,22 @@ void write_range(session& db, const done_range& r) {
          {r.group, r.log, r.first, r.last});
 }
 
+/// The row that covers the record. It is on the disk when the transaction has committed.
+std::optional<done_range> range_of(session& db, const inbox_record& record) {
+  const std::vector<sql_value> key{record.group, record.log, place_of(record)};
+  const auto rows = db.run("SELECT first, coalesce(last, first) FROM waybill_inbox WHERE grp = $1 "
+                           "AND log = $2 AND first <= $3 ORDER BY first DESC LIMIT 1",
+                           key);
+  if (rows.empty() || sql_number(rows[0][1]) < place_of(record))
+    return std::nullopt;
+  done_range below{record.group, record.log, sql_number(rows[0][0]), sql_number(rows[0][1])};
+  // The writer of a single record may not have synced. A change makes this commit sync.
+  if (below.last == below.first)
+    db.run("UPDATE waybill_inbox SET done = done + 1 WHERE grp = $1 AND log = $2 AND first = $3",
+           key);
+  return below;
+}
+
 } // namespace
 
 inbox_record record_of(const std::string& group, const message& m) {
@@ -97,18 +113,16 @@ void ends::begin_with_records(session& db, record_list records) {
 
 std::vector<bool> ends::which_are_done(session& db, record_list records) {
   std::vector<bool> found;
+  std::optional<done_range> known; // the last one found: after a seek it covers many of the records
+  const auto is_known = [&](const inbox_record& r) {
+    return known && r.group == known->group && r.log == known->log && place_of(r) >= known->first &&
+           place_of(r) <= known->last;
+  };
   in_transaction(db, [&] {
     for (const auto* each : records) {
-      const std::vector<sql_value> key{each->group, each->log, place_of(*each)};
-      const auto below = db.run("SELECT coalesce(last, first), last FROM waybill_inbox WHERE grp = "
-                                "$1 AND log = $2 AND first <= $3 ORDER BY first DESC LIMIT 1",
-                                key);
-      found.push_back(!below.empty() && sql_number(below[0][0]) >= place_of(*each));
-      // Its writer may not have synced, or died before its sync. A change makes this commit sync.
-      if (found.back() && is_null(below[0][1]))
-        db.run(
-            "UPDATE waybill_inbox SET done = done + 1 WHERE grp = $1 AND log = $2 AND first = $3",
-            key);
+      if (!is_known(*each))
+        known = range_of(db, *each);
+      found.push_back(known.has_value());
     }
   });
   return found;

@@ -119,7 +119,7 @@ struct orders {
         const auto now = group(depot);
         return stop.stop_requested() || now.ready + now.leased + now.delayed == 0;
       };
-      (void)comes_true(is_over, milliseconds{120'000});
+      (void)comes_true(is_over, milliseconds{600'000});
       depot.stop();
     }};
     return consume(depot);

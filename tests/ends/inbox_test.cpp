@@ -1,4 +1,5 @@
-// `consume_once` against a node: what is worked on, and what is recognised.
+// `consume_once` against a node: what is worked on, and what is recognised. The long form of the
+// seek: WAYBILL_INBOX_MESSAGES=1000000 inbox_test 'after a seek*'
 #include "tests/ends/inbox_support.hpp"
 
 #include <cstdlib>
@@ -69,28 +70,34 @@ TEST_CASE("never_again and not_worked_on roll back, and count as in consume") {
   CHECK(shop.has_each_once(2));
 }
 
-TEST_CASE("of 64 together the 30th throws: 63 are done and acknowledged, and one comes again") {
+TEST_CASE(
+    "of 64 together the 30th throws: 63 are done and acknowledged, and one is to come again") {
   const store shop{each_dialect()};
   orders topic;
+  auto depot = topic.connect();
+  policy_change late;
+  late.delay = late.delay_max = 1h;
+  depot.set_group(topic.name, "billing", late);
   topic.publish(64);
-  std::map<std::string, std::uint32_t> attempts;
-  std::int64_t charged_before_it_came = 0, most_in_a_transaction = 0;
+  const auto outside = shop.db();
+  const auto records = [](session& db) {
+    return sql_number(db.run("SELECT count(*) FROM waybill_inbox", {})[0][0]);
+  };
+  std::int64_t most_together = 0;
   const auto work = [&](const message& m, any_step& step) {
-    const auto records = step.sql().run("SELECT count(*) FROM waybill_inbox", {});
-    most_in_a_transaction =
-        std::max(most_in_a_transaction,
-                 sql_number(records[0][0]) - shop.number("SELECT count(*) FROM waybill_inbox"));
-    if ((attempts[m.body()] = m.attempt()) == 2)
-      charged_before_it_came = shop.charges();
+    most_together = std::max(most_together, records(step.sql()) - records(*outside));
     charge(m, step);
-    if (m.body() == "30" && m.attempt() == 1)
+    if (m.body() == "30")
       throw std::runtime_error{"the card was declined"};
   };
-  CHECK(topic.drain(shop.db, work, quick(64)) == 64);
-  CHECK(most_in_a_transaction > 1);
-  CHECK(charged_before_it_came == 63);
-  CHECK(std::ranges::count_if(attempts, [](const auto& each) { return each.second > 1; }) == 1);
-  CHECK(shop.has_each_once(64));
+  auto options = quick(64);
+  options.consume.messages_max = 64;
+  CHECK(consume_once(depot, topic.name, "billing", shop.db, work, options) == 63);
+  CHECK(most_together > 1);
+  CHECK(comes_true([&] { return topic.group(depot).delayed == 1; }));
+  CHECK(shop.has_each_once(63));
+  CHECK(records(*outside) == 63);
+  CHECK(shop.number("SELECT count(*) FROM charges WHERE no = '30'") == 0);
 }
 
 TEST_CASE("a key of the work's own tables fails its message alone, at once or at the commit") {
@@ -214,6 +221,24 @@ TEST_CASE("a redriven dead letter is acknowledged if its work was done, and else
   target.publish(1, copied);
   CHECK(target.drain(shop.db) == 1);
   CHECK(shop.has_each_once(3));
+}
+
+TEST_CASE("a message and its own redrive that come together are worked on once") {
+  const store shop{each_dialect()};
+  orders topic;
+  topic.publish(1);
+  topic.drain(shop.db, must_not_run);
+  const message_offset first{0};
+  topic.connect().redrive_dead_letters(topic.name, "billing", 0, {&first, 1});
+  topic.publish(1);
+  topic.seek_to_start();
+  once_counts counts;
+  auto options = quick(8);
+  options.counts = &counts;
+  CHECK(topic.drain(shop.db, charge, options) == 3);
+  CHECK(counts.repeats == 1);
+  CHECK(counts.failed == 0);
+  CHECK(shop.has_each_once(2));
 }
 
 TEST_CASE("holes in the inbox and an outbox without a relay reach the log and the alarm desk") {
