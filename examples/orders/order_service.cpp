@@ -20,25 +20,27 @@ std::vector<order> next_orders(std::istream& input) {
   return all;
 }
 
-void place(waybill::session& shop, const order& o) {
-  // After a crash, customers repeat orders that may have been taken.
-  const auto is_new = shop.run(
-      "UPDATE till SET last_order = $1 WHERE last_order < $1 RETURNING last_order", {o.number});
-  if (is_new.empty())
-    return;
-  shop.run("INSERT INTO orders (order_no, card, cents) VALUES ($1, $2, $3)",
-           {o.number, o.card, o.cents});
-  waybill::put(shop, "orders", o.as_message()); // sent if, and only if, the transaction commits
+/// In an open transaction.
+void place(waybill::session& shop, const std::vector<order>& some) {
+  // The update locks the row: a commit of the process before may still be under way.
+  const auto till = shop.run("UPDATE till SET last_order = last_order RETURNING last_order", {});
+  auto last = waybill::sql_number(till.at(0).at(0));
+  for (const auto& o : some) {
+    if (o.number <= last)
+      continue; // after a crash, customers repeat orders that may have been taken
+    last = o.number;
+    shop.run("INSERT INTO orders (order_no, card, cents) VALUES ($1, $2, $3)",
+             {o.number, o.card, o.cents});
+    waybill::put(shop, "orders", o.as_message()); // sent if, and only if, the transaction commits
+  }
+  shop.run("UPDATE till SET last_order = $1", {last});
 }
 
 void take_orders(const waybill::database& db, waybill::outbox& relay) {
   const auto shop = db();
   std::ifstream input{"/dev/stdin"}; // unlike std::cin, it tells how much is there
   for (auto some = next_orders(input); !some.empty(); some = next_orders(input)) {
-    waybill::in_transaction(*shop, [&] {
-      for (const auto& each : some)
-        place(*shop, each);
-    });
+    waybill::in_transaction(*shop, [&] { place(*shop, some); });
     relay.wake();
   }
 }
