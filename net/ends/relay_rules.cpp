@@ -55,8 +55,8 @@ void relay_rules::charge(instant now) {
   } else if (done == deed::writing) {
     round_cost_ += took;
     rest(now);
-    if (has_backlog_)
-      rest_until_ = std::min(rest_until_, now + took / 2);
+    if (has_backlog_) // other writers also get in while the relay reads
+      rest_until_ = std::min(rest_until_, now + took / 8);
     // A database that is slow to write must leave time for reading.
     renew_at_ = std::max(renew_at_, now + std::min(took, renew_pause()));
   }

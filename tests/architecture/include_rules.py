@@ -192,7 +192,7 @@ def direct_breaches(source):
 def rules_breaches(source):
     for line, header in source.theirs:
         if RULES_HEADERS.match(f"<{header}>"):
-            yield line, f"<{header}> has no place in actors/rules: input in, decisions out"
+            yield line, f"<{header}> has no place in rules: input in, decisions out"
     for line, text in source.code:
         for words, what in RULES_WORDS.items():
             if words.search(text):
@@ -224,7 +224,7 @@ def breaches(root):
     found = set()
     for source in sources.values():
         each = list(direct_breaches(source)) + list(reach_breaches(sources, source))
-        if source.path.startswith("actors/rules/"):
+        if source.path.startswith(("actors/rules/", "net/ends/relay_rules", "net/ends/relay_ports")):
             each += list(rules_breaches(source))
         found |= {(source.path, line, words) for line, words in each}
     return [f"{path}:{line}: {words}" for path, line, words in sorted(found)], len(sources)

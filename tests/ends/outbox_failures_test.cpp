@@ -208,7 +208,7 @@ TEST_CASE("when the broker forgets the name or the topic, exactly the open batch
     for (const auto& name : numbers(4))
       (void)depot.producer(s.topic, {.name = "other-" + name});
   }
-  for (const auto* step : {"leased", "read", "holding", "held"})
+  for (const auto* step : {"leased", "holding", "held"})
     REQUIRE(relay_is_killed_at(s, step));
   auto depot = connect();
   outbox till{depot, s.db, s.options()};

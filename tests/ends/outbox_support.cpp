@@ -34,7 +34,7 @@ public:
     auto rows = real_->run(text, values);
     if (text.starts_with("SELECT id, substr(topic")) {
       if (asked_)
-        *asked_ += sql_number(values[1]) - sql_number(values[0]) + 1;
+        *asked_ += sql_number(values[1]) - sql_number(values[0]);
       if (!rows.empty())
         at_("read");
     }

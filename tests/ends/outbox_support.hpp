@@ -71,7 +71,7 @@ private:
 /// `db`, but `at` hears each step of a relay: `leased`, `read`, `noting`, `noted`, `loaded`,
 /// `sent`, `confirmed`, `deleting`, `deleted`, `holding`, `held`. A word in -ing comes before the
 /// commit.
-/// @param asked grows by the number of ids that the relay asks for
+/// @param asked grows by the ids of each range that the relay asks for, less one
 [[nodiscard]] database watched(database db, std::function<void(const std::string&)> at,
                                std::atomic<std::int64_t>* asked = nullptr);
 

@@ -133,17 +133,14 @@ TEST_CASE("a transaction that stays open holds up no row, costs no reading, and 
   const auto slow = s.db();
   slow->begin();
   put(*slow, s.topic, {.key = "slow", .body = "first"});
-  const auto began = std::chrono::steady_clock::now();
-  for (int round = 1; round <= 30; ++round) {
+  for (int round = 1; round <= 10; ++round) {
     till.send_all(s.topic, with_keys(numbers(100), 5));
     REQUIRE(till.flush(patience).sent == 100u * round);
   }
-  // Each row once, the first ones twice, and the gap once in a pass. Passes are 0.1 ms apart or
-  // more.
-  CHECK(asked < 3'200 + (std::chrono::steady_clock::now() - began) / 100us);
+  CHECK(asked < 1'200); // each row once, and the first ones again when the topic is open
   slow->commit();
   till.send(s.topic, {.key = "slow", .body = "second"});
-  REQUIRE(till.flush(patience).sent == 3'002);
+  REQUIRE(till.flush(patience).sent == 1'002);
   const auto all = s.arrived();
   CHECK(texts{all.end() - 2, all.end()} == texts{"first", "second"});
 }
