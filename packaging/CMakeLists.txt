@@ -79,7 +79,8 @@ foreach(schema net/waybill.capnp storage/format.capnp)
           DESTINATION ${schema_directory}/${folder} COMPONENT dev)
 endforeach()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR}
-        COMPONENT dev FILES_MATCHING PATTERN *.cpp PATTERN *.hpp)
+        COMPONENT dev FILES_MATCHING PATTERN *.cpp PATTERN *.hpp PATTERN *.sql PATTERN *.py
+        PATTERN trial EXCLUDE PATTERN __pycache__ EXCLUDE)
 
 # All that is installed, for whoever wants to install without building the tests.
 add_custom_target(installable
