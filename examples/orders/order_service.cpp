@@ -61,7 +61,7 @@ int main(int argc, char** argv) {
   }
   orders::or_exit([&] {
     waybill::client depot{argv[1]};
-    const auto db = waybill::open_database(argv[2], waybill::missing_file::refuse);
+    const auto db = orders::database_at(argv[2]);
     waybill::outbox relay{depot, db, {.lease = orders::relay_lease}};
     waybill::once_counts counts;
     const auto logger = orders::log_repeats(counts);

@@ -35,7 +35,7 @@ int main(int argc, char** argv) {
   }
   orders::or_exit([&] {
     waybill::client depot{argv[1]};
-    const auto db = waybill::open_database(argv[2], waybill::missing_file::refuse);
+    const auto db = orders::database_at(argv[2]);
     // Sends what `step.send` wrote. Of several processes one does that, and the others stand by.
     const waybill::outbox relay{depot, db, {.lease = orders::relay_lease}};
     waybill::once_counts counts;

@@ -3,8 +3,9 @@
 #pragma once
 
 #include "net/ends/inbox.hpp"
-#include "net/ends/open_database.hpp"
 #include "net/ends/outbox.hpp"
+#include "net/ends/postgresql.hpp"
+#include "net/ends/sqlite.hpp"
 
 #include <cstdlib>
 #include <iostream>
@@ -38,6 +39,14 @@ struct order {
             .body = no + ' ' + std::to_string(card) + ' ' + std::to_string(cents)};
   }
 };
+
+/// An SQLite file, or `postgresql:` and what libpq takes.
+inline waybill::database database_at(const std::string& text) {
+  constexpr std::string_view prefix = "postgresql:";
+  if (text.starts_with(prefix))
+    return waybill::postgresql{text.substr(prefix.size())};
+  return waybill::sqlite{text};
+}
 
 /// Runs `work`. An error ends the whole process, and whoever looks after it starts it again.
 inline void or_exit(const std::function<void()>& work) {

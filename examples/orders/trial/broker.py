@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 from processes import PATIENCE_SECONDS, Process, Trouble, wait_for
 
 PARTITIONS = 3
+AUDITS_MAX = 3  # a partition that changes its leader just then is not audited
 LEASE_SECONDS = 2  # of a message, and of a relay
 
 
@@ -77,12 +78,18 @@ class Broker:
         return sum(len(each["in_sync"]) == 3 for each in partitions) == PARTITIONS * len(HOPS)
 
     def partitions_of(self, hop: Hop) -> list[dict[str, Any]]:
-        """The group's state in each partition that has answered."""
-        return [each for group in self.ask("group", "describe", hop.topic, hop.group) for each in group["partitions"]]
+        """The group's state in each partition. Waits until all of them answer."""
+        found: list[dict[str, Any]] = []
+
+        def all_answer() -> bool:
+            found[:] = [each for group in self.ask("group", "describe", hop.topic, hop.group) for each in group["partitions"]]
+            return len(found) == PARTITIONS
+
+        wait_for(f"all partitions of {hop.topic}", all_answer)
+        return found
 
     def is_settled(self, hop: Hop) -> bool:
-        open_ones = [each["ready"] + each["leased"] + each["delayed"] for each in self.partitions_of(hop)]
-        return open_ones == [0] * PARTITIONS
+        return not any(each["ready"] + each["leased"] + each["delayed"] for each in self.partitions_of(hop))
 
     def redrive(self, hop: Hop) -> int:
         """Sends the group's dead letters back to it. Returns how many."""
@@ -99,9 +106,13 @@ class Broker:
 
     def audit(self) -> dict[str, Any]:
         """The verdict on all replicas, and the sums of the leaders' books."""
-        partitions = [each for each in self.ask("audit") if each.get("audited")]
+        for _ in range(AUDITS_MAX):
+            partitions = [each for each in self.ask("audit") if each.get("audited")]
+            verdict = (self.ask("audit", "--deep") or [{}])[-1].get("balances")
+            if verdict is False or (verdict and len(partitions) == PARTITIONS * len(HOPS)):
+                break
         groups = [group for each in partitions for group in each["groups"]]
-        return {"balance": self.call("audit", "--deep").returncode == 0,
+        return {"balance": verdict is True,
                 "confirmed": {hop.topic: sum(each["confirmed"] for each in partitions if each["topic"] == hop.topic)
                               for hop in HOPS},
                 "redriven": sum(each["redriven"] for each in groups),
