@@ -382,12 +382,12 @@ void producer::impl::settle_failed(const batch_handle& b, const failure& why, bo
   b->is_settled = true;
   b->encoded = nullptr;
   release(*b);
-  if (is_alarm)
+  if (is_alarm && !options_.ends_at_failure) { // such a caller keeps its messages
     core_->log("gave up on " + std::to_string(b->messages.size()) + " message(s) to " +
                partition_text(topic_, b->partition) + " (" + std::string{to_string(why.code)} +
                "): " + why.detail);
-  if (is_alarm && !options_.ends_at_failure)
     tell_given_up(b->messages.size(), why);
+  }
   for (auto& each : b->messages) {
     if (is_alarm && options_.alarm)
       guarded([&] { options_.alarm(each.message, why); });

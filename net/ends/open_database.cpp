@@ -21,7 +21,8 @@ database open_database(const std::string& text, missing_file missing) {
   }
   // Such a text is not repeated: it may have a password.
   if (text.empty() || text.find("://") != std::string::npos ||
-      text.find("password=") != std::string::npos || text.starts_with("dbname="))
+      text.find("password=") != std::string::npos || text.starts_with("dbname=") ||
+      text.starts_with("postgres:"))
     throw client_error{{ec::bad_argument, "a database is an SQLite file, or `postgresql:` and what "
                                           "libpq takes, such as postgresql:dbname=shop"}};
   std::error_code unknown;

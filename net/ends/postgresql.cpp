@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdlib>
 #include <libpq-fe.h>
 #include <map>
 
@@ -149,7 +150,11 @@ public:
 #pragma GCC diagnostic pop
     connection_.set_client_encoding("UTF8");
     tx_.emplace(connection_);
-    const auto facts = tx_->exec1("SELECT pg_backend_pid(), current_setting('synchronous_commit')");
+    const auto facts = tx_->exec1("SELECT pg_backend_pid(), current_setting('synchronous_commit'), "
+                                  "current_setting('server_encoding')");
+    // Such a database stores any bytes as text, and would fail to give them out as UTF-8.
+    if (facts[2].as<std::string>() == "SQL_ASCII")
+      connection_.set_client_encoding("SQL_ASCII");
     // A pooler makes up the process id that it tells at the login.
     keeps_statements_ = facts[0].as<int>() == connection_.backendpid();
     // A stricter level stays. SAVEPOINT fails unless the transaction is open and sound, where
@@ -275,20 +280,46 @@ private:
   std::map<std::string, std::string> prepared_; // by text: the name
 };
 
+/// By libpq's own defaults a server that hangs or is cut off is waited for without end. Options
+/// that follow these replace them.
+std::string default_options() {
+  const std::string keepalives = "keepalives_idle=20 keepalives_interval=5 keepalives_count=4";
+  return std::getenv("PGCONNECT_TIMEOUT") ? keepalives : keepalives + " connect_timeout=5";
+}
+
+std::string option_value(std::string_view text) {
+  std::string quoted = "'";
+  for (const char each : text)
+    quoted += each == '\'' || each == '\\' ? std::string{'\\', each} : std::string(1, each);
+  return quoted + '\'';
+}
+
+/// A mistyped URI puts its password where the name or the port belongs, and those go into logs.
+bool is_misread(const std::string& keyword, std::string_view value) {
+  if (keyword == "port")
+    return value.find_first_not_of("0123456789,") != std::string_view::npos;
+  return keyword == "dbname" && value.find('@') != std::string_view::npos;
+}
+
 } // namespace
 
 postgresql::postgresql(std::string connection) : connection_{std::move(connection)} {
   // libpq's reason is left out: it quotes the text, which may have a password.
   const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options{
       PQconninfoParse(connection_.c_str(), nullptr), PQconninfoFree};
+  const client_error unreadable{{ec::bad_argument,
+                                 "libpq cannot read the text that names the database: "
+                                 "write `dbname=shop host=db1`, or `postgresql://db1/shop`"}};
   if (!options)
-    throw client_error{{ec::bad_argument,
-                        "libpq cannot read the text that names the database: "
-                        "write `dbname=shop host=db1`, or `postgresql://db1/shop`"}};
+    throw client_error{unreadable};
+  connection_ = default_options();
   for (const auto* each = options.get(); each->keyword; ++each) {
     const std::string keyword = each->keyword;
     if (!each->val)
       continue;
+    if (is_misread(keyword, each->val))
+      throw client_error{unreadable};
+    connection_ += ' ' + keyword + '=' + option_value(each->val);
     has_password_ = has_password_ || keyword.ends_with("password");
     if (keyword == "service" || keyword == "dbname" || keyword == "host" || keyword == "port")
       name_ += (name_.empty() ? "" : " ") + keyword + '=' + each->val;

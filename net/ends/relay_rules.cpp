@@ -110,7 +110,8 @@ void relay_rules::take_lease(const relay_row& row, instant now) {
     return;
   claim_ = *taken;
   // Read only now: no earlier relay can write any more.
-  work_.emplace(settings_.limits, row.name, tables_.read_notes(), broker_, tickets_);
+  work_.emplace(settings_.limits, relay_names{row.name, settings_.holder}, tables_.read_notes(),
+                broker_, tickets_);
   is_stopped_ = !row.restored.empty();
   renew_at_ = now + renew_pause();
   count_at_ = look_at_ = writers_at_ = busy_at_ = now;

@@ -39,6 +39,11 @@ void term_work::take(const row_head& row, instant now) {
     return hold_key(*t, row);
   if (is_key_held(*t, row))
     return; // whoever frees the key ends the term
+  if (row.bytes > limits_.row_bytes_max) {
+    hold_key(*t, row);
+    return hold_row(row.id, "refused (message_too_large): it has " + std::to_string(row.bytes) +
+                                " bytes, which no node takes");
+  }
   t->used = now;
   if (t->at != stage::open || t->behind.from)
     return t->behind.add(row.id);
@@ -161,7 +166,8 @@ bool term_work::can_send(instant now) const {
 }
 
 term_work::open_note term_work::next_note(const topic_work& t, lane& l) {
-  open_note made{.number = {l.notes->highest().value + 1}, .since = l.since, .is_new = true};
+  const auto count = l.notes->highest().value / number_step + 1;
+  open_note made{.number = {count * number_step + own_digits_}, .since = l.since, .is_new = true};
   auto rows_max = limits_.batch_rows_max;
   for (; !l.queue.empty(); l.queue.pop_front(), --queued_) {
     const auto& row = l.queue.front();

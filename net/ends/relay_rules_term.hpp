@@ -7,6 +7,8 @@
 //   last number that an opening tells divides the open notes: taken, and never to be taken.
 // - That holds only while the partition has known the name without a gap, which `since` shows.
 //   Otherwise the rows are in doubt, and a person decides.
+// - A copy of the database may send under the same name. So a number ends in digits that stand for
+//   its relay, and a last number that is none of the notes' confirms nothing.
 // - After any failure the topic is opened again. No answer but a confirm is relied on.
 //
 // Why memory is bounded: rows that cannot go now are passed over. Only the lowest such id of a
@@ -27,6 +29,7 @@ struct relay_limits {
   std::size_t notes_max = 8;                 ///< open in one partition
   std::size_t batch_rows_max = 1'000;        ///< of one note
   std::uint64_t batch_bytes_max = 256 << 10; ///< of one note, unless it has one row
+  std::uint64_t row_bytes_max = 16 << 20;    ///< no node takes more, so it is not even read
   /// Of all open notes. Each partition may have one note all the same.
   std::uint64_t under_way_bytes_max = 32 << 20;
   std::size_t page_rows_max = 1'000;     ///< read at once
@@ -41,10 +44,15 @@ struct relay_limits {
   milliseconds close_idle_after{60'000}; ///< long before the broker forgets the name
 };
 
+struct relay_names {
+  std::string outbox; ///< the producer's name
+  std::string holder; ///< as in `relay_settings`
+};
+
 class term_work {
 public:
   /// @param tickets the last ticket that was given out; lives longer than a term
-  term_work(const relay_limits& limits, std::string name, const std::vector<note>& notes,
+  term_work(const relay_limits& limits, const relay_names& names, const std::vector<note>& notes,
             broker_port& broker, ticket& tickets);
 
   // ---- relay_rules_topics.cpp: the broker
@@ -78,6 +86,9 @@ public:
   [[nodiscard]] bool has_queued() const { return queued_ > 0; }
 
 private:
+  /// From one batch's number to the next. It leaves room for 4 * 10^11 batches in a partition.
+  static constexpr std::uint64_t number_step = 10'000'000;
+
   struct open_note {
     batch_number number{};
     std::uint64_t since = 0;
@@ -164,6 +175,7 @@ private:
 
   relay_limits limits_;
   std::string name_;
+  std::uint64_t own_digits_; ///< below `number_step`
   broker_port& broker_;
   ticket& tickets_;
   unread_rows unread_;

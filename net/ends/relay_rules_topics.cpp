@@ -24,10 +24,11 @@ bool is_about_content(ec code) {
 
 } // namespace
 
-term_work::term_work(const relay_limits& limits, std::string name, const std::vector<note>& notes,
-                     broker_port& broker, ticket& tickets)
-    : limits_{limits}, name_{std::move(name)}, broker_{broker}, tickets_{tickets},
-      unread_{limits.gaps_max} {
+term_work::term_work(const relay_limits& limits, const relay_names& names,
+                     const std::vector<note>& notes, broker_port& broker, ticket& tickets)
+    : limits_{limits}, name_{names.outbox}, own_digits_{std::hash<std::string>{}(names.holder) %
+                                                        number_step},
+      broker_{broker}, tickets_{tickets}, unread_{limits.gaps_max} {
   for (const auto& each : notes) {
     auto& log = logs_[each.log];
     if (each.ids.empty()) {
@@ -189,12 +190,13 @@ void term_work::opened(ticket opening, const result<opened_topic>& outcome, inst
 
 bool term_work::finds_restore(const std::string& name, const opened_topic& told) {
   for (std::uint32_t p = 0; p < told.partitions.size(); ++p) {
-    const auto noted = logs_[log_name(told.id, p)].highest();
+    const auto& notes = logs_[log_name(told.id, p)];
     const auto& partition = told.partitions[p];
-    if (!partition.is_open || partition.last <= noted)
+    if (!partition.is_open || partition.last <= notes.closed ||
+        std::ranges::count(notes.open, partition.last, &open_note::number) > 0)
       continue;
     restored_ = partition_text(name, p) + " has batch " + std::to_string(partition.last.value) +
-                " of this outbox, whose notes end at " + std::to_string(noted.value);
+                " of this outbox, which is not among its notes";
     is_stopped_ = true;
     return true;
   }
@@ -227,7 +229,7 @@ void term_work::reconcile(const std::string& name, topic_work& t, std::uint32_t 
   auto& notes = *l.notes;
   if (notes.confirmed_since == l.since && last < notes.confirmed) {
     unproved_ += (unproved_.empty() ? "" : "; ") + partition_text(name, partition) +
-                 " has lost batches " + std::to_string(last.value + 1) + " to " +
+                 " has lost batches after " + std::to_string(last.value) + ", up to " +
                  std::to_string(notes.confirmed.value);
     notes.confirmed = {}; // said once
     changed_logs_.insert(l.log);

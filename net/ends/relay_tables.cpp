@@ -12,6 +12,7 @@ namespace {
 
 /// Longer keys are read one by one, so that a page's size has a bound.
 constexpr std::int64_t short_key_bytes_max = 1'024;
+constexpr std::int64_t long_key_bytes_max = 16 << 20; ///< a row with more is held unread
 constexpr std::size_t page_key_bytes_max = 4 << 20;
 constexpr milliseconds server_patience_min{1'000};
 
@@ -132,7 +133,9 @@ head_page sql_tables::read_heads(id_range range, std::size_t most) {
   std::size_t key_bytes = 0;
   for (auto& row : rows) {
     if (is_null(row[3]))
-      for (auto& found : db().run("SELECT key FROM waybill_outbox WHERE id = $1", {row[0]}))
+      for (auto& found : db().run("SELECT key FROM waybill_outbox WHERE id = $1 AND " +
+                                      bytes_in(db(), "key") + " <= $2",
+                                  {row[0], long_key_bytes_max}))
         row[3] = std::move(found[0]);
     auto& head =
         page.rows.emplace_back(row_head{.id = sql_number(row[0]),

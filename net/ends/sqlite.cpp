@@ -169,6 +169,12 @@ public:
   }
 
   void begin() override {
+    // A commit into a file that has lost its name would be gone with this connection.
+    int has_moved = 0;
+    sqlite3_file_control(db_.get(), "main", SQLITE_FCNTL_HAS_MOVED, &has_moved);
+    if (has_moved != 0)
+      throw sql_error{sql_error::kind::again,
+                      failure{ec::unreachable, name() + " was replaced or removed: open it again"}};
     let_others_in();
     run("BEGIN IMMEDIATE", {});
     state_ = state::open;

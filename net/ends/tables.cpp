@@ -14,7 +14,7 @@ constexpr std::string_view sqlite_tables =
 CREATE VIEW waybill_clock AS
   SELECT CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER) AS now;
 CREATE TABLE waybill_outbox (
-  id INTEGER PRIMARY KEY AUTOINCREMENT, -- so that no id is given twice
+  id INTEGER PRIMARY KEY AUTOINCREMENT CHECK (id > 0), -- so that no id is given twice
   uid TEXT NOT NULL DEFAULT (lower(hex(randomblob(16)))), -- sent as the header waybill-uid
   topic TEXT NOT NULL,
   part INTEGER, -- overrides the key's choice of a partition
@@ -54,7 +54,7 @@ CREATE FUNCTION waybill_now() RETURNS BIGINT LANGUAGE sql AS
   $$ SELECT (date_part('epoch', clock_timestamp()) * 1000)::bigint $$;
 CREATE VIEW waybill_clock AS SELECT waybill_now() AS now;
 CREATE TABLE waybill_outbox (
-  id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, -- keep CACHE 1: ids give the order
+  id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY CHECK (id > 0), -- keep CACHE 1: ids give the order
   uid TEXT NOT NULL DEFAULT replace(gen_random_uuid()::text, '-', ''), -- the header waybill-uid
   topic TEXT NOT NULL,
   part INT, -- overrides the key's choice of a partition

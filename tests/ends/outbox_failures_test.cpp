@@ -266,6 +266,38 @@ TEST_CASE("a copy of the database sends nothing, unless it has moved on purpose"
   CHECK(s.arrived() == numbers(1));
 }
 
+TEST_CASE("a batch of a copy with the same home is not taken for the original's", "[copies]") {
+  shop s{GENERATE(from_range(both))};
+  s.order(*s.db(), "before");
+  s.drain();
+  const auto copy = s.copy();
+  REQUIRE(outbox_has_moved(*copy())); // as a snapshot of the disk is, without a word
+  s.order(*s.db(), "original");
+  REQUIRE(relay_is_killed_at(s, "noted"));
+  s.order(*copy(), "copy");
+  auto depot = connect();
+  CHECK(outbox{depot, copy, s.options()}.flush(patience).sent == 1);
+  outbox till{depot, s.db, s.options()};
+  REQUIRE(comes_true([&] { return !till.state().alarms.empty() || till.state().waiting == 0; }));
+  CHECK(till.state().waiting == 1);
+  CHECK(s.alarms() == texts{"+outbox-restored"});
+  CHECK(s.arrived() == texts{"before", "copy"});
+}
+
+TEST_CASE("a file that is replaced under a relay is opened anew", "[copies]") {
+  shop s{"sqlite"}, other{"sqlite", 0};
+  outbox{other.db}.send(s.topic, {.body = "in the new file"});
+  auto depot = connect();
+  auto options = s.options();
+  options.lease = 300ms;
+  const outbox till{depot, s.db, options};
+  REQUIRE(comes_true([&] { return till.state().is_relaying; }));
+  for (const auto* const end : {"-wal", "-shm"})
+    std::filesystem::remove(s.name + end);
+  std::filesystem::rename(other.name, s.name);
+  CHECK(s.hears("+outbox-copied"));
+}
+
 TEST_CASE("a broker that has lost confirmed batches raises an alarm that only a person ends") {
   namespace files = std::filesystem;
   shop s{"sqlite"};
@@ -288,7 +320,7 @@ TEST_CASE("a broker that has lost confirmed batches raises an alarm that only a 
   auto depot = connect();
   const outbox till{depot, s.db, s.options()};
   REQUIRE(comes_true([&] { return !till.state().alarms.empty(); }));
-  CHECK_THAT(saw_outbox_unproved(*s.db()), Catch::Contains("has lost batches 2 to 2"));
+  CHECK_THAT(saw_outbox_unproved(*s.db()), Catch::Contains("has lost batches"));
   CHECK(s.hears("-outbox-unproved"));
 }
 

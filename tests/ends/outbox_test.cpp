@@ -228,6 +228,33 @@ TEST_CASE("rows that other programs wrote wrongly are found by halving, and go o
   CHECK(s.arrived().size() == 40);
 }
 
+TEST_CASE("a row that cannot be read is held, and the others go", "[unreadable]") {
+  shop s{"postgresql"};
+  const auto ascii = s.name + "_ascii";
+  s.db()->run_script("CREATE DATABASE " + ascii +
+                     " TEMPLATE template0 ENCODING 'SQL_ASCII' LOCALE 'C'");
+  s.db = postgresql{the_server().connection(ascii)};
+  const auto ids = outbox{s.db}.send_all(s.topic, with_keys(numbers(4), 4));
+  const auto db = s.db();
+  db->run("UPDATE waybill_outbox SET headers = chr(228) WHERE id = $1", {ids[0]});
+  db->run("UPDATE waybill_outbox SET topic = chr(228) WHERE id = $1", {ids[1]});
+  db->run("UPDATE waybill_outbox SET body = repeat('x', 20000000)::bytea WHERE id = $1", {ids[2]});
+  auto depot = connect();
+  outbox till{depot, s.db, s.options()};
+  CHECK(till.flush(patience).held == 3);
+  CHECK(s.arrived() == texts{"3"});
+  CHECK_THAT(list_outbox(*db).at(2).held.value_or(""), Catch::Contains("no node takes"));
+}
+
+TEST_CASE("a row with an id that no relay reads is refused", "[unreadable]") {
+  shop s{GENERATE(from_range(both))};
+  const std::string forced =
+      s.db()->dialect() == sql_dialect::sqlite ? "" : "OVERRIDING SYSTEM VALUE";
+  CHECK_THROWS_AS(s.db()->run_script("INSERT INTO waybill_outbox (id, topic, body) " + forced +
+                                     " VALUES (0, 'a', '')"),
+                  sql_error);
+}
+
 TEST_CASE("a person can drop a row that the relay has read, but none that it has noted") {
   shop s{GENERATE(from_range(both))};
   const std::string step = GENERATE(as<std::string>{}, "read", "noted");

@@ -147,6 +147,24 @@ std::vector<std::string> groups_of(client& depot, const wishes& w, const topic_i
   return groups;
 }
 
+/// A backup may be older than a topic's first record. But a group of the same name may as well
+/// belong to another database, so a person decides.
+void name_unrecorded(context& c, client& depot, const std::vector<replayed>& all) {
+  std::string names;
+  for (const auto& topic : depot.list_topics())
+    for (const auto& each : topic.backlog) {
+      const auto is_group = [&](const replayed& one) { return one.group == each.group; };
+      const auto is_done = [&](const replayed& one) {
+        return is_group(one) && one.topic == topic.name;
+      };
+      if (std::ranges::any_of(all, is_group) && std::ranges::none_of(all, is_done))
+        names += (names.empty() ? "" : ", ") + topic.name + "/" + each.group;
+    }
+  if (!names.empty())
+    c.err.note("The inbox has no record of " + names +
+               ". If it serves one of them, replay that too, with --topic and --group.");
+}
+
 status tell_replayed(context& c, const wishes& w, const std::vector<replayed>& all) {
   table t{{{"TOPIC"},
            {"GROUP"},
@@ -198,6 +216,8 @@ status replay(context& c, const wishes& w) {
   if (all.empty())
     throw client_error{{ec::not_found, "The inbox has no record of a group that the broker knows: "
                                        "name one by --topic and --group."}};
+  if (w.topic.empty())
+    name_unrecorded(c, depot, all);
   return tell_replayed(c, w, all);
 }
 

@@ -182,6 +182,9 @@ def replay_does_what_a_restored_database_lacks(desk: Desk) -> None:
         found = desk.sqlite("again.db", "SELECT no FROM charges ORDER BY no")
         must("all is done once", found == [(each,) for each in range(5)], found)
     desk.says(1, "--topic and --group", "inbox", "replay", "empty.db")
+    desk.topic("unrecorded")
+    desk.call("group", "set", "unrecorded", "g")
+    desk.says(0, "unrecorded/g", "inbox", "replay", "early.db", "--dry-run")
 
 
 def bad_input_is_refused_in_words(desk: Desk) -> None:
@@ -193,6 +196,9 @@ def bad_input_is_refused_in_words(desk: Desk) -> None:
         (1, "not a database", "relay", "text.db"), (1, "not a database", "outbox", "create", "text.db"),
         (1, "has no outbox", "outbox", "list", "bare.db"), (1, "has no outbox", "inbox", "status", "bare.db"),
         (1, "password", "relay", f"postgresql:host={desk.folder} password=sesame"),
+        (1, "cannot read", "relay", "postgresql://localhost:sesame/x@localhost/shop"),
+        (1, "cannot read", "relay", "postgresql:dbname=postgresql://me:sesame@localhost/shop"),
+        (1, "postgresql:dbname=shop", "outbox", "create", "postgres:dbname=shop"),
         (1, "99", "outbox", "show", "held.db", "99"), (2, "whole number", "outbox", "show", "held.db", "x"),
         (2, "Name the rows", "outbox", "resend", "held.db"), (2, "100ms", "relay", "held.db", "--lease", "0"),
         (2, "no name", "publish", "a b", "--outbox", "missing.db", "--body", "x"),
