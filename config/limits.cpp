@@ -108,7 +108,7 @@ void add_amqp(keys& to) {
       "A larger frame closes the connection with 501.", answered));
   to.push_back(span<g, &m::heartbeat>(
       "amqp.heartbeat", milliseconds{0}, hour,
-      "The heartbeat that the node offers, in whole seconds; 0: none. The client decides.",
+      "The heartbeat that the node offers, in whole seconds, and the client may change; 0: none.",
       "A connection that is silent for twice the agreed time ends.", none));
   to.push_back(count<g, &m::exchanges_max>("amqp.exchanges-max", "exchanges", 1, 1'000'000,
                                            "How many exchanges clients may declare.",

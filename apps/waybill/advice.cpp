@@ -54,8 +54,14 @@ std::string unknown_command_text(const CLI::App& command, const std::string& wor
   if (word.empty())
     return name + " wants a command: " + joined(known, ", ");
   const auto near = nearest_name(word, known);
+  constexpr std::size_t listed_max = 14; // the help has all, and the most used stand first
+  auto listed = known;
+  if (listed.size() > listed_max) {
+    listed.resize(listed_max);
+    listed.emplace_back("and more");
+  }
   return "`" + printable(word, 80) + "` is no command of " + name +
-         (near.empty() ? "; these are: " + joined(known, ", ") : "; did you mean `" + near + "`?");
+         (near.empty() ? "; these are: " + joined(listed, ", ") : "; did you mean `" + near + "`?");
 }
 
 /// The text typed for the first of these names that the command has.

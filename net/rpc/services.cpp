@@ -278,6 +278,11 @@ public:
                                     params.getWaitMs(), alarms_wait_ms_max))}});
   }
   kj::Promise<void> tellAlarms(TellAlarmsContext context) override {
+    if (!over_->guest().has_grants()) {
+      write(context.getResults().initOutcome().initError(),
+            failure{ec::not_allowed, "only a user with a grant may tell alarms: give it one"});
+      return kj::READY_NOW;
+    }
     const auto params = context.getParams();
     const auto stays = std::min<std::uint64_t>(params.getStaysMs(), told_stays_max.count());
     told_alarms what{over_->guest().has_name() ? over_->guest().who().user : std::string{},

@@ -125,6 +125,8 @@ std::span<const grant> visitor::grants_in(const user_table& table) const {
   return record ? std::span{record->grants} : std::span<const grant>{};
 }
 
+bool visitor::has_grants() const { return !grants_in(*users().table()).empty(); }
+
 bool visitor::may(std::span<const need> needs) const {
   const auto table = users().table();
   const auto grants = grants_in(*table);

@@ -59,6 +59,7 @@ public:
   /// Judges by the users as they are known now.
   [[nodiscard]] bool may(std::span<const need> needs) const;
   [[nodiscard]] bool administers() const { return may(std::array{need{}}); }
+  [[nodiscard]] bool has_grants() const;
   /// After `may` said no: asks the coordinator whether that still holds. None: the visitor may now.
   [[nodiscard]] kj::Promise<std::optional<failure>> refusal(std::vector<need> needs);
   /// Makes the call if the grants allow it. The answer holds only what the visitor may see.

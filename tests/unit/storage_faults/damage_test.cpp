@@ -65,8 +65,10 @@ bool is_end_of_a_log(const std::string& wrong, const std::string& path, bool che
     return false;
   if (path.find("/journal/") != std::string::npos)
     return !checkpointed && wrong.starts_with("the log ends at");
-  constexpr std::array older{"the checkpoint of", "the promise of", "partition ", "the records",
-                             "the dead letters"};
+  // The last is a copy whose end was among what is lost.
+  constexpr std::array older{"the checkpoint of", "the promise of",
+                             "partition ",        "the records",
+                             "the dead letters",  "there is a partition that nobody began"};
   return std::ranges::any_of(older, [&](const char* begins) { return wrong.starts_with(begins); });
 }
 
