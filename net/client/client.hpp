@@ -276,6 +276,9 @@ struct consume_options {
   /// Nothing is pushed to another consumer of the group while this one is subscribed. Whichever of
   /// two comes later gets `not_allowed`. Not with `on_request`. An older node passes over it.
   bool exclusive = false;
+  /// `consume` only: while further messages are at hand, acks gather for so long, and until the
+  /// handler returns next. The node then syncs less often, and more comes again after a crash.
+  milliseconds ack_linger{0};
 };
 
 /// One subscription, settled by hand.

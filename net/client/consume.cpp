@@ -13,6 +13,44 @@ using client_parts::steady_clock;
 
 namespace {
 
+/// One thread's messages that are done, and whose acks wait for `consume_options::ack_linger`.
+class gathered_acks {
+public:
+  gathered_acks(consumer::impl& from, milliseconds linger) : from_{from}, linger_{linger} {}
+  ~gathered_acks() { send(); }
+  gathered_acks(const gathered_acks&) = delete;
+  gathered_acks& operator=(const gathered_acks&) = delete;
+
+  [[nodiscard]] bool empty() const { return done_.empty(); }
+  /// The linger counts from here, so that slow work is acknowledged at once.
+  void work_begins() {
+    if (done_.empty() && linger_ > milliseconds{0})
+      due_ = std::chrono::steady_clock::now() + linger_;
+  }
+  void add(message m) { done_.push_back(std::move(m)); }
+  void send_if_due() {
+    if (linger_ <= milliseconds{0} || done_.size() >= gathered_max ||
+        std::chrono::steady_clock::now() >= due_)
+      send();
+  }
+  void send() {
+    for (const auto& each : done_) {
+      from_.ack(each);
+      from_.end_work(each);
+    }
+    done_.clear();
+  }
+
+private:
+  /// Messages without an ack take credit, and the node must be able to send on.
+  static constexpr std::size_t gathered_max = 200;
+
+  consumer::impl& from_;
+  const milliseconds linger_;
+  std::chrono::steady_clock::time_point due_{};
+  std::vector<message> done_;
+};
+
 /// The state that the threads of one `consume` share.
 class work {
 public:
@@ -26,10 +64,11 @@ public:
       if (options_.idle_exit)
         (void)from_.is_idle(*options_.idle_exit); // the silence begins with this question
       std::vector<message> taken;
+      gathered_acks done{from_, options_.ack_linger};
       while (!is_done_) {
-        const bool is_last = gather(taken);
+        const bool is_last = gather(taken, done);
         if (!taken.empty())
-          handle(taken);
+          handle(taken, done);
         if (is_last || (taken.empty() && must_end()))
           end();
       }
@@ -69,10 +108,15 @@ private:
   }
 
   /// Waits for the first message only. @returns whether `messages_max` is reached
-  bool gather(std::vector<message>& taken) {
+  bool gather(std::vector<message>& taken, gathered_acks& done) {
     taken.clear();
     while (taken.size() < most_) {
-      auto m = from_.next(taken.empty() ? patience() : milliseconds{0});
+      const bool may_wait = taken.empty() && done.empty();
+      auto m = from_.next(may_wait ? patience() : milliseconds{0});
+      if (!m && !may_wait && taken.empty()) {
+        done.send(); // the node may wait for them before it sends more
+        continue;
+      }
       if (!m)
         break;
       const auto place = started_.fetch_add(1);
@@ -87,8 +131,9 @@ private:
     return false;
   }
 
-  void handle(const std::vector<message>& taken) {
+  void handle(std::vector<message>& taken, gathered_acks& done) {
     std::vector<std::exception_ptr> thrown;
+    done.work_begins();
     try {
       thrown = handler_(taken);
       if (thrown.size() != taken.size())
@@ -101,14 +146,16 @@ private:
       throw;
     }
     for (std::size_t i = 0; i < taken.size(); ++i)
-      settle(taken[i], thrown[i]);
+      if (thrown[i])
+        settle_failed(taken[i], thrown[i]);
+      else
+        done.add(std::move(taken[i]));
+    done.send_if_due();
   }
 
-  void settle(const message& m, const std::exception_ptr& thrown) {
+  void settle_failed(const message& m, const std::exception_ptr& thrown) {
     try {
-      if (thrown)
-        std::rethrow_exception(thrown);
-      from_.ack(m);
+      std::rethrow_exception(thrown);
     } catch (const not_worked_on&) {
       from_.give_back(m);
     } catch (const never_again& e) {

@@ -13,6 +13,8 @@
 namespace waybill {
 namespace {
 
+constexpr milliseconds once_ack_linger{20};
+
 constexpr std::uint32_t together_max = 1'000;
 
 /// What all threads of one `consume_once` share.
@@ -300,9 +302,12 @@ std::uint64_t ends::consume_in_steps(client& depot, const std::string& topic,
   once_workers workers{call, std::move(first)};
   const std::jthread merging{
       [&](const std::stop_token& stop) { keep_merging(stop, depot, source, call); }};
+  // A repeat costs no work here. The node's syncs would compete with the database's.
+  auto consuming = options.consume;
+  consuming.ack_linger = std::max(consuming.ack_linger, once_ack_linger);
   return depot.consume_together(
       topic, group, options.together,
-      [&](std::span<const message> all) { return workers.settle(group, all); }, options.consume);
+      [&](std::span<const message> all) { return workers.settle(group, all); }, consuming);
 }
 
 } // namespace waybill

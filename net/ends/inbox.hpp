@@ -43,7 +43,7 @@ struct once_counts {
 };
 
 struct once_options {
-  consume_options consume{}; ///< each of its `threads` has a connection
+  consume_options consume{}; ///< each of its `threads` has a connection; acks linger 20 ms
   /// Messages in one transaction, if so many are there: 1 to 1,000. When a handler throws, the
   /// transaction is rolled back, and the other messages are worked on again without that one.
   std::uint32_t together = 1;

@@ -185,6 +185,18 @@ TEST_CASE("no batch overtakes a failed one of a producer that ends at a failure"
   CHECK_FALSE(house.alarm("producer-gave-up"));
 }
 
+TEST_CASE("acks that linger leave when no further message is at hand, and at the end") {
+  origin_house house;
+  auto till = house.depot->producer("orders");
+  for (int i = 0; i < 30; ++i)
+    till.send("x");
+  // With a credit of 4 the node sends on only after acks.
+  const consume_options lingering{.credit_messages = 4, .messages_max = 30, .ack_linger = 1h};
+  CHECK(house.depot->consume(
+            "orders", "billing", [](const message&) {}, lingering) == 30);
+  CHECK(house.depot->list_groups("orders").at(0).partitions.at(0).acked == 30);
+}
+
 TEST_CASE("a stop ends the wait for a producer whose node is away") {
   origin_house house;
   house.node.end();
