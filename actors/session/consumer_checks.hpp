@@ -1,9 +1,11 @@
-// What a consumer session refuses before it asks a leader. Each answers why; none: the call is
-// fine.
+// What a consumer session refuses before it asks a leader, and what its client cannot read. Each
+// check answers why; none: the call is fine.
 #pragma once
 
 #include "actors/messages.hpp"
 #include "config/limits.hpp"
+#include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
 
 namespace waybill {
 
@@ -53,6 +55,14 @@ namespace waybill {
   return {ec::unknown_partition, "topic \"" + topic + "\" has partitions 0 to " +
                                      std::to_string(partitions - 1) + ", not " +
                                      std::to_string(asked)};
+}
+
+/// For a client without zstd. A batch goes out whole only if at least half of it is wanted. So the
+/// credit bounds its bytes, as it does for a plain batch.
+inline void make_plain(chunk& c) {
+  auto plain = plain_batch(c.batch);
+  WAYBILL_ASSERT(plain); // checked on arrival, and by its hash when it was read
+  c.batch = *std::move(plain);
 }
 
 } // namespace waybill

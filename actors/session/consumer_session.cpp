@@ -7,7 +7,6 @@
 #include "actors/session/consumer_checks.hpp"
 #include "actors/topic_leaders.hpp"
 #include "storage/model/assert.hpp"
-#include "storage/model/compression.hpp"
 
 #include <algorithm>
 #include <map>
@@ -179,14 +178,6 @@ struct consumer_session_state {
       args.port->deliver(what().subscription, std::move(what_came));
     fruitless_rounds = 0;
     arm_tick();
-  }
-
-  /// For a client without zstd. A batch goes out whole only if at least half of it is wanted. So
-  /// the credit bounds its bytes, as it does for a plain batch.
-  static void make_plain(chunk& c) {
-    auto plain = plain_batch(c.batch);
-    WAYBILL_ASSERT(plain); // checked on arrival, and by its hash when it was read
-    c.batch = *std::move(plain);
   }
 
   void settle(call_id call, std::uint32_t partition, settle_request& request) {
@@ -490,6 +481,15 @@ struct consumer_session_state {
       self->quit(to_error({ec::stopping, "the node is stopping; repeat elsewhere or later"}));
   }
 
+  /// The client has gone, but its gateway may wait for the answers to its last calls.
+  void vanish() {
+    leave(leaving::vanished, [this] {
+      for (const auto& [question, each] : unanswered)
+        args.port->answer(each.call, failure{ec::timed_out, "the consumer has gone meanwhile"});
+      self->quit();
+    });
+  }
+
   void stop() {
     if (opening)
       return refuse({ec::stopping, "the node is stopping; repeat elsewhere or later"});
@@ -525,7 +525,7 @@ consumer_session(consumer_session_actor::stateful_pointer<consumer_session_state
         state.take(call, state.places.size(), taken_message{});
       },
       [&state](atom::close, call_id call) { state.close(call); },
-      [&state, self](atom::vanished) { state.leave(leaving::vanished, [self] { self->quit(); }); },
+      [&state](atom::vanished) { state.vanish(); },
       [&state](atom::tick) { state.tick(); },
   };
 }

@@ -121,6 +121,17 @@ TEST_CASE("acks that were under way when their leader ended are answered as lost
     CHECK(s.port->answer_of<settle_outcome>(each).lost == only(each));
 }
 
+TEST_CASE("an ack that is under way when its client vanishes is answered all the same") {
+  consumer_stage s;
+  s.subscribe();
+  s.first.holds = true;
+  s.deliver(1);
+  s.ack(1);
+  s.send(s.session, atom::vanished_v);
+  CHECK(s.first.leavings == 1);
+  CHECK(s.port->answer_of<failure>(1).code == ec::timed_out);
+}
+
 TEST_CASE("a consumer session doubles its pause between vain look-ups, up to a second") {
   consumer_stage s;
   s.subscribe();
