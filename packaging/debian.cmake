@@ -11,6 +11,8 @@ set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL runtime dev)
 set(CPACK_STRIP_FILES ON)
+set(CPACK_WAYBILL_PAGES ${PROJECT_BINARY_DIR}/console/pages)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/want_pages.cmake)
 # The install scripts see /usr, and write below DESTDIR: so /etc is where it belongs.
 set(CPACK_SET_DESTDIR ON)
 set(CPACK_INSTALL_PREFIX /usr)
@@ -23,8 +25,8 @@ that dies before it acknowledges gets the message again. What nobody can
 process ends as a dead letter, with the reason. And the broker keeps books,
 which `waybill audit` proves to balance.
 
-This package has the command line (waybill), a node (waybilld), and a systemd
-unit for it, which is not started by itself.")
+This package has the command line (waybill), a node (waybilld) with its
+console, and a systemd unit for it, which is not started by itself.")
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 # For systemd-sysusers, which makes the node's user.
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers")

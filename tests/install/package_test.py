@@ -80,6 +80,7 @@ def the_programs(package):
                       "/usr/share/bash-completion/completions/waybilld",
                       "/usr/share/zsh/vendor-completions/_waybill", "/usr/share/zsh/vendor-completions/_waybilld",
                       "/usr/share/doc/waybill/copyright", "/usr/share/doc/waybill/docs/guarantees.md",
+                      "/usr/share/doc/waybill/console-licences.txt",
                       "/usr/share/waybill/prometheus/waybill.rules.yml", "/usr/share/waybill/grafana/waybill.json")
     wanted = re.findall(r"[a-z0-9.+-]+(?= |,|$)", re.sub(r"\([^)]*\)", "", package.fields["Depends"]))
     for library in ("libc6", "libcapnp-0.9.2", "libcaf-core0.17", "libleveldb1d", "libxxhash0"):

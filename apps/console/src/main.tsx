@@ -1,0 +1,81 @@
+// Starts the console: the frame, and in it the screen that the address names.
+import { render, type FunctionComponent } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { address, followLink, screenAt, type Names, type ScreenName } from "./data/address";
+import { at, session } from "./data/api";
+import { useCell } from "./data/cell";
+import { outage, startLive, useLive } from "./data/live";
+import { Keys } from "./frame/keys";
+import { Login } from "./frame/login";
+import { Announcer, OutageBar, Top } from "./frame/top";
+import { Alarms } from "./screens/alarms";
+import { Books } from "./screens/books";
+import { Group } from "./screens/group";
+import { DeadLetters, Groups } from "./screens/groups";
+import { Letters } from "./screens/letters";
+import { Message } from "./screens/message";
+import { Messages } from "./screens/messages";
+import { Nodes } from "./screens/nodes";
+import { Overview } from "./screens/overview";
+import { Publish } from "./screens/publish";
+import { Search } from "./screens/search";
+import { Topic } from "./screens/topic";
+import { Topics } from "./screens/topics";
+
+const screens: Record<ScreenName, FunctionComponent<Names>> = {
+  overview: Overview,
+  topics: Topics,
+  topic: Topic,
+  groups: Groups,
+  group: Group,
+  messages: Messages,
+  message: Message,
+  publish: Publish,
+  deadLetters: DeadLetters,
+  letters: Letters,
+  alarms: Alarms,
+  nodes: Nodes,
+  books: Books,
+  search: Search,
+};
+
+function Frame() {
+  const { pathname } = useCell(address);
+  const isFrozen = useCell(outage) !== undefined;
+  const overview = useLive(at("/v1/overview", {})).data;
+  const main = useRef<HTMLElement>(null);
+  const shown = useRef(pathname);
+  // What a browser does for a new page, so that Tab and screen readers begin at its top.
+  useLayoutEffect(() => {
+    if (shown.current === pathname) return;
+    shown.current = pathname;
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [pathname]);
+  const found = screenAt(pathname);
+  const Shown = found && screens[found.screen];
+  return (
+    <>
+      <Top place={found} overview={overview} />
+      <OutageBar nodes={overview?.nodes} />
+      <main id="screen" ref={main} tabIndex={-1} class={isFrozen ? "frozen" : undefined}>
+        {Shown ? <Shown key={pathname} {...found.names} /> : <h1>There is no screen at this address</h1>}
+      </main>
+      <footer>
+        <Announcer alarms={overview?.alarms?.worst} />
+        <Keys /> <a href="/v1/openapi.json">The API</a> · <a href="/licences.txt">Licences</a>
+      </footer>
+    </>
+  );
+}
+
+function Console() {
+  const who = useCell(session);
+  if (who === undefined) return <OutageBar />;
+  return who ? <Frame key={who.user} /> : <Login />;
+}
+
+document.addEventListener("click", followLink);
+document.body.replaceChildren();
+render(<Console />, document.body);
+startLive();

@@ -1,0 +1,226 @@
+// What several screens show alike: figures that are late, backlogs, alarms, nodes.
+import type { ComponentChildren } from "preact";
+import { linkTo } from "../data/address";
+import type { Schema } from "../data/api";
+import { useCell } from "../data/cell";
+import { command } from "../text/foreign";
+import { counted, rate, sentence, span } from "../text/units";
+import { Empty, Notice } from "./layout";
+import { Table, type Column } from "./table";
+import { Count, Foreign, msOf, None, now, State, Time, type Tone } from "./text";
+
+export const toTopic = (topic: string) => [
+  ["Topics", linkTo("topics")] as const,
+  [topic, linkTo("topic", { topic })] as const,
+];
+
+/** Names the nodes whose figures an answer lacks. */
+export function Missing({ of }: { of: { missing: Schema["MissingNodes"] } | undefined }) {
+  if (!of?.missing.length) return null;
+  return (
+    <Notice>
+      {of.missing.map(({ node, since }) => (
+        <>
+          Node {node} has not answered since <Time at={since} />.{" "}
+        </>
+      ))}
+      Figures from there are old or lacking.
+    </Notice>
+  );
+}
+
+interface Dated {
+  stale: boolean;
+  as_of: string | null;
+}
+
+export const isStale = (row: { stale: boolean }) => row.stale;
+
+export function AsOf({ row }: { row: Dated }) {
+  if (!row.stale) return null;
+  return (
+    <span class="badge whole">
+      {row.as_of ? (
+        <>
+          as of <Time at={row.as_of} />
+        </>
+      ) : (
+        "figures lacking"
+      )}
+    </span>
+  );
+}
+
+/** How long the oldest message has waited. That of an old row stands still. */
+export function Waited({ row }: { row: Partial<Dated> & { oldest: string | null } }) {
+  const present = useCell(now);
+  if (!row.oldest) return <None />;
+  const until = row.stale && row.as_of ? msOf(row.as_of) : present;
+  return <>{span(Math.max(Math.round((until - msOf(row.oldest)) / 1000), 1) * 1000)}</>;
+}
+
+export const Rate = ({ of }: { of: number }) => (of > 0 ? <>{rate(of)}</> : <None>0</None>);
+
+export function EmptyIn({ row }: { row: Schema["GroupRow"] }) {
+  if (row.empty_in_s === null) return <State tone="warning">never</State>;
+  return row.empty_in_s === 0 ? <None /> : <>{span(row.empty_in_s * 1000)}</>;
+}
+
+export const backlogColumns: Column<Partial<Dated> & { ready: number; oldest: string | null; out_per_s: number }>[] = [
+  { title: "Waiting", look: "number", sort: ["waiting", "descending"], cell: (row) => <Count of={row.ready} /> },
+  { title: "Oldest", look: "number", sort: ["oldest", "descending"], cell: (row) => <Waited row={row} /> },
+  { title: "Out/s", look: "number", sort: ["out", "descending"], cell: (row) => <Rate of={row.out_per_s} /> },
+];
+
+export const inColumn: Column<{ in_per_s: number }> = {
+  title: "In/s",
+  look: "number",
+  sort: ["in", "descending"],
+  cell: (row) => <Rate of={row.in_per_s} />,
+};
+
+export function Dead({ row: { topic, group, dead } }: { row: Schema["GroupRow"] }) {
+  if (dead === 0) return <None>0</None>;
+  return (
+    <a href={linkTo("letters", { topic, group })}>
+      <Count of={dead} />
+    </a>
+  );
+}
+
+export function groupColumn(screen: "group" | "letters"): Column<Schema["GroupRow"]> {
+  return {
+    title: "Topic / group",
+    sort: ["name", "ascending"],
+    cell: (row) => (
+      <>
+        <a href={linkTo(screen, { topic: row.topic, group: row.group })}>
+          {row.topic} / {row.group}
+        </a>{" "}
+        {row.held_back && <span class="badge">held back</span>} <AsOf row={row} />
+      </>
+    ),
+  };
+}
+
+export function GroupTable(props: { rows: Schema["GroupRow"][]; sorted?: string; empty: ComponentChildren }) {
+  const columns: Column<Schema["GroupRow"]>[] = [
+    groupColumn("group"),
+    ...backlogColumns,
+    inColumn,
+    { title: "Empty in", look: "number", cell: (row) => <EmptyIn row={row} /> },
+    { title: "Consumers", look: "number", cell: (row) => <Count of={row.consumers} /> },
+    { title: "Dead", look: "number", sort: ["dead", "descending"], cell: (row) => <Dead row={row} /> },
+  ];
+  return (
+    <Table
+      caption="Groups"
+      columns={columns}
+      keyOf={(row) => `${row.topic}/${row.group}`}
+      isStale={isStale}
+      {...props}
+    />
+  );
+}
+
+export const NoTopics = () => (
+  <Empty
+    commands={[
+      command("topic create", ["orders"]),
+      command("publish", ["orders"], { body: "two boxes" }),
+      command("consume", ["orders"], { group: "billing", max: 1 }),
+    ]}
+  >
+    There is no topic that you may see. These make one, fill it and read it:
+  </Empty>
+);
+
+export const NoGroups = ({ topic = "orders" }) => (
+  <Empty commands={[command("consume", [topic], { group: "billing" })]}>
+    There is no group yet. Its first consumer makes one:
+  </Empty>
+);
+
+export const NoMatch = () => <Empty>Nothing fits this filter.</Empty>;
+
+const levelTones: Record<Schema["AlarmRow"]["level"], Tone> = { critical: "bad", warning: "warning", notice: "plain" };
+export const Level = ({ of }: { of: Schema["AlarmRow"]["level"] }) => <State tone={levelTones[of]}>{of}</State>;
+
+/** The node writes commands between backticks. */
+export const Said = ({ text }: { text: string }) => (
+  <>
+    {sentence(text)
+      .split(/`([^`]*)`/)
+      .map((piece, at) =>
+        at % 2 ? (
+          <code>
+            <Foreign text={piece} />
+          </code>
+        ) : (
+          <Foreign text={piece} />
+        ),
+      )}
+  </>
+);
+
+/** Where an alarm's subject is seen: `orders#0`, or `orders#0/billing`. */
+export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
+  const [, topic, group] = /^([\w.-]+)#\d+(?:[/ ]([\w.-]+))?$/.exec(alarm.subject) ?? [];
+  if (!topic) return <a href={linkTo("nodes")}>nodes</a>;
+  const screen = !group ? "topic" : alarm.alarm.includes("letters") ? "letters" : "group";
+  return <a href={linkTo(screen, { topic, group })}>{group ? `${topic} / ${group}` : topic}</a>;
+}
+
+/** The origin of a node's console; none if it has none, or its address is no plain HOST:PORT. */
+export function consoleOf({ http_address }: Schema["NodeRow"]): string | undefined {
+  return /^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(http_address ?? "")
+    ? `${location.protocol}//${http_address}`
+    : undefined;
+}
+
+export function NodeState({ row }: { row: Schema["NodeRow"] }) {
+  if (row.state === "up" && !row.silent_since) return <State tone="good">up</State>;
+  return (
+    <State tone="bad">
+      {row.state === "up" ? "silent" : row.state}{" "}
+      {row.silent_since && (
+        <>
+          since <Time at={row.silent_since} />
+        </>
+      )}
+    </State>
+  );
+}
+
+export function diskWords({ disk }: Schema["NodeRow"]): string {
+  if (!disk?.bytes) return "not known";
+  const used = `${Math.round(100 - (100 * disk.free_bytes) / disk.bytes)} % used`;
+  if (disk.free_bytes < disk.free_min_bytes) return `${used}: publishing is refused`;
+  return disk.full_in_s === null ? used : `${used}, full in ${span(disk.full_in_s * 1000)}`;
+}
+
+export function BooksVerdicts({ sum }: { sum: Schema["BooksSum"] }) {
+  const line = (count: number, tone: Tone, one: string, many: string) =>
+    count > 0 && (
+      <p class={tone === "plain" ? undefined : "large"}>
+        <State tone={tone}>{counted(count, `partition ${one}`, `partitions ${many}`)}</State>
+      </p>
+    );
+  return (
+    <div>
+      {line(sum.differ, "bad", "does not balance", "do not balance")}
+      {line(sum.unread, "warning", "could not be read", "could not be read")}
+      {line(sum.balance, "good", "balances", "balance")}
+      {line(sum.unchecked, "plain", "is not checked yet", "are not checked yet")}
+      <p class="quiet">
+        {sum.oldest_check ? (
+          <>
+            Oldest check: <Time at={sum.oldest_check} age />
+          </>
+        ) : (
+          "No check has been made yet."
+        )}
+      </p>
+    </div>
+  );
+}

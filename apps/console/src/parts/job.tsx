@@ -1,0 +1,93 @@
+// A job of the node: how far it is, and how it has ended. It outlives the page, so its id stands in the address.
+import { useEffect } from "preact/hooks";
+import { change, linkWith, useQuery } from "../data/address";
+import { at, send, type Schema } from "../data/api";
+import { useAsked } from "../data/live";
+import { counted, number } from "../text/units";
+import { Said } from "./figures";
+import { Button, useWork } from "./forms";
+import { Card, Notice, Trouble, When } from "./layout";
+import { Save } from "./table";
+import { MessageLink, State, Time } from "./text";
+
+type Job = Schema["Job"];
+
+export const showJob = (job: Job) => change({ job: job.id, tried: null });
+
+const deeds: Partial<Record<Job["kind"], string>> = { redrive: "sent", purge: "deleted", release: "released" };
+
+function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
+  if (!summary) return null;
+  if ("moved" in summary)
+    return (
+      <State tone={summary.left + summary.not_found > 0 || state !== "done" ? "warning" : "good"}>
+        {counted(summary.moved, "dead letter")} {dry_run && "would be "}
+        {deeds[kind]}.{summary.left > 0 && ` ${number(summary.left)} stay.`}
+        {summary.not_found > 0 && ` ${number(summary.not_found)} not found.`}
+        {dry_run && " Nothing was changed."}
+      </State>
+    );
+  if ("not_balanced" in summary)
+    return (
+      <State tone={summary.balances ? "good" : summary.balances === null ? "warning" : "bad"}>
+        {summary.balances
+          ? `The books balance: ${counted(summary.confirmed, "message")} in ${counted(summary.partitions, "partition")}.`
+          : `${number(summary.not_balanced)} do not balance, ${number(summary.not_audited)} not read, ${number(summary.not_served.length)} not served.`}
+      </State>
+    );
+  return "partitions" in summary ? <State tone="good">{counted(summary.partitions, "partition")} moved.</State> : null;
+}
+
+function Progress({ job }: { job: Job }) {
+  const work = useWork();
+  const left = job.results.flatMap((each) => ("from" in each && each.left ? [{ id: each.from, ...each.left }] : []));
+  return (
+    <>
+      <p class="quiet">
+        {job.dry_run && "Dry run of "}
+        {job.kind} {job.subject}, begun at <Time at={job.started} />: {job.state}, {number(job.done)}
+        {job.total !== null && ` of ${number(job.total)}`}
+      </p>
+      {job.state === "running" && (
+        <progress aria-label="Done so far" max={job.total ?? undefined} value={job.total ? job.done : undefined} />
+      )}
+      <p class="large" role="status">
+        <Outcome job={job} />
+      </p>
+      <Trouble problem={job.problem ?? work.problem} />
+      {left.map(({ id, detail }) => (
+        <Notice>
+          <MessageLink id={id} /> stays: <Said text={detail} />
+        </Notice>
+      ))}
+      <div class="row">
+        {job.state === "running" && (
+          <Button onClick={() => work.start(() => send("delete", "/v1/jobs/{job}", { job: job.id }))}>Stop</Button>
+        )}
+        {job.results_kept > 0 && (
+          <Save link={at("/v1/jobs/{job}/results", { job: job.id, format: "csv" })} name={`${job.kind}.csv`}>
+            Save the results
+          </Save>
+        )}
+        {job.results_left_out > 0 && <span class="quiet">{number(job.results_left_out)} results are not kept.</span>}
+      </div>
+    </>
+  );
+}
+
+/** The job that the address names, or else one that runs and `belongs` to this screen. */
+export function JobCard({ belongs, ended }: { belongs: (job: Job) => boolean; ended?: () => void }) {
+  const { job: id } = useQuery();
+  const running = useAsked(at("/v1/jobs", {})).data?.items.find((each) => each.state === "running" && belongs(each));
+  useEffect(() => void (running && !id && showJob(running)), [running]);
+  const known = useAsked(id ? at("/v1/jobs/{job}", { job: id }) : undefined, {
+    againMs: (job) => job.state === "running" && 400,
+  });
+  useEffect(() => void (known.data?.ended && ended?.()), [known.data?.ended]);
+  if (!id) return null;
+  return (
+    <Card title="Job" aside={<a href={linkWith({ job: null })}>Hide</a>}>
+      <When known={known}>{(job) => <Progress job={job} />}</When>
+    </Card>
+  );
+}

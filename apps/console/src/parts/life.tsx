@@ -1,0 +1,138 @@
+// The life of one message, and the proof of its receipt.
+import { useEffect, useState } from "preact/hooks";
+import { linkTo, linkToMessage } from "../data/address";
+import { at, problemOf, send, type Schema } from "../data/api";
+import { useAsked, type Known } from "../data/live";
+import { counted, span } from "../text/units";
+import { Said } from "./figures";
+import { Card, Notice, When } from "./layout";
+import { Table, type Column } from "./table";
+import { Foreign, MessageLink, msOf, None, State, Time, type Tone } from "./text";
+
+type Trace = Schema["MessageTrace"];
+
+const standings: Record<Trace["groups"][number]["now"], [Tone, string]> = {
+  ready: ["plain", "waits to be delivered"],
+  out: ["plain", "with a consumer"],
+  delayed: ["warning", "waits for its time"],
+  "dead-letter": ["bad", "a dead letter"],
+  settled: ["good", "settled"],
+};
+
+/** A trace costs the leader a read of its log. So it is followed for a while alone, ever more slowly. */
+export function useTrace(id: string, round?: number): Known<Trace> {
+  const [topic = "", partition, offset] = id.split(/[/@]/);
+  const [opened] = useState(Date.now);
+  const againMs = (trace: Trace) => {
+    const open = Date.now() - opened;
+    const goesOn = trace.groups.some(({ now }) => now !== "settled" && now !== "dead-letter");
+    return goesOn && open < 300_000 && 500 + open / 10;
+  };
+  const place = { topic, partition: Number(partition), offset: Number(offset) };
+  return useAsked(at("/v1/messages/{topic}/{partition}/{offset}", place), { round, againMs });
+}
+
+export function Life({ trace }: { trace: Trace }) {
+  const [topic] = trace.id.split("/");
+  const began = msOf(trace.steps[0]?.at ?? 0);
+  const columns: Column<Schema["TraceStep"]>[] = [
+    { title: "Time", cell: (step) => <Time at={step.at} exact /> },
+    { title: "After", look: "number", cell: (step) => <None>+{span(Math.max(msOf(step.at) - began, 0))}</None> },
+    { title: "Group", cell: (step) => step.group ?? <None /> },
+    {
+      title: "What happened",
+      look: "wide",
+      cell: ({ says, id }) => (
+        <>
+          <Foreign text={says} /> {id && linkToMessage(id) && <MessageLink id={id} />}
+        </>
+      ),
+    },
+  ];
+  return (
+    <>
+      <ul class="row standings" aria-label="Where it is now">
+        {trace.groups.map(({ group, now }) => (
+          <li>
+            <a href={linkTo(now === "dead-letter" ? "letters" : "group", { topic, group })}>{group}</a>{" "}
+            <State tone={standings[now][0]}>{standings[now][1]}</State>
+          </li>
+        ))}
+      </ul>
+      {!trace.in_log && <Notice>It is no longer in the log: every group had settled it, or retention took it.</Notice>}
+      {trace.told_from && (
+        <Notice>
+          The log tells nothing from before <Time at={trace.told_from} />.
+        </Notice>
+      )}
+      {trace.told_until && (
+        <Notice>
+          There was no time to read what came after <Time at={trace.told_until} />.
+        </Notice>
+      )}
+      <Table caption={`The life of ${trace.id}`} columns={columns} rows={trace.steps} />
+    </>
+  );
+}
+
+/** The life of a message that a person has just sent. */
+export function Followed({ title, id }: { title: string; id: string }) {
+  return (
+    <Card title={title} aside={<MessageLink id={id.split("@")[0] ?? id} />}>
+      <When known={useTrace(id)}>{(trace) => <Life trace={trace} />}</When>
+    </Card>
+  );
+}
+
+const verdicts: Record<string, [Tone, string]> = {
+  "in-log": ["good", "exactly as confirmed"],
+  dropped: ["good", "was in the log, and has been dropped"],
+  different: ["bad", "not what was confirmed"],
+  lost: ["bad", "lost"],
+  "no-receipt": ["bad", "no receipt"],
+};
+
+export function Verdict({ word }: { word: string }) {
+  const [tone, words] = verdicts[word] ?? ["warning", word.replaceAll("-", " ")];
+  return <State tone={tone}>{words}</State>;
+}
+
+/** Asks every replica for the entry that a receipt names. */
+export function Proof({ receipt, round }: { receipt: string; round?: number }) {
+  const [known, setKnown] = useState<Known<Schema["ReceiptVerdict"]>>({});
+  useEffect(() => {
+    let wanted = true;
+    setKnown({});
+    send("post", "/v1/verify", {}, { receipts: [receipt] }).then(
+      ({ items }) => wanted && setKnown({ data: items[0] }),
+      (thrown) => wanted && setKnown({ problem: problemOf(thrown) }),
+    );
+    return () => void (wanted = false);
+  }, [receipt, round]);
+  return (
+    <When known={known}>
+      {({ verdict, detail, replicas }) => (
+        <>
+          <p class="large">
+            <Verdict word={verdict} />
+            {verdict === "in-log" &&
+              `, on ${counted(replicas.filter((each) => each.verdict === verdict).length, "disk")}`}
+          </p>
+          {detail && verdict !== "in-log" && (
+            <p>
+              <Said text={detail} />
+            </p>
+          )}
+          <ul class="list" aria-label="Replicas">
+            {replicas.map((each) => (
+              <li>
+                <span class="lead">node {each.node}</span> <Verdict word={each.verdict} />
+                {each.verdict !== "in-log" && <Foreign text={each.detail} />}
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
+    </When>
+  );
+}

@@ -1,0 +1,115 @@
+// What stands on all nodes and what to do; and what happened at three o'clock.
+import { useQuery } from "../data/address";
+import { at, type Schema } from "../data/api";
+import { useCell } from "../data/cell";
+import { useLive } from "../data/live";
+import { isStale, Level, Missing, Said, SubjectLink } from "../parts/figures";
+import { Card, Empty, Notice, Screen, When } from "../parts/layout";
+import { Pages, Save, Table, type Column } from "../parts/table";
+import { None, now, State, Time } from "../parts/text";
+import { counted } from "../text/units";
+
+type Alarm = Schema["AlarmRow"];
+
+export function NoAlarms({ missing }: { missing: Schema["MissingNodes"] }) {
+  const checked = useCell(now);
+  return (
+    <p>
+      <span class="large">
+        {missing.length > 0 ? (
+          <State tone="warning">No alarm on the nodes that answer</State>
+        ) : (
+          <State tone="good">Nothing needs you</State>
+        )}
+      </span>{" "}
+      <None>
+        as of <Time at={checked} />
+      </None>
+    </p>
+  );
+}
+
+function Standing({ alarm }: { alarm: Alarm }) {
+  return (
+    <li>
+      <span class="lead">
+        <Level of={alarm.level} />
+      </span>
+      <div class="grows stack">
+        <p>
+          <Said text={alarm.detail} /> <SubjectLink alarm={alarm} />
+        </p>
+        <p>
+          <strong>What to do:</strong> <Said text={alarm.advice} />
+        </p>
+        <p class="quiet">
+          <code>{alarm.alarm}</code> on node {alarm.node}
+          {alarm.stale && ", which does not answer now"}, since <Time at={alarm.since} age />
+        </p>
+      </div>
+    </li>
+  );
+}
+
+const changeColumns: Column<Alarm>[] = [
+  { title: "Time", cell: (row) => <Time at={row.at} age /> },
+  { title: "Change", cell: (row) => (row.raised ? <Level of={row.level} /> : <State tone="good">over</State>) },
+  { title: "Alarm", cell: (row) => row.alarm },
+  { title: "Node", cell: (row) => row.node },
+  { title: "What was so", look: "wide", cell: (row) => <Said text={row.detail} /> },
+];
+
+export function Alarms() {
+  const standing = useLive(at("/v1/alarms", {}));
+  const changes = useLive(at("/v1/alarms/changes", { after: useQuery().after }));
+  return (
+    <Screen title="Alarms">
+      <Missing of={standing.data} />
+      <Card title="Standing now">
+        <When known={standing}>
+          {({ items, total, unlisted, missing }) => (
+            <>
+              {items.length === 0 ? (
+                <NoAlarms missing={missing} />
+              ) : (
+                <ul class="list">
+                  {items.map((alarm) => (
+                    <Standing alarm={alarm} />
+                  ))}
+                </ul>
+              )}
+              {total + unlisted > items.length && (
+                <Notice>
+                  These are the gravest of {counted(total + unlisted, "alarm")}.{" "}
+                  <a href={at("/v1/alarms", { format: "csv" })} download="alarms.csv">
+                    Save the list
+                  </a>
+                  .
+                </Notice>
+              )}
+            </>
+          )}
+        </When>
+      </Card>
+      <Card
+        title="What has happened"
+        aside={<Save link={at("/v1/alarms/changes", { format: "csv" })} name="alarm-changes.csv" />}
+      >
+        <When known={changes}>
+          {({ items, next }) => (
+            <>
+              <Table
+                caption="Changes of alarms"
+                columns={changeColumns}
+                rows={items}
+                isStale={isStale}
+                empty={<Empty>No alarm was raised since the nodes started.</Empty>}
+              />
+              <Pages next={next} words="Older" />
+            </>
+          )}
+        </When>
+      </Card>
+    </Screen>
+  );
+}

@@ -1,0 +1,131 @@
+// How a group delivers, where it reads, and its end.
+import { useState } from "preact/hooks";
+import { go, linkTo } from "../data/address";
+import { at, send, type Schema } from "../data/api";
+import { useAsked } from "../data/live";
+import { whyNot } from "../data/rights";
+import { Action, Button, Field, numberIn, useWork, type Entered } from "../parts/forms";
+import { Card, Facts, Trouble, When } from "../parts/layout";
+import { counted, number, span, sum } from "../text/units";
+
+type Place = Pick<Schema["GroupRow"], "topic" | "group">;
+
+function Policy({ topic, group }: Place) {
+  const [round, setRound] = useState(0);
+  const known = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), { round });
+  const change = async ({ attempts, ...rest }: Entered) => {
+    await send(
+      "patch",
+      "/v1/topics/{topic}/groups/{group}",
+      { topic, group },
+      { attempts: numberIn(attempts), ...rest },
+    );
+    setRound(round + 1);
+  };
+  const action = (
+    <Action
+      label="Change"
+      title={`Settings of ${group}`}
+      verb="Change"
+      whyNot={whyNot("manage", { topic })}
+      run={change}
+    >
+      <p>An empty field stays as it is.</p>
+      <Field label="Lease" name="lease" placeholder="such as 30s" />
+      <Field label="Attempts" name="attempts" type="number" min={0} />
+      <Field label="Delay before the second attempt" name="delay" placeholder="such as 2s" />
+      <Field label="Longest delay" name="max_delay" placeholder="such as 5m" />
+    </Action>
+  );
+  return (
+    <Card title="Settings" aside={action}>
+      <When known={known}>
+        {({ policy }) => (
+          <Facts
+            of={{
+              Lease: span(policy.lease_ms),
+              Attempts: number(policy.attempts),
+              Delay: `${span(policy.delay_ms)}, times ${policy.factor}, up to ${span(policy.max_delay_ms)}`,
+              Order: policy.ordered ? "one message of a key at a time" : "none",
+            }}
+          />
+        )}
+      </When>
+    </Card>
+  );
+}
+
+function soughtWords({ partitions, dry_run }: Schema["GroupSought"]): string {
+  const [skipped, reopened] = [
+    sum(partitions.map((each) => each.skipped)),
+    sum(partitions.map((each) => each.reopened)),
+  ];
+  return `${dry_run ? "Dry run" : "Done"}: ${counted(skipped, "message")} skipped, ${number(reopened)} to be delivered again.`;
+}
+
+function Seek({ topic, group }: Place) {
+  const [to, setTo] = useState("");
+  const [sought, setSought] = useState<Schema["GroupSought"]>();
+  const work = useWork();
+  const seek = async (dry_run: boolean) =>
+    setSought(await send("post", "/v1/topics/{topic}/groups/{group}/seek", { topic, group }, { to, dry_run }));
+  return (
+    <li>
+      <span class="grows" role="status">
+        {sought && !sought.dry_run ? soughtWords(sought) : "Read messages again, or skip some."}
+      </span>
+      <Action
+        label="Seek"
+        title={`Let ${group} read from another place`}
+        verb="Seek"
+        whyNot={whyNot("manage", { topic })}
+        run={() => seek(false)}
+      >
+        <Field
+          label="earliest, latest, a time, or a span ago such as 2h"
+          required
+          value={to}
+          onInput={(event) => (setTo(event.currentTarget.value), setSought(undefined))}
+        />
+        <div class="row">
+          <Button onClick={() => work.start(() => seek(true))}>Dry run</Button>
+          <span role="status">{sought?.dry_run && soughtWords(sought)}</span>
+        </div>
+        <Trouble problem={work.problem} />
+      </Action>
+    </li>
+  );
+}
+
+export function GroupSettings({ topic, group }: Place) {
+  const remove = ({ confirm }: Entered) =>
+    send("delete", "/v1/topics/{topic}/groups/{group}", { topic, group, confirm }).then(() =>
+      go(linkTo("topic", { topic })),
+    );
+  return (
+    <div class="columns">
+      <Policy topic={topic} group={group} />
+      <Card title="Place and end">
+        <ul class="list">
+          <Seek topic={topic} group={group} />
+          <li>
+            <span class="grows">The group goes; the topic stays.</span>
+            <Action
+              label="Delete group"
+              title={`Delete the group ${group}`}
+              verb="Delete the group"
+              confirm={group}
+              whyNot={whyNot("manage", { topic })}
+              run={remove}
+            >
+              <p>
+                Its dead letters go with it, and so does what it has settled. Messages that wait for it alone may be
+                dropped.
+              </p>
+            </Action>
+          </li>
+        </ul>
+      </Card>
+    </div>
+  );
+}

@@ -1,0 +1,196 @@
+// Did it arrive, and what was in it? Looking takes nothing from any group.
+import { useEffect, useState } from "preact/hooks";
+import { change, go, linkTo, linkWith, useQuery, type Names } from "../data/address";
+import { at, problemOf, read, type Answered, type Link, type Schema } from "../data/api";
+import { useCell } from "../data/cell";
+import { zone } from "../data/choices";
+import { useAsked, type Known } from "../data/live";
+import { Bytes, bytesIn } from "../parts/bytes";
+import { Said, toTopic } from "../parts/figures";
+import { Button, enteredIn, Field, numberIn } from "../parts/forms";
+import { Empty, Notice, Screen, Trouble, When } from "../parts/layout";
+import { Pages, Save, Table, type Column } from "../parts/table";
+import { MessageLink, None, Size, Time } from "../parts/text";
+import { command } from "../text/foreign";
+import { clock, counted, fromClock, number } from "../text/units";
+
+type Row = Schema["BrowsedMessage"];
+type Page = Answered<"/v1/topics/{topic}/messages">;
+
+export const pageOfMessages = { limit: 50, body_max: 400 };
+
+export const messageColumns: Column<Row>[] = [
+  { title: "Message", cell: (row) => <MessageLink id={row.id} /> },
+  { title: "Published", cell: (row) => <Time at={row.published} exact /> },
+  { title: "Key", cell: (row) => <Bytes of={bytesIn(row, "key")} most={40} /> },
+  {
+    title: "Body",
+    look: "wide",
+    cell: (row) => (
+      <code>
+        <Bytes of={bytesIn(row, "body")} most={110} cut={row.cut} />
+      </code>
+    ),
+  },
+  { title: "Size", look: "number", cell: (row) => <Size bytes={row.body_bytes} /> },
+  { title: "Settled", cell: (row) => (row.settled ? "by all" : <None>not yet</None>) },
+];
+
+/** While `follows`: what is published after the look, the newest first. Where that cannot keep up, it is behind. */
+function useNewer(first: Link<Page> | null | undefined, follows: boolean): Known<Row[]> {
+  const [known, setKnown] = useState<Known<Row[]>>({});
+  const [place] = useState<{ link?: Link<Page> | null }>({});
+  useEffect(() => {
+    place.link = first;
+    setKnown({});
+  }, [first]);
+  useEffect(() => {
+    if (!follows) return;
+    const ended = new AbortController();
+    const ask = async () => {
+      try {
+        if (!place.link || document.hidden) return;
+        const { items, next, newer } = await read(place.link, { signal: ended.signal });
+        place.link = next ?? newer;
+        setKnown(({ data = [] }) => ({
+          data: [...items]
+            .reverse()
+            .concat(data)
+            .slice(0, 2 * pageOfMessages.limit),
+        }));
+      } catch (thrown) {
+        if (!ended.signal.aborted) setKnown(({ data }) => ({ data, problem: problemOf(thrown) }));
+      } finally {
+        if (!ended.signal.aborted) timer = window.setTimeout(() => void ask(), 1000);
+      }
+    };
+    let timer = window.setTimeout(() => void ask());
+    return () => (ended.abort(), clearTimeout(timer));
+  }, [first, follows]);
+  return known;
+}
+
+const spanUnits: Partial<Record<string, number>> = { s: 1e3, m: 60e3, h: 3600e3, d: 86400e3 };
+
+/** A time that was typed, or a span ago, as a point in time: the link then shows the same tomorrow. */
+export function pointOf(from: string): string {
+  const [, count, unit = ""] = /^-?(\d{1,6}) ?([smhd])$/.exec(from) ?? [];
+  const ms = count ? Date.now() - Number(count) * (spanUnits[unit] ?? 0) : fromClock(from, zone.value);
+  return Number.isNaN(ms) ? from : new Date(ms).toISOString();
+}
+
+function Filters() {
+  const query = useQuery();
+  const chosen = useCell(zone);
+  const { from = "" } = query;
+  const shown: typeof query = { ...query, from: /T.*Z$/.test(from) ? clock(Date.parse(from), chosen) : from };
+  const submit = (event: Event) => {
+    const entered = enteredIn(event);
+    go(
+      linkWith({
+        ...Object.fromEntries(Object.keys(query).map((name) => [name, null])),
+        ...entered,
+        from: pointOf(entered.from?.trim() ?? ""),
+      }),
+    );
+  };
+  const field = (name: string, label: string, placeholder?: string) => (
+    <Field
+      key={`${name} ${shown[name]}`}
+      name={name}
+      label={label}
+      placeholder={placeholder}
+      defaultValue={shown[name]}
+    />
+  );
+  return (
+    <form class="row fields" aria-label="Which messages" onSubmit={submit}>
+      {field("from", "From: offset or time", "newest; 15m; earliest")}
+      {field("partition", "Partition", "all")}
+      {field("key", "Key")}
+      {field("text", "Text in the body")}
+      {field("header", "Header", "name=value")}
+      {field("json", "JSON value", "/customer/id=17")}
+      <Button look="main">Look</Button>
+    </form>
+  );
+}
+
+function Found({ topic, page, filtered }: { topic: string; page: Page; filtered: boolean }) {
+  const { from, after, follow } = useQuery();
+  const mayFollow = !from && !after;
+  const newer = useNewer(mayFollow ? page.newer : undefined, Boolean(follow));
+  const rows = [...(newer.data ?? []), ...((newer.data?.length ?? 0) < 2 * pageOfMessages.limit ? page.items : [])];
+  const empty =
+    filtered || page.next ? (
+      <Empty>{page.next ? "Nothing so far; there is more to read." : "No message fits."}</Empty>
+    ) : (
+      <Empty commands={[command("publish", [topic], { body: "two boxes" })]}>
+        The log holds no message here. This publishes one:
+      </Empty>
+    );
+  return (
+    <>
+      <div class="row">
+        <span class="quiet">
+          {number(page.items.length)} of {counted(page.looked_at, "message")} that were read
+        </span>
+        {mayFollow && (
+          <label class="apart">
+            <input
+              type="checkbox"
+              checked={Boolean(follow)}
+              onChange={() => change({ follow: follow ? null : true })}
+            />{" "}
+            Show new ones as they come
+          </label>
+        )}
+      </div>
+      <Trouble problem={newer.problem} />
+      {page.missing.map(({ partition, detail }) => (
+        <Notice>
+          Partition {partition} is left out. <Said text={detail} />
+        </Notice>
+      ))}
+      <Table caption="Messages" columns={messageColumns} rows={rows} keyOf={(row) => row.id} empty={empty} />
+      {page.gaps.map(({ partition, first, last, says }) => (
+        <p class="quiet">
+          Partition {partition}, {number(first)}–{number(last)}: <Said text={says} />
+        </p>
+      ))}
+      <Pages next={page.next} words={filtered ? "Search on" : !from || from === "newest" ? "Older" : "Newer"} />
+    </>
+  );
+}
+
+export function Messages({ topic }: Names) {
+  const { from, partition, key, text, header, json, after } = useQuery();
+  const wish = {
+    topic,
+    from,
+    partition: numberIn(partition),
+    key,
+    text,
+    header: header ? [header] : [],
+    json: json ? [json] : [],
+  };
+  const known = useAsked(at("/v1/topics/{topic}/messages", { ...wish, ...pageOfMessages, after }));
+  const actions = (
+    <>
+      <Save link={at("/v1/topics/{topic}/messages", { ...wish, format: "csv" })} name={`${topic}.csv`} />
+      <a class="button" href={linkTo("publish", { topic })}>
+        Publish
+      </a>
+    </>
+  );
+  return (
+    <Screen title="Messages" within={toTopic(topic)} actions={actions}>
+      <div class="card">
+        <Filters />
+        <When known={known}>
+          {(page) => <Found topic={topic} page={page} filtered={Boolean(key ?? text ?? header ?? json)} />}
+        </When>
+      </div>
+    </Screen>
+  );
+}

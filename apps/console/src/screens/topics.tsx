@@ -1,0 +1,86 @@
+// Which topic is it, and is it only one?
+import { go, linkTo, useQuery } from "../data/address";
+import { at, send, session, type Asking, type Schema } from "../data/api";
+import { whyNot } from "../data/rights";
+import { AsOf, backlogColumns, inColumn, isStale, NoTopics } from "../parts/figures";
+import { Action, Field, numberIn, type Entered } from "../parts/forms";
+import { Screen } from "../parts/layout";
+import { List } from "../parts/list";
+import { Table, type Column } from "../parts/table";
+import { Count, State } from "../parts/text";
+
+type Row = Schema["TopicRow"];
+
+export function Health({ row }: { row: Row }) {
+  const of = ` of ${row.partitions.length}`;
+  if (row.offline > 0) return <State tone="bad">{row.offline + of} without a leader</State>;
+  if (row.not_confirming > 0) return <State tone="bad">{row.not_confirming + of} not confirming</State>;
+  if (row.under_replicated > 0) return <State tone="warning">{row.under_replicated + of} short of a replica</State>;
+  return row.stale ? <State tone="warning">not known</State> : <State tone="good">{row.replicas} in sync</State>;
+}
+
+const columns: Column<Row>[] = [
+  {
+    title: "Topic",
+    sort: ["name", "ascending"],
+    cell: (row) => (
+      <>
+        <a href={linkTo("topic", { topic: row.topic })}>{row.topic}</a> <AsOf row={row} />
+      </>
+    ),
+  },
+  { title: "Replicas", sort: ["worst", "descending"], cell: (row) => <Health row={row} /> },
+  ...backlogColumns,
+  inColumn,
+  { title: "Dead", look: "number", sort: ["dead", "descending"], cell: (row) => <Count of={row.dead} /> },
+  { title: "Held", look: "number", sort: ["held", "descending"], cell: (row) => <Count of={row.held_messages} /> },
+];
+
+async function create({ topic = "", partitions, replicas, keep }: Entered) {
+  await send(
+    "put",
+    "/v1/topics/{topic}",
+    { topic },
+    { partitions: numberIn(partitions), replicas: numberIn(replicas), keep },
+  );
+  go(linkTo("topic", { topic }));
+}
+
+function NewTopic() {
+  const managed = session.value?.grants.find((grant) => grant.startsWith("manage "))?.slice("manage ".length);
+  return (
+    <Action
+      label="New topic"
+      title="A new topic"
+      verb="Create"
+      whyNot={whyNot("manage", { topic: managed ?? "TOPIC" })}
+      run={create}
+    >
+      <Field label="Name" name="topic" required />
+      <Field label="Partitions; their number stays as it is" name="partitions" type="number" min={1} placeholder="1" />
+      <Field label="Replicas" name="replicas" type="number" min={1} placeholder="as the node’s default" />
+      <Field label="Keep settled messages for" name="keep" placeholder="such as 7d" />
+    </Action>
+  );
+}
+
+export function Topics() {
+  const sort = (useQuery().sort ?? "worst") as Asking<"/v1/topics", "get">["sort"];
+  return (
+    <Screen title="Topics" actions={<NewTopic />}>
+      <List noun="topic" link={(given) => at("/v1/topics", { sort, ...given })}>
+        {({ items }) => (
+          <Table
+            caption="Topics"
+            columns={columns}
+            rows={items}
+            keyOf={(row) => row.topic}
+            isStale={isStale}
+            sorted={sort}
+            empty={<NoTopics />}
+          />
+        )}
+      </List>
+    </Screen>
+  );
+}
