@@ -1,0 +1,187 @@
+// What must stay text, and who must get nothing.
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import http from "node:http";
+import type { Page } from "playwright-core";
+import { card, follow, newPage, open, press, row, saved, search, sees, toScreen } from "./browser";
+import { listening, type Depot, type Schema } from "./depot";
+import { axeFindsNothing, fitsPhone, picture } from "./failure";
+import type { Tests } from "./scene";
+
+const markup = `<img id=planted src=x onerror=alert(1)><script>alert(2)</script>`;
+const shell = `"a", 'b' $(touch planted) \`touch planted\`; !! \\`;
+const awkward = `=SUM(A1) ${markup} ${shell} \u001b[31m\u202eexe.txt\r\n-x`;
+const shownAs = `=SUM(A1) ${markup} ${shell} ␛[31m⟨RLO⟩exe.txt␍`;
+
+const messages: Schema["MessageToPublish"][] = [
+  { key: awkward, headers: [{ name: markup.replaceAll("=", ":"), value: awkward }], body: awkward },
+  { key: `-k ${shell}`, headers: [{ name: "@formula", value: "" }], body: `--help ${"long".repeat(200)}` },
+  { key_base64: "/yc=", headers: [{ name: "raw", value_base64: "gCc=" }], body_base64: "LQAlcyf/Cg==" },
+  { key: "+1", body: "" },
+];
+
+/** The cells of a CSV text. */
+const cellsOf = (csv: Buffer) =>
+  [...csv.toString().matchAll(/"((?:[^"]|"")*)"|[^,\r\n]+/g)].map(
+    ([whole, quoted]) => quoted?.replaceAll('""', '"') ?? whole,
+  );
+
+async function staysText(page: Page, times: number): Promise<void> {
+  const text = (await page.locator("body").textContent()) ?? "";
+  assert.ok(text.split(shownAs).length > times, `${page.url()} shows it ${times} times: ${text}`);
+  assert.doesNotMatch(text + (await page.title()), /[^\P{Cc}\n\t]|\u202e/u);
+  assert.equal(await page.locator("#planted, body script, body img").count(), 0);
+}
+
+async function csvStaysText(page: Page): Promise<void> {
+  const cells = cellsOf(await saved(page.getByRole("main"), "Save as CSV"));
+  assert.ok(
+    cells.some((cell) => cell.startsWith(`'=SUM(A1) ${markup} ${shell}`)),
+    cells.join("|"),
+  );
+  assert.deepEqual(
+    cells.filter((cell) => /^[=+\-@\t\r]/.test(cell)),
+    [],
+  );
+}
+
+async function runSuggested(page: Page, depot: Depot): Promise<void> {
+  await depot.bash((await page.locator(".command code").textContent()) ?? "");
+  assert.ok(!fs.existsSync(`${depot.folder}/planted`));
+}
+
+async function logIn(page: Page, user: string, secret: string): Promise<void> {
+  await page.getByLabel("User").fill(user);
+  await page.getByLabel("Password or token").fill(secret);
+  await press(page, "Log in");
+}
+
+/** Behind a proxy, being on the node's machine counts for nothing. */
+const proxied = { extraHTTPHeaders: { "X-Forwarded-For": "127.0.0.1" } };
+
+export const guards: Tests = {
+  async "keys, headers and bodies stay text in pages and CSV, and a message's command publishes the same bytes"(scene) {
+    const { page, depot } = scene;
+    const topic = "-odd";
+    await depot.api(`/topics/${topic}`, { keep: "1d" }, "PUT");
+    await depot.publish(topic, messages);
+    const content = async (offset: number) => {
+      const { message } = await depot.api<Schema["MessageTrace"]>(`/messages/${topic}/0/${offset}`);
+      return { ...message, id: "", published: "" };
+    };
+    for (const offset of messages.keys()) {
+      await open(page, `${depot.origin}/messages/${topic}/0/${offset}`);
+      await staysText(page, offset === 0 ? 3 : 0);
+      await runSuggested(page, depot);
+      assert.deepEqual(await content(messages.length + offset), await content(offset));
+    }
+    await open(page, `${depot.origin}/messages/${topic}/0/2`);
+    await press(page, "Publish again …");
+    await press(page, "Publish");
+    await sees(page.getByRole("heading", { level: 1 }), `/0/${2 * messages.length}`);
+    assert.deepEqual(await content(2 * messages.length), await content(2));
+
+    await follow(page, "Messages");
+    await sees(page.locator("tbody"), `=SUM(A1) ${markup}`);
+    await staysText(page, 0);
+    await csvStaysText(page);
+    await picture(scene, "awkward");
+    await fitsPhone(page);
+    await open(page, `${depot.origin}/search?q=${encodeURIComponent(awkward)}`);
+    await sees(page.locator("tbody"), `${topic}/0/0`);
+    await staysText(page, 1);
+  },
+
+  async "reasons and consumers' names stay text, and the suggested redrive chooses the same letters"({ page, depot }) {
+    const place = `${depot.origin}/topics/-odd/groups/odd`;
+    await depot.api("/topics/-odd/groups/odd", { from: "earliest" }, "PATCH");
+    const leases = await depot.take("-odd", "odd", `@ ${markup} \u202e'`, 3);
+    await depot.bury("-odd", "odd", leases.slice(0, 1), awkward);
+    await depot.bury("-odd", "odd", leases.slice(1, 2), "another reason");
+    for (const link of [place, `${depot.origin}/messages/-odd/0/0`, `${place}/dead-letters`]) {
+      await open(page, link);
+      await sees(page.getByRole("main"), `@ ${markup} ⟨RLO⟩'`);
+      await staysText(page, link === place ? 0 : 1);
+    }
+    await csvStaysText(page);
+    await page.getByRole("checkbox", { name: /SUM/ }).check();
+    await press(page, "Send back …");
+    await runSuggested(page, depot);
+    const left = await depot.api<{ items: Schema["DeadLetter"][] }>("/topics/-odd/groups/odd/dead-letters");
+    assert.deepEqual(
+      left.items.map((each) => each.reason),
+      ["another reason"],
+    );
+  },
+
+  async "a page of another origin gets nothing"({ browser, depot }) {
+    const server = http.createServer((_, response) =>
+      response.setHeader("Content-Type", "text/html").end("<title>Another site</title>"),
+    );
+    const page = await browser.newPage();
+    await page.goto(`http://127.0.0.1:${await listening(server)}`);
+    const got = await page.evaluate(async (origin) => {
+      const socket = new WebSocket(`${origin.replace("http", "ws")}/v1/live?watch=topics`);
+      const heard = new Promise((tell) => (socket.onopen = socket.onerror = (event) => tell(event.type)));
+      const frame = Object.assign(document.createElement("iframe"), { src: origin });
+      await new Promise((loaded) => (document.body.appendChild(frame).onload = loaded));
+      await fetch(`${origin}/v1/topics/orders/messages?key=foreign`, {
+        method: "POST",
+        mode: "no-cors",
+        body: "x",
+      }).catch(() => null);
+      return [
+        await fetch(`${origin}/v1/topics`).then(
+          (answer) => answer.text(),
+          () => "error",
+        ),
+        await heard,
+      ];
+    }, depot.origin);
+    assert.deepEqual(got, ["error", "error"]);
+    assert.ok(page.frames().every((frame) => !frame.url().startsWith(depot.origin)));
+    assert.deepEqual((await depot.api<{ items: unknown[] }>("/topics/orders/messages?key=foreign")).items, []);
+    await page.close();
+    server.close();
+  },
+
+  async "a password lets in until the logout; who may not consume sees no body, and why buttons are grey"(scene) {
+    const { browser, depot, receipts } = scene;
+    const password = "ein Paßwort: lang genug";
+    await depot.bash(
+      `waybill user add root --administer --token; waybill user add anna --look '*' --password <<< '${password}'`,
+    );
+    const page = await newPage(browser, proxied);
+    await open(page, `${depot.origin}/topics/mails/groups/mailer/dead-letters`);
+    await logIn(page, "anna", "not her password");
+    await sees(page.getByRole("alert"), "not_allowed");
+    await picture({ ...scene, page }, "login");
+    await axeFindsNothing(page);
+    await logIn(page, "anna", password);
+    await page.getByRole("button", { name: "Try one" }).hover();
+    await sees(page.getByRole("tooltip"), "anna lacks the grant “consume mails/mailer”");
+    assert.equal(await page.evaluate(() => document.cookie + JSON.stringify(localStorage)), "{}");
+
+    await search(page, receipts[17] ?? "");
+    await sees(card(page, "Your receipt"), "exactly as confirmed");
+    await sees(card(page, "Body"), /may not|consume/);
+    assert.doesNotMatch(await page.content(), /boxes/);
+    await press(page, "Log out anna");
+    await sees(page.getByRole("heading", { level: 1 }), "Log in");
+    await page.close();
+  },
+
+  async "a token lets in, shows only its topics, and a revoked one leads back to the login"({ browser, depot }) {
+    const token = /wb_\S+/.exec(await depot.bash("waybill user add mailer --consume mails/mailer --token"))?.[0];
+    const page = await newPage(browser, proxied);
+    await open(page, depot.origin);
+    await logIn(page, "", token ?? "");
+    await sees(card(page, "Needs somebody"), "mailer lacks the grant “look *”");
+    await toScreen(page, "Topics");
+    await sees(row(page, "mails"), "in sync");
+    assert.equal(await page.locator("tbody tr").count(), 1);
+    await depot.bash("waybill user remove mailer");
+    await sees(page.getByRole("heading", { level: 1 }), "Log in");
+    await page.close();
+  },
+};

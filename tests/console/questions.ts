@@ -1,0 +1,202 @@
+// The questions that the console is there for, each answered as a person would: from the overview, by what can be seen.
+import assert from "node:assert/strict";
+import { card, figure, follow, press, row, saved, search, sees, toScreen } from "./browser";
+import { until } from "./command";
+import type { Tests } from "./scene";
+import { customer, fullMailboxes, heldCount, orderCount, timeouts } from "./shop";
+
+export const questions: Tests = {
+  async "which topic is it, and is it only one"({ page }) {
+    await toScreen(page, "Topics");
+    await sees(page.locator("tbody tr").first(), new RegExp(`^orders .*3 in sync ${orderCount - heldCount} `));
+    await sees(row(page, "mails"), /in sync 0 – /);
+    await follow(page, "Dead");
+    await sees(page.locator("tbody tr").first(), /^mails /);
+    await page.getByLabel("Name contains").pressSequentially("parcels");
+    await sees(page.getByRole("main"), "1 topic ");
+    await page.reload();
+    await sees(page.locator("th[aria-sort]"), "Dead");
+    await follow(page, "shop.parcels.js");
+    await page.reload(); // a name that looks like a file
+    await sees(card(page, "Groups"), "waybill consume shop.parcels.js --group billing");
+  },
+
+  async "who leads, and what would one more failure do"({ page, depot }) {
+    const [first] = (await depot.bash("waybill partition list orders --json")).split("\n");
+    const { leader } = JSON.parse(first ?? "") as { leader: string };
+    await toScreen(page, "Topics");
+    await follow(page, "orders");
+    await sees(row(page, "orders/0"), new RegExp(`node ${leader} .* it goes on`));
+  },
+
+  async "is it my consumer or the broker, and when is it empty"({ page }) {
+    await follow(card(page, "Falling behind"), "orders / billing");
+    await sees(figure(page, "With consumers"), String(heldCount));
+    await sees(figure(page, "Empty in"), "never");
+    await sees(card(page, "Why"), /Partition \d .*(consumer|Consumer)/);
+    await sees(page.getByRole("table", { name: "Who holds what" }), /crm-7.* orders\/\d\/\d+/);
+    await page.getByText("The same as a table").click();
+    await sees(page.getByRole("table", { name: "Lag over time" }), ` ${orderCount - heldCount} `);
+    assert.equal(await page.locator(".chart canvas").count(), 3);
+  },
+
+  async "did it arrive, and what was in it"({ page, depot, receipts }) {
+    await toScreen(page, "Topics");
+    await follow(page, "orders");
+    await follow(page, "Messages");
+    await sees(page.getByRole("main"), "50 of ");
+    const lookFor = async (label: string, text: string) => {
+      await page.getByLabel(label).fill(text);
+      await press(page, "Look");
+    };
+    await lookFor("Key", "order-17");
+    await sees(page.locator("tbody"), /^orders\S+ [^{]*order-17 {"order":17,[^{]*{[^{]*$/);
+    await page.goBack();
+    await lookFor("From", "15m");
+    await page.waitForURL(/from=\d{4}-[^&]*Z$/);
+    await sees(page.locator("tbody tr").first(), /^orders\/\d\/0 /);
+    const [, partition = "", offset = ""] = receipts[123]?.split(/[/@]/) ?? [];
+    await page.getByLabel("Partition").fill(partition);
+    await lookFor("From", offset);
+    await sees(page.locator("tbody tr").first(), "order-123 ");
+
+    await page.goto(`${depot.origin}/topics/shop.parcels.js/messages`);
+    await page.getByLabel("Show new ones").check();
+    await depot.publish("shop.parcels.js", [{ body: "left the depot" }]);
+    await sees(page.locator("tbody"), "left the depot");
+  },
+
+  async "where is order 17"({ page, receipts }) {
+    const receipt = receipts[17] ?? "";
+    await search(page, "order-17");
+    await follow(page, receipt.split("@")[0] ?? "");
+    await sees(card(page, "Receipt"), receipt);
+    await sees(card(page, "Receipt"), /on 3 disks( node \d ✓ exactly as confirmed){3}/);
+    await sees(card(page, "Life"), /archive ✓ settled.*committed.*archive acknowledged by /);
+    await sees(card(page, "Body"), `"id": ${customer} }, "boxes": 3, "total": 19.90 }`);
+    await follow(page, "hex");
+    await sees(card(page, "Body"), "000000 7b 22 6f 72");
+    assert.match((await saved(card(page, "Body"), "Save")).toString(), /^{"order":17,.*19\.90}$/);
+
+    await search(
+      page,
+      receipt.replace(/.$/, (last) => (last === "0" ? "1" : "0")),
+    );
+    await sees(card(page, "Your receipt"), "not what was confirmed");
+  },
+
+  async "what broke, is it still coming, and can I send them back"({ page, depot }) {
+    await toScreen(page, "Dead letters");
+    await sees(
+      page.getByRole("table"),
+      new RegExp(`Still coming mails / mailer ${fullMailboxes + timeouts} (yes|none just now)`),
+    );
+    await follow(page, "mails / mailer");
+    await sees(row(page, "timeout calling ‹id›"), ` ${timeouts} `);
+    await page.getByLabel("mailbox ‹id› is full").check();
+    await page.reload();
+    await sees(page.getByRole("main"), `${fullMailboxes} chosen`);
+    await press(page, "Dry run");
+    await sees(card(page, "Job"), `${fullMailboxes} dead letters would be sent. Nothing was changed.`);
+
+    await press(page, "Try one");
+    await sees(card(page, "The one that was tried"), "sent back to the group");
+    await depot.acknowledge("mails", "mailer", 1);
+    await sees(card(page, "The one that was tried"), "mailer ✓ settled");
+    const rest = fullMailboxes - 1;
+    await sees(page.getByRole("main"), `${rest} chosen`);
+    assert.equal((await saved(card(page, "By reason"), "Save as CSV")).toString().match(/is full/g)?.length, rest);
+
+    await press(page, "Send back …");
+    await page.getByLabel("Messages a second").fill("1");
+    await sees(page.getByRole("dialog"), `takes about ${rest} s`);
+    await page.getByLabel("Messages a second").fill("100");
+    await press(page.getByRole("dialog"), "Send back");
+    await sees(card(page, "Job"), `${rest} dead letters sent.`);
+    await depot.acknowledge("mails", "mailer", rest);
+    await sees(figure(page, "Dead letters"), new RegExp(`^${timeouts} ?$`));
+  },
+
+  async "dead letters go to another topic, or for good when the group's name is typed"({ page, depot }) {
+    await page.goto(`${depot.origin}/topics/mails/groups/mailer/dead-letters?key=customer-9`);
+    await press(page, "To another topic …");
+    await page.getByLabel("Topic, or").fill("shop.parcels.js");
+    await press(page.getByRole("dialog"), "Send");
+    await sees(card(page, "Job"), "1 dead letter sent.");
+    assert.match(await depot.bash("waybill browse shop.parcels.js --format raw"), /Your order 9 /);
+
+    await page.getByLabel("Key", { exact: true }).fill("customer-10");
+    await press(page, "Narrow down");
+    await press(page, "Delete …");
+    assert.match((await saved(page.getByRole("dialog"), "Save them first")).toString(), /^{.*Your order 10 .*}\n$/);
+    assert.ok(await page.getByRole("button", { name: "Delete for good" }).isDisabled());
+    await page.getByLabel("Type mailer").fill("mailer");
+    await press(page, "Delete for good");
+    await sees(card(page, "Job"), "1 dead letter deleted.");
+    await sees(figure(page, "Dead letters"), new RegExp(`^${timeouts - 2} ?$`));
+  },
+
+  async "have we lost anything"({ page, receipts }) {
+    await toScreen(page, "Books");
+    await press(page, "Audit now");
+    await sees(card(page, "Job"), "The books balance");
+    await sees(
+      row(page, "mails/0"),
+      /balances confirmed 21 = live 21 \+ dropped 0 .*mailer: arrived 21 = acked 9 \+ dead 1 \+ redriven 10 \+ purged 1/,
+    );
+    const buffer = Buffer.from(`\ufeff${[...receipts, "no receipt"].join("\r\n")}`, "utf16le");
+    await page
+      .getByLabel("A file with a receipt")
+      .setInputFiles({ name: "receipts.txt", mimeType: "text/plain", buffer });
+    await sees(card(page, "Prove receipts"), `${orderCount} of ${orderCount + 1} receipts proved`);
+    await sees(card(page, "Prove receipts").locator("tbody tr"), /^no receipt /);
+  },
+
+  async "does it work at all"({ page, depot }) {
+    await toScreen(page, "Topics");
+    await press(page, "New topic …");
+    await page.getByRole("dialog").getByLabel("Name").fill("trial");
+    await press(page, "Create");
+    await sees(card(page, "Partitions"), "3 in sync");
+    await follow(page, "Publish");
+    await page.getByLabel("Body").fill("two boxes");
+    // The first answer is lost on its way, and the person presses again.
+    await page.route("**/messages?*", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await press(page, "Publish");
+    await sees(page.getByRole("alert"), "no answer");
+    await press(page, "Publish");
+    await sees(card(page, "Receipt"), /trial\/0\/0@.*exactly as confirmed/);
+    await sees(card(page, "Life"), "committed");
+    assert.equal(await depot.bash("waybill browse trial --format raw"), "two boxes\n");
+  },
+
+  async "a group is set, sent on and deleted, and so is its topic"({ page, depot }) {
+    const answer = async (button: string, label: string, text: string, verb: string) => {
+      await press(page, `${button} …`);
+      await page.getByRole("dialog").getByLabel(label).fill(text);
+      await press(page.getByRole("dialog"), verb);
+    };
+    await depot.bash("waybill group set trial testers --attempts 2");
+    await page.goto(`${depot.origin}/topics/trial/groups/testers`);
+    await answer("Change", "Attempts", "7", "Change");
+    await sees(card(page, "Settings"), "Attempts 7");
+    await answer("Seek", "earliest", "latest", "Dry run");
+    await sees(page.getByRole("dialog"), "Dry run: 1 message skipped");
+    await press(page.getByRole("dialog"), "Seek");
+    await sees(figure(page, "Waiting"), /^0/);
+    await answer("Delete group", "Type", "testers", "Delete the group");
+    await sees(card(page, "Groups"), "no group yet");
+    await answer("Change", "Keep", "2h", "Change");
+    await sees(card(page, "Settings"), "2 h old");
+    await answer("Purge", "Type", "trial", "Purge the messages");
+    await sees(card(page, "For good"), "purged");
+    await answer("Delete topic", "Type", "trial", "Delete the topic");
+    await page.waitForURL("**/topics");
+    await until("the topic is gone", async () => !(await depot.bash("waybill topic list")).includes("trial"));
+  },
+
+  async "can I restart this one"({ page }) {
+    await toScreen(page, "Nodes");
+    await sees(card(page, "Node 2"), /up ✓ It may be stopped .*% used/);
+  },
+};

@@ -1,0 +1,21 @@
+// A link to each screen of the console.
+import addresses from "../../apps/console/src/addresses.json";
+
+export interface Sample {
+  topic: string;
+  group: string;
+  /** A group with dead letters, and its topic. */
+  dead: { topic: string; group: string };
+  partition: number;
+  offset: number;
+  key: string;
+}
+
+/** By the screen's name. A new address is in here by itself. */
+export function screensOf(sample: Sample): [string, string][] {
+  return Object.entries(addresses).map(([name, pattern]) => {
+    const names: Record<string, unknown> = { ...sample, ...(name === "letters" && sample.dead) };
+    const link = pattern.replace(/:(\w+)/g, (_, part: string) => String(names[part]));
+    return [name, name === "search" ? `${link}?q=${encodeURIComponent(sample.key)}` : link];
+  });
+}

@@ -1,0 +1,51 @@
+// Runs the tests of the console, one after the other, on one cluster.
+import assert from "node:assert/strict";
+import path from "node:path";
+import { launch, mishaps, newPage, open } from "./browser";
+import { optionsOf, programsByDefault, root, run } from "./command";
+import { Depot } from "./depot";
+import { failure, picture } from "./failure";
+import { guards } from "./guards";
+import { questions } from "./questions";
+import { openShop } from "./shop";
+import { ways } from "./ways";
+
+const options = optionsOf(
+  `Usage: apps/console/tools test [--bin FOLDER] [--pictures FOLDER] [--only PATTERN]
+
+Tests the console in Chromium, on a cluster whose leader is killed meanwhile.
+
+  --bin FOLDER       with waybilld/ and waybill/ (build/release/apps)
+  --pictures FOLDER  gets a picture of each screen, and of each failure (build/console-pictures)
+  --only PATTERN     the tests whose names fit; some build on those before them
+
+Exit status: 0 all have passed; 1 one has not; 2 wrong usage.
+Example: apps/console/tools test --only 'order 17'`,
+  { bin: programsByDefault, pictures: path.join(root, "build/console-pictures"), only: "" },
+);
+
+await run(async () => {
+  const [browser, depot] = await Promise.all([launch(), new Depot(options.bin).cluster()]);
+  const receipts = await openShop(depot);
+  const tests = Object.entries({ ...questions, ...ways, ...guards, ...failure }).filter(([name]) =>
+    new RegExp(options.only).test(name),
+  );
+  let failed = 0;
+  for (const [name, test] of tests) {
+    const began = Date.now();
+    const page = await newPage(browser);
+    const scene = { browser, depot, page, receipts, programs: options.bin, pictures: options.pictures };
+    try {
+      await open(page, depot.origin);
+      await test(scene);
+      assert.deepEqual(mishaps.splice(0), []);
+      console.log(`ok ${name} (${Date.now() - began} ms)`);
+    } catch (why) {
+      console.log(`FAILED ${name}\n`, why);
+      await picture(scene, `failed-${++failed}`);
+    }
+    await page.close();
+  }
+  assert.ok(tests.length > 0 && failed === 0, `${failed} of ${tests.length} tests have failed`);
+  console.log(`${tests.length} tests have passed; the pictures are in ${options.pictures}`);
+});
