@@ -2,129 +2,11 @@
 // end. A new member of a struct of `limits` needs a line here; a test counts them.
 #include "config/limits.hpp"
 
-#include "config/batch_overhead.hpp"
-#include "storage/model/compression.hpp"
+#include "config/limit_table.hpp"
 
-#include <vector>
-
-namespace waybill {
+namespace waybill::limit_table {
 
 namespace {
-
-constexpr std::uint64_t kib = 1u << 10;
-constexpr std::uint64_t mib = 1u << 20;
-constexpr std::uint64_t gib = 1u << 30;
-constexpr milliseconds second{1'000};
-constexpr milliseconds minute{60'000};
-constexpr milliseconds hour{3'600'000};
-constexpr milliseconds day{24 * 3'600'000};
-
-/// A limit's key is made of the names in the code, so that either can be found from the other.
-template <auto Group, auto Member>
-auto& member_of(limits& all) {
-  return all.*Group.*Member;
-}
-
-template <auto Group, auto Member>
-limit_key count(std::string_view key, std::string_view unit, std::uint64_t low, std::uint64_t high,
-                std::string_view bounds, std::string_view at_end, limit_alarm alarm) {
-  return {key, unit, &member_of<Group, Member>, low, high, bounds, at_end, alarm};
-}
-
-template <auto Group, auto Member>
-limit_key span(std::string_view key, milliseconds low, milliseconds high, std::string_view bounds,
-               std::string_view at_end, limit_alarm alarm) {
-  return {key, "milliseconds", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
-}
-
-template <auto Group, auto Member>
-limit_key factor(std::string_view key, double low, double high, std::string_view bounds,
-                 std::string_view at_end, limit_alarm alarm) {
-  return {key, "a factor", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
-}
-
-using keys = std::vector<limit_key>;
-using enum limit_alarm;
-
-void add_net(keys& to) {
-  constexpr auto g = &limits::net;
-  using m = net_limits;
-  to.push_back(
-      count<g, &m::message_bytes_max>("net.message-bytes-max", "bytes", kib, 16 * mib,
-                                      "What one message may weigh: key, headers and body together.",
-                                      "The publish is refused with message_too_large.", answered));
-  to.push_back(count<g, &m::batch_bytes_max>(
-      "net.batch-bytes-max", "bytes", kib + batch_overhead, batch_bytes_most,
-      "What one serialised batch of messages may weigh, as it comes and when "
-      "it is decompressed.",
-      "The publish is refused with batch_too_large.", answered));
-  to.push_back(count<g, &m::batch_messages_max>(
-      "net.batch-messages-max", "messages", 1, 1'000'000, "How many messages one batch may carry.",
-      "The publish is refused with limit_reached.", answered));
-  to.push_back(count<g, &m::connections_max>(
-      "net.connections-max", "connections", 1, 1'000'000,
-      "How many clients may be connected at the same time.",
-      "A further connection is closed at once; those that exist go on.", near));
-  to.push_back(count<g, &m::sessions_max>(
-      "net.sessions-max", "sessions", 1, 1'000'000,
-      "How many producers and subscriptions one connection may have open.",
-      "Opening a further one is refused with limit_reached.", answered));
-  to.push_back(count<g, &m::in_flight_max>(
-      "net.in-flight-max", "batches", 1, 1'000'000,
-      "How many publishes of one producer may wait for their receipts.",
-      "A further publish is refused with overloaded and may be repeated.", answered));
-  to.push_back(count<g, &m::connection_bytes_max>(
-      "net.connection-bytes-max", "bytes", kib + batch_overhead, 64 * gib,
-      "What the unanswered calls of one connection may weigh together.",
-      "The node reads no more from that connection until answers have gone out.", answered));
-  to.push_back(span<g, &m::login_timeout>("net.login-timeout", milliseconds{100}, 10 * minute,
-                                          "How long a new connection may take to log in.",
-                                          "The connection is closed; nothing was accepted from it.",
-                                          answered));
-}
-
-void add_http(keys& to) {
-  constexpr auto g = &limits::http;
-  using m = http_limits;
-  to.push_back(count<g, &m::connections_max>(
-      "http.connections-max", "connections", 1, 100'000,
-      "How many may be connected over HTTP at the same time.",
-      "A further connection is closed at once; those that exist go on.", near));
-  to.push_back(count<g, &m::metrics_topics_max>(
-      "http.metrics-topics-max", "topics", 1, 1'000'000,
-      "How many topics that this node leads have metrics of their own.",
-      "None of them has: the metrics of all are told as sums.", near));
-}
-
-void add_amqp(keys& to) {
-  constexpr auto g = &limits::amqp;
-  using m = amqp_limits;
-  to.push_back(count<g, &m::channels_max>(
-      "amqp.channels-max", "channels", 1, 65'535, "How many channels one connection may have.",
-      "A channel with a higher number closes the connection with 530.", answered));
-  to.push_back(count<g, &m::frame_max>(
-      "amqp.frame-max", "bytes", 4 * kib, 16 * mib,
-      "The largest frame that the node offers; a larger body comes in several.",
-      "A larger frame closes the connection with 501.", answered));
-  to.push_back(span<g, &m::heartbeat>(
-      "amqp.heartbeat", milliseconds{0}, hour,
-      "The heartbeat that the node offers, in whole seconds, and the client may change; 0: none.",
-      "A connection that is silent for twice the agreed time ends.", none));
-  to.push_back(count<g, &m::exchanges_max>("amqp.exchanges-max", "exchanges", 1, 1'000'000,
-                                           "How many exchanges clients may declare.",
-                                           "A further one is refused with 406.", near));
-  to.push_back(count<g, &m::bindings_max>("amqp.bindings-max", "bindings", 1, 1'000'000,
-                                          "How many bindings there may be.",
-                                          "A further one is refused with 406.", near));
-  to.push_back(span<g, &m::confirm_timeout>(
-      "amqp.confirm-timeout", milliseconds{100}, hour,
-      "How long the node repeats a publish, or another call, that a queue cannot take now.",
-      "The publish gets basic.nack; any other call closes the connection with 320.", answered));
-  to.push_back(span<g, &m::consumer_timeout>(
-      "amqp.consumer-timeout", milliseconds{100}, 365 * day,
-      "How long a client may keep a message without acknowledging it.",
-      "The channel is closed with 406, and what it held counts a failed attempt.", answered));
-}
 
 void add_users(keys& to) {
   constexpr auto g = &limits::users;
@@ -339,6 +221,12 @@ void add_delivery_alarms(keys& to) {
 void add_producers(keys& to) {
   constexpr auto g = &limits::producers;
   using m = producer_limits;
+  to.push_back(count<g, &m::request_keys_max>(
+      "producers.request-keys-max", "keys", 1, 1'000'000,
+      "How many idempotency keys of requests over HTTP one partition remembers.",
+      "The oldest is forgotten; while none is ten minutes old, a further one is refused with "
+      "overloaded.",
+      answered));
   to.push_back(count<g, &m::producers_max>(
       "producers.producers-max", "producers", 1, 10'000'000,
       "How many producers one partition remembers.",
@@ -488,8 +376,12 @@ keys make_keys() {
 
 } // namespace
 
+} // namespace waybill::limit_table
+
+namespace waybill {
+
 std::span<const limit_key> limit_keys() {
-  static const keys all = make_keys();
+  static const auto all = limit_table::make_keys();
   return all;
 }
 

@@ -32,6 +32,9 @@ struct net_limits {
 struct http_limits {
   std::uint64_t connections_max = 1'000;    ///< further ones are closed at once
   std::uint64_t metrics_topics_max = 1'000; ///< led by this node; beyond it only sums are told
+  std::uint64_t waiting_max = 500;          ///< requests that wait for messages
+  milliseconds wait_max{30'000};            ///< of one such request
+  std::uint64_t series_bytes = 64u << 20;   ///< the history of all charts
 };
 
 struct storage_limits {
@@ -82,6 +85,7 @@ struct producer_limits {
   std::uint64_t producers_max = 10'000;     ///< remembered per partition; beyond: the oldest goes
   std::uint64_t remembered_batches = 1'024; ///< per producer and partition
   milliseconds age_max{7 * 24 * 3'600'000}; ///< unused for so long: forgotten
+  std::uint64_t request_keys_max = 100'000; ///< remembered per partition: `Idempotency-Key`
 };
 
 struct partition_limits {

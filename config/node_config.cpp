@@ -265,11 +265,11 @@ result<void> node_config::check(const node_settings& values, const places& set_a
         "node.actor-listen = " + to_string(actors) + where(set_at, "node.actor-listen") +
         " does not tell other nodes where to connect: name this machine's address, and a port.");
   if (const auto& http = values.http.listen;
-      http && !http->is_loopback() && !values.net.allow_insecure)
+      http && !http->is_loopback() && values.net.listen.is_loopback() && !values.net.allow_insecure)
     return refused(
         "http.listen = " + to_string(*http) + where(set_at, "http.listen") +
         " can be reached from other machines, and is refused: http.probe-listen serves them health "
-        "and metrics; http.listen does so only with net.allow-insecure = true.");
+        "and metrics; http.listen serves them only where net.listen does, with TLS and users.");
   const auto door = door_to_others(values);
   if (!door || !is_single || values.node.allow_single)
     return {};

@@ -20,7 +20,7 @@ std::string_view group_title(std::string_view group) {
   if (group == "users")
     return "what each user may take, unless it has limits of its own";
   if (group == "http")
-    return "health and metrics over HTTP";
+    return "the console, its API, health and metrics";
   if (group == "amqp")
     return "clients that speak AMQP 0-9-1";
   if (group == "storage")

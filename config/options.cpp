@@ -132,7 +132,7 @@ option data_dir() {
 
 option http_listen() {
   auto made = optional_listen(
-      "http.listen", "Where health and metrics are served over HTTP; empty: nowhere.",
+      "http.listen", "Where the console, its API, health and metrics are served; empty: nowhere.",
       [](auto& in) -> auto& { return in.http.listen; });
   made.write = [write = made.write](node_settings& to, const setting_value& value) {
     if (!write(to, value))
@@ -307,6 +307,12 @@ void add_http(std::vector<option>& to) {
       "http.hosts", "names with commas between, such as depot-1,depot-1.example.org",
       "Names by which this node is asked over HTTP, beside addresses in digits and localhost.",
       [](auto& in) -> auto& { return in.http.hosts; }, are_hosts));
+  to.push_back(choice(
+      "http.access", "Whether requests over HTTP may change something, or only look.",
+      {"all", "look"}, [](auto& in) -> auto& { return in.http.access; }));
+  to.push_back(toggle(
+      "http.bodies", "Whether keys, headers and bodies of messages are shown over HTTP.",
+      [](auto& in) -> auto& { return in.http.bodies; }));
 }
 
 void add_amqp(std::vector<option>& to) {

@@ -60,6 +60,8 @@ struct node_settings {
     bool is_asked_for = false;                  ///< `listen` was set, so a taken port is an error
     std::string hosts;                          ///< names, with commas between
     std::optional<listen_address> probe_listen; ///< for probes and metrics alone; none: nowhere
+    std::string access = "all";                 ///< or `look`: nothing is changed over HTTP
+    bool bodies = true;                         ///< false: keys, headers and bodies are not shown
   } http;
   struct {
     std::string policy = "handover"; ///< or CAF's own: sharing, stealing

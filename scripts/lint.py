@@ -18,7 +18,7 @@ EXEMPT = "scripts/lint-exempt.txt"
 # At the top of the tree, these folders hold what builds and nodes have written.
 NO_SOURCES = ("build*", "*-data", "waybill-cluster")
 # Programs in other folders import from these.
-IMPORTED = ["tests/system", "tests/chaos", "tests/peers", "tests/architecture", "tests/amqp/examples"]
+IMPORTED = ["tests/system", "tests/chaos", "tests/peers", "tests/architecture", "tests/amqp/examples", "tests/api"]
 WITHOUT_HISTORY = "actors/rules/replication/"
 EPILOG = """\
 Run it at the root of the tree. Exit status: 0 no finding; 1 findings; 2 wrong usage, or a linter cannot be started.

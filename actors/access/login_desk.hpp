@@ -4,7 +4,9 @@
 
 #include "actors/access/access_log.hpp"
 #include "actors/access/job_queue.hpp"
+#include "actors/access/passes.hpp"
 #include "actors/access/secrets.hpp"
+#include "actors/access/traffic.hpp"
 #include "actors/access/user_store.hpp"
 #include "actors/rules/access/paces.hpp"
 
@@ -36,6 +38,8 @@ public:
   /// Call now and then: raises or clears the alarm `logins-refused`.
   void look();
   void stop() { passwords_.stop(); }
+  [[nodiscard]] waybill::passes& passes() { return passes_; }
+  [[nodiscard]] traffic_of_users& traffic() { return traffic_; }
 
 private:
   struct attempt {
@@ -68,6 +72,8 @@ private:
   std::map<std::string, wall_time> noted_;    ///< by token: when its use was last written
   std::map<std::string, alarm_level> ending_; ///< by user: the alarm of its certificate
 
+  waybill::passes passes_;
+  traffic_of_users traffic_;
   job_queue passwords_{32};
 };
 

@@ -6,6 +6,7 @@
 #include "actors/figures/stop_survey.hpp"
 #include "actors/limit_gauge.hpp"
 #include "apps/waybilld/watchdog.hpp"
+#include "net/api/service.hpp"
 #include "net/http/host_names.hpp"
 #include "net/http/http_server.hpp"
 
@@ -107,6 +108,9 @@ struct front_state : std::enable_shared_from_this<front_state> {
   context_ptr node;
   std::vector<answerer> asking; ///< requests that ask whether the node can be stopped
 
+  std::mutex entering; ///< held while a request enters the service; taken before `guard`
+  api::service* service = nullptr;
+
   std::mutex serving; ///< guards the next four; taken before `guard`
   pages metrics;
   limit_gauge connections, topics;
@@ -175,6 +179,18 @@ struct front_state : std::enable_shared_from_this<front_state> {
       then(told);
   }
 
+  void serve_api(std::shared_ptr<const http::request> what, const answerer& then) {
+    if (auto told = api::answer_at_door(*what))
+      return then(*std::move(told));
+    const std::lock_guard lock{entering};
+    if (service)
+      return service->serve(std::move(what), then);
+    const std::lock_guard inner{guard};
+    auto words = standing();
+    words.pop_back();
+    then(api::not_serving(words));
+  }
+
   answer page(text_form form) {
     const std::lock_guard lock{serving};
     topics.look(figures->led().topics);
@@ -198,6 +214,8 @@ struct front_state : std::enable_shared_from_this<front_state> {
 struct http_front::impl {
   std::shared_ptr<front_state> state;
   std::vector<std::unique_ptr<http::http_server>> servers;
+  std::optional<listen_address> address{};
+  std::unique_ptr<api::service> service{};
   std::unique_ptr<watchdog> watching{};
   std::unique_ptr<standing_alarm> silent{}; ///< used by the watchdog
   bool hung = false;                        ///< likewise: the result of its last check
@@ -238,17 +256,33 @@ static std::vector<http::route> routes_of(const std::shared_ptr<front_state>& st
   };
 }
 
+/// Metrics name topics and groups, and ask for no login.
+static void keep_metrics_here(std::vector<http::route>& routes) {
+  for (auto& each : routes)
+    if (each.path != "/health/live" && each.path != "/health/ready")
+      each.serve = [serve = each.serve](const http::request& what, const answerer& then) {
+        if (what.from.is_here)
+          serve(what, then);
+        else
+          then(text(403, "Other machines read this at http.probe-listen.\n"));
+      };
+}
+
 /// @param key the setting that has `address`
+/// @param options has what only `http.listen` serves
 static result<std::unique_ptr<http::http_server>>
 serve_at(const std::string& key, listen_address address, const node_config& config,
          const std::shared_ptr<front_state>& state,
-         const std::function<void(log_level, const std::string&)>& log) {
-  http::server_options options;
+         const std::function<void(log_level, const std::string&)>& log,
+         http::server_options options) {
+  const bool has_api = options.others != nullptr;
   options.key = key;
   options.listen = to_string(address);
   options.names = http::host_names(config.values().http.hosts + "," + address.host);
   options.limits = config.bounds().http;
   options.routes = routes_of(state);
+  if (has_api && !config.values().net.allow_insecure)
+    keep_metrics_here(options.routes);
   options.log = [log](const std::string& line) { log(log_level::info, line); };
   options.connections = [state, key](std::uint64_t open) { state->count_connections(key, open); };
   options.answered = [state](const std::string& route, unsigned status) {
@@ -259,6 +293,8 @@ serve_at(const std::string& key, listen_address address, const node_config& conf
   if (started) {
     address.port = (*started)->port();
     log(log_level::info, "health and metrics are served at http://" + to_string(address));
+    if (has_api)
+      log(log_level::info, "the console and its API are served at http://" + to_string(address));
   }
   return started;
 }
@@ -267,24 +303,34 @@ http_front::http_front(std::unique_ptr<impl> started) : impl_{std::move(started)
 
 result<std::unique_ptr<http_front>>
 http_front::start(const node_config& config, std::shared_ptr<figures_board> figures,
-                  std::function<void(log_level, const std::string&)> log) {
+                  std::function<void(log_level, const std::string&)> log,
+                  std::shared_ptr<const tls::key_ring> keys) {
   const auto& settings = config.values().http;
   auto made = std::make_unique<impl>(impl{std::make_shared<front_state>(config, figures), {}});
   if (settings.probe_listen) {
-    auto started = serve_at("http.probe-listen", *settings.probe_listen, config, made->state, log);
+    auto started =
+        serve_at("http.probe-listen", *settings.probe_listen, config, made->state, log, {});
     if (!started)
       return started.error();
     made->servers.push_back(*std::move(started));
   }
   if (settings.listen) {
-    auto started = serve_at("http.listen", *settings.listen, config, made->state, log);
-    if (started)
+    http::server_options options;
+    options.others = std::bind_front(&front_state::serve_api, made->state);
+    options.body_bytes_max = config.bounds().net.batch_bytes_max;
+    options.keys = std::move(keys);
+    auto started =
+        serve_at("http.listen", *settings.listen, config, made->state, log, std::move(options));
+    if (started) {
+      made->address = {settings.listen->host, (*started)->port()};
       made->servers.push_back(*std::move(started));
-    else if (settings.is_asked_for)
+    } else if (settings.is_asked_for) {
       return started.error();
-    else if (made->servers.empty())
-      log(log_level::info, "health and metrics are not served: " + started.error().detail +
-                               " Set http.listen to another port");
+    } else {
+      log(log_level::info, (made->servers.empty() ? "health and metrics are not served: "
+                                                  : "the console is not served: ") +
+                               started.error().detail + " Set http.listen to another port");
+    }
   }
   if (made->servers.empty())
     return std::unique_ptr<http_front>{};
@@ -298,6 +344,16 @@ void http_front::recovers(caf::actor_system& system, context_ptr node) {
   impl_->state->now = front_state::phase::recovering;
   impl_->state->system = &system;
   impl_->state->node = std::move(node);
+}
+
+std::optional<listen_address> http_front::address() const { return impl_->address; }
+
+void http_front::opens(api::node_parts node) {
+  if (!impl_->address)
+    return;
+  impl_->service = std::make_unique<api::service>(std::move(node));
+  const std::lock_guard lock{impl_->state->entering};
+  impl_->state->service = impl_->service.get();
 }
 
 void http_front::serves(std::function<result<void>(milliseconds)> answers,
@@ -318,10 +374,19 @@ void http_front::serves(std::function<result<void>(milliseconds)> answers,
 void http_front::stops() {
   impl_->watching.reset();
   impl_->silent.reset();
-  const std::lock_guard lock{impl_->state->guard};
-  impl_->state->now = front_state::phase::stopping;
-  impl_->state->system = nullptr;
-  impl_->state->node.reset();
+  {
+    const std::lock_guard lock{impl_->state->guard};
+    impl_->state->now = front_state::phase::stopping;
+    impl_->state->system = nullptr;
+    impl_->state->node.reset();
+  }
+  if (!impl_->service)
+    return;
+  {
+    const std::lock_guard lock{impl_->state->entering};
+    impl_->state->service = nullptr;
+  }
+  impl_->service->stop();
 }
 
 } // namespace waybill

@@ -90,6 +90,8 @@ result<std::unique_ptr<security>> security::open(const node_settings& settings,
   return std::unique_ptr<security>{new security{std::move(made)}};
 }
 
+std::shared_ptr<const tls::key_ring> security::keys() const { return impl_->keys->ring(); }
+
 result<void> security::read_users(const context_ptr& node) {
   if (auto made = impl_->keys->make_own_if_needed(); !made)
     return made;

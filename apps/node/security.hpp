@@ -20,6 +20,7 @@ public:
   open(const node_settings& settings, std::function<void(const std::string&)> log);
   ~security();
 
+  [[nodiscard]] std::shared_ptr<const tls::key_ring> keys() const;
   /// The store is open, and no actor runs yet. @errors of the store, and of its directory
   [[nodiscard]] result<void> read_users(const context_ptr& node);
   /// Fills in the login for ZooKeeper, and the check of which peers a link accepts.

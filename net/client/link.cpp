@@ -139,6 +139,8 @@ void link::attempt_failed(const std::string& why) {
   trouble_ = why;
   if (is_to_one_node())
     return refuse({ec::unreachable, why});
+  if (core_.options.is_in_node)
+    return refuse({ec::stopping, why});
   if (!told_trouble_)
     core_.log("no connection: " + why + "; looking for a server");
   told_trouble_ = true;

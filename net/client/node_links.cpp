@@ -19,7 +19,7 @@ link* node_links::find(const std::string& node, const std::string& address) {
   if (const auto known = places_.find(node); known != places_.end())
     return known->second.net->has_ended() ? nullptr : known->second.net.get();
   const auto bad = avoided_.find(address);
-  if (node.empty() || address.empty() ||
+  if (core_.options.is_in_node || node.empty() || address.empty() ||
       (bad != avoided_.end() && bad->second > steady_clock::now()))
     return nullptr;
   auto servers = parse_servers(address);

@@ -5,8 +5,6 @@
 
 namespace waybill::http {
 
-namespace {
-
 std::string in_small_letters(std::string_view text) {
   std::string small{text};
   for (auto& c : small)
@@ -14,8 +12,6 @@ std::string in_small_letters(std::string_view text) {
       c = static_cast<char>(c - 'A' + 'a');
   return small;
 }
-
-} // namespace
 
 bool is_known_host(std::string_view header, std::span<const std::string> names) {
   if (header.starts_with('[')) { // only an address has brackets

@@ -10,6 +10,9 @@
 
 namespace waybill::http {
 
+/// Of ASCII; other bytes stay.
+[[nodiscard]] std::string in_small_letters(std::string_view text);
+
 /// @param header `Host`, with or without a port
 /// @param names beside addresses in digits and `localhost`, which are always known; in small
 /// letters

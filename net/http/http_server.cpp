@@ -1,9 +1,10 @@
 // The HTTP server's thread: listens, accepts connections within their limit, and ends.
 #include "net/http/http_server.hpp"
 
-#include "net/http/site.hpp"
+#include "net/http/served_peer.hpp"
 #include "net/listening.hpp"
 #include "net/rpc/outbox.hpp"
+#include "net/tls/keys.hpp"
 
 #include <kj/async-io.h>
 #include <kj/compat/http.h>
@@ -18,6 +19,7 @@ namespace {
 
 /// Longer than what Prometheus and load balancers leave between two requests.
 constexpr auto idle_patience = 90 * kj::SECONDS;
+constexpr auto greeting_patience = 15 * kj::SECONDS; ///< for the first bytes, and a handshake
 constexpr std::chrono::seconds end_patience{3};
 
 } // namespace
@@ -54,7 +56,11 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
     kj::HttpServerSettings settings;
     settings.pipelineTimeout = idle_patience;
     settings.errorHandler = static_cast<kj::HttpServerErrorHandler&>(served);
-    kj::HttpServer server{*timer, served.headers(), served, settings};
+    kj::HttpServer server{*timer, served.headers(),
+                          [&served](kj::AsyncIoStream& line) -> kj::Own<kj::HttpService> {
+                            return kj::heap<served_peer>(served, static_cast<tls::stream&>(line));
+                          },
+                          settings};
     kj::TaskSet connections{static_cast<kj::TaskSet::ErrorHandler&>(*this)};
     auto outgoing = out->run(*io.lowLevelProvider).eagerlyEvaluate(nullptr);
     auto accepting = accept(*listener, server, connections).eagerlyEvaluate(nullptr);
@@ -87,7 +93,28 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
 
   kj::Promise<void> serve(kj::HttpServer& server, kj::Own<kj::AsyncIoStream> stream) {
     count_connections(+1);
-    return server.listenHttp(kj::mv(stream)).attach(kj::defer([this] { count_connections(-1); }));
+    auto line = kj::heap<tls::stream>(kj::mv(stream));
+    auto greeted =
+        timer->timeoutAfter(greeting_patience, kj::evalNow([&] { return secure(*line); }));
+    return greeted
+        .then([&server, &own = *line](bool goes_on) -> kj::Promise<void> {
+          if (!goes_on)
+            return kj::READY_NOW;
+          return server.listenHttp(kj::Own<kj::AsyncIoStream>{&own, kj::NullDisposer::instance});
+        })
+        .attach(kj::mv(line), kj::defer([this] { count_connections(-1); }));
+  }
+
+  /// @returns false: the peer wants TLS, and does not get it
+  kj::Promise<bool> secure(tls::stream& line) const {
+    if (!options.keys)
+      return true;
+    return line.is_asked_for_tls().then([this, &line](bool is_asked) -> kj::Promise<bool> {
+      const auto role = options.keys->now()->for_clients;
+      if (is_asked && role)
+        return line.secure(std::make_unique<tls::session>(role));
+      return !is_asked;
+    });
   }
 
   void count_connections(int change) {

@@ -14,6 +14,10 @@
 #include <thread>
 #include <vector>
 
+namespace waybill::tls {
+class key_ring;
+}
+
 namespace waybill::http {
 
 /// All of its functions are called on the server's thread.
@@ -30,10 +34,15 @@ struct server_options {
   /// How long a route took to have its answer.
   std::function<void(std::chrono::microseconds)> took = [](std::chrono::microseconds) {};
   std::string key = "http.listen"; ///< the setting that has `listen`, for an error
+  /// Serves every request whose path has no route, as a route does. It must answer in a bounded
+  /// time. Empty: such a request is refused.
+  std::function<void(std::shared_ptr<const request>, answerer)> others{};
+  std::uint64_t body_bytes_max = 0; ///< of one request to `others`
+  /// With certificates in it, TLS and plain text share the port. Null: plain text alone.
+  std::shared_ptr<const tls::key_ring> keys{};
 };
 
-/// `GET` and `HEAD` alone. Bounds: `http.connections-max`; a peer that sends or reads too slowly is
-/// cut off.
+/// Bounds: `http.connections-max`; a peer that sends or reads too slowly is cut off.
 class http_server {
 public:
   /// Listens when it returns. @errors `bad_argument`: the address cannot be listened on; says why

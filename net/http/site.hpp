@@ -1,4 +1,4 @@
-// Handles a request: finds its route, or refuses the request before any route is asked.
+// What the connections of one server share, and how answers are sent.
 #pragma once
 
 #include "net/http/http_server.hpp"
@@ -6,45 +6,73 @@
 
 #include <kj/compat/http.h>
 
+#include <atomic>
 #include <map>
 
 namespace waybill::http {
 
 /// Lives on the loop, until the loop has ended.
-class site final : public kj::HttpService, public kj::HttpServerErrorHandler {
+class site final : public kj::HttpServerErrorHandler {
 public:
+  using response = kj::HttpService::Response;
+
   /// @param options outlives the site
   /// @param out carries answers of other threads to the loop
-  site(const server_options& options, std::shared_ptr<rpc::outbox> out, kj::Timer& timer);
-  [[nodiscard]] const kj::HttpHeaderTable& headers() const { return *table_; }
+  site(const server_options& options, std::shared_ptr<rpc::outbox> out, kj::Timer& timer)
+      : options_{options}, out_{std::move(out)}, timer_{timer} {}
+  [[nodiscard]] const server_options& options() const { return options_; }
+  [[nodiscard]] const kj::HttpHeaderTable& headers() const { return table_; }
+  [[nodiscard]] kj::Timer& timer() const { return timer_; }
+  /// The bytes of all bodies that are being read or worked on. Any thread may lower it.
+  [[nodiscard]] const std::shared_ptr<std::atomic<std::uint64_t>>& body_bytes() const {
+    return body_bytes_;
+  }
 
-  kj::Promise<void> request(kj::HttpMethod method, kj::StringPtr url,
-                            const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
-                            Response& response) override;
+  /// @param ask is given a function, to be called once from any thread, even after the peer has
+  ///   gone
+  template <class Told, class Ask>
+  [[nodiscard]] kj::Promise<Told> await(Ask ask) {
+    auto waiting = kj::newPromiseAndFulfiller<void>();
+    const auto number = ++asked_;
+    const auto place = std::make_shared<Told>();
+    waiting_.emplace(number, kj::mv(waiting.fulfiller));
+    ask([this, number, place, out = out_](Told told) {
+      *place = std::move(told);
+      out->push([this, number] {
+        if (const auto asked = waiting_.extract(number))
+          asked.mapped()->fulfill();
+      });
+    });
+    return waiting.promise.then([place] { return std::move(*place); })
+        .attach(kj::defer([this, number] { waiting_.erase(number); }));
+  }
+
+  enum class sent_as : std::uint8_t { head, whole, websocket };
+  /// @param cut ends the connection, when an answer that goes on breaks off
+  kj::Promise<void> send(response& to, answer what, sent_as how = sent_as::whole,
+                         const std::function<void()>& cut = {});
+  kj::Promise<void> refuse(response& to, unsigned status, std::string why);
 
   // KJ's own handlers would print internal errors into the answer.
   kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError why,
-                                              kj::HttpService::Response& response) override;
-  kj::Promise<void> handleApplicationError(kj::Exception why,
-                                           kj::Maybe<kj::HttpService::Response&> response) override;
-  kj::Promise<void> handleNoResponse(kj::HttpService::Response& response) override;
+                                              response& to) override;
+  kj::Promise<void> handleApplicationError(kj::Exception why, kj::Maybe<response&> to) override;
+  kj::Promise<void> handleNoResponse(response& to) override;
 
 private:
-  enum class sends_body : std::uint8_t { no, yes };
-  [[nodiscard]] const route* find(std::string_view path) const;
-  [[nodiscard]] std::string nothing_at(std::string_view path) const;
-  kj::Promise<answer> ask(const route& whom, const http::request& what);
-  kj::Promise<void> send(Response& to, answer what, sends_body how = sends_body::yes);
-  kj::Promise<void> refuse(Response& to, unsigned status, std::string why);
+  using writer = std::function<kj::Promise<void>(std::string_view)>;
+  [[nodiscard]] kj::HttpHeaders headers_of(const answer& what) const;
+  kj::Promise<void> pour(const feed& from, writer write);
+  kj::Promise<void> listen(kj::WebSocket& to, const feed& whose);
 
   const server_options& options_;
   std::shared_ptr<rpc::outbox> out_;
   kj::Timer& timer_;
-  kj::HttpHeaderTable::Builder building_;
-  const kj::HttpHeaderId accept_, allow_, cache_, sniff_;
-  kj::Own<kj::HttpHeaderTable> table_;
-  std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<answer>>> waiting_; ///< for an answer
+  kj::HttpHeaderTable table_;
+  std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<void>>> waiting_; ///< for an answer
   std::uint64_t asked_ = 0;
+  std::shared_ptr<std::atomic<std::uint64_t>> body_bytes_ =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
 };
 
 } // namespace waybill::http

@@ -22,7 +22,9 @@ std::uint64_t partitions_managed(const client_answer& listed, std::span<const gr
 } // namespace
 
 visitor::visitor(gate& at, caller& over, const tls::stream& line)
-    : gate_{at}, over_{over}, line_{line}, peer_{tls::peer_of(line.socket())} {}
+    : gate_{at}, over_{over}, line_{line}, peer_{tls::peer_of(line.socket())}, has_tls_{
+                                                                                   line.secured() !=
+                                                                                   nullptr} {}
 
 // ---- Logging in
 
@@ -53,6 +55,12 @@ visitor_origin visitor::origin(bool has_token) const {
 
 kj::Promise<result<void>> visitor::log_in(std::string user, const secret& given,
                                           std::string client) {
+  if (const auto shown = gate_.options().access.logins->passes().find(given);
+      shown && peer_.is_here) {
+    peer_.address = shown->address;
+    has_tls_ = shown->has_tls;
+    return enter(shown->who, client);
+  }
   const auto guess_ends = gate_.timer().now() + login_desk::guess_takes.count() * kj::MILLISECONDS;
   return over_
       .await<login_outcome>([&](auto then) {
@@ -95,7 +103,8 @@ result<void> visitor::enter(const identity& as, const std::string& client) {
     by += " " + std::ranges::find(record->tokens, as.proof, &user_token::id)->name;
   who_ = as;
   account_ = &account;
-  visit_ = &gate_.visit_of({as.user, peer_.address, client, by, line_.secured() != nullptr});
+  traffic_ = &gate_.options().access.logins->traffic().of(as.user);
+  visit_ = &gate_.visit_of({as.user, peer_.address, client, by, has_tls_});
   ++account.connections;
   ++visit_->open;
   visit_->last = now;
@@ -114,8 +123,8 @@ void visitor::leave() {
 }
 
 void visitor::take_limits(const user& from) {
-  publish_pace_ = gate_.limit_of(from, user_limit::publish_bytes);
-  deliver_pace_ = gate_.limit_of(from, user_limit::deliver_bytes);
+  publish_pace_ = {gate_.limit_of(from, user_limit::publish_bytes)};
+  deliver_pace_ = {gate_.limit_of(from, user_limit::deliver_bytes)};
 }
 
 // ---- Grants

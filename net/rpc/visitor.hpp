@@ -82,16 +82,12 @@ public:
 
   /// These bytes were published. @returns how long their receipt has to wait
   [[nodiscard]] milliseconds charge_published(std::uint64_t bytes) {
-    return publish_pace_ == 0 ? milliseconds{0}
-                              : account_->published.charge(bytes, publish_pace_, gate_.now());
+    return traffic_->published.charge(bytes, publish_pace_);
   }
-  void charge_delivered(std::uint64_t bytes) {
-    if (deliver_pace_ != 0)
-      account_->delivered.charge(bytes, deliver_pace_, gate_.now());
-  }
+  void charge_delivered(std::uint64_t bytes) { traffic_->delivered.charge(bytes, deliver_pace_); }
   /// How long the next delivery has to wait.
   [[nodiscard]] milliseconds delivery_wait() const {
-    return deliver_pace_ == 0 ? milliseconds{0} : account_->delivered.wait(gate_.now());
+    return traffic_->delivered.wait(deliver_pace_);
   }
 
 private:
@@ -110,11 +106,13 @@ private:
   gate& gate_;
   caller& over_;
   const tls::stream& line_;
-  const tls::socket_peer peer_;
+  tls::socket_peer peer_; ///< with a pass, its address is that of the client over HTTP
+  bool has_tls_;          ///< likewise
   std::optional<identity> who_;
   user_account* account_ = nullptr;
-  visit* visit_ = nullptr;                            ///< null: not logged in
-  std::uint64_t publish_pace_ = 0, deliver_pace_ = 0; ///< bytes a second; 0: any
+  visit* visit_ = nullptr; ///< null: not logged in
+  user_traffic* traffic_ = nullptr;
+  bytes_a_second publish_pace_, deliver_pace_;
   std::map<std::uint64_t, standing> standing_;
   std::uint64_t last_standing_ = 0;
   std::uint64_t reviews_ = 0;

@@ -30,6 +30,8 @@ log-level = trace
 disk-free-min = 0
 [net]
 listen = "*:7411"
+[http]
+listen = "*:7413"
 """
 
 
@@ -69,6 +71,28 @@ def a_url_is_all_that_a_client_needs(w: World) -> str:
     must("the node says so too", "a client from 10.0.0.254 is refused: it came without TLS" in w.log(1), w.log(1))
     say("other machines: TLS and a name, or a sentence that says what is missing")
     return url
+
+
+def http_has_the_same_doors(w: World) -> None:
+    curl = "curl -sS --noproxy '*' -w ' %{http_code}'"
+    secured = f"{curl} --cacert {w.files(1)}/lib/waybill/tls/ca.crt"
+    bearer = '-H "Authorization: Bearer $(cat token)"'
+    here = f"{curl} http://127.0.0.1:7413/v1/session"
+    for command, words in (
+            (w.on(1, here, "waybill"), '"by":"owner"'),
+            (w.on(1, here, "bert"), '"user":"bert"'),
+            (w.on(1, here), "the system user root is not known"),
+            (f"{curl} {bearer} http://10.0.0.1:7413/v1/session", "over TLS only"),
+            (f"{secured} https://10.0.0.1:7413/v1/topics", " 401"),
+            (f"{secured} https://10.0.0.1:7413/metrics", " 403"),
+            (f"{secured} https://10.0.0.1:7413/health/ready", " 200"),
+            (f"{secured} {bearer} -d 'over https' https://10.0.0.1:7413/v1/topics/orders/messages", '"receipts"'),
+            (f"{secured} {bearer} -X PUT https://10.0.0.1:7413/v1/topics/mails", "shop may not")):
+        said = w.sh(command)
+        must(f"{command} says {words}", words in said, said)
+    visits = [each for each in json.loads(w.sh(w.on(1, "waybill user show shop --json")))["visits"] if each["client"] == "http"]
+    must("a visit has the caller's address", [(each["address"], each["tls"]) for each in visits] == [("10.0.0.254", True)], visits)
+    say("HTTP: the kernel's word on this machine; TLS and a user from others")
 
 
 def no_secret_leaves_in_plain(w: World) -> None:
@@ -189,6 +213,7 @@ def test(w: World) -> None:
     w.start(1, CONFIGURATION)
     the_kernel_says_who_is_there(w)
     url = a_url_is_all_that_a_client_needs(w)
+    http_has_the_same_doors(w)
     no_secret_leaves_in_plain(w)
     old_tls_is_refused(w)
     strangers_harm_nobody(w, url)

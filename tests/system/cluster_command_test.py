@@ -64,6 +64,8 @@ class Cluster:
         line = self.process.stdout.readline()
         must("and where AMQP clients connect", re.fullmatch(r"amqp:( amqp://127\.0\.0\.1:\d+)+\n", line), line)
         self.amqp = [url.removeprefix("amqp://") for url in line.split()[1:]]
+        line = self.process.stdout.readline()
+        must("and where its consoles are", re.fullmatch(r"console:( http://127\.0\.0\.1:\d+)+\n", line), line)
 
     def heard(self):
         """@returns the next line of its notes, which is waited for"""

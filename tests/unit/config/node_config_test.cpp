@@ -97,6 +97,8 @@ std::string another(const option& key) {
       {"http.listen", "[::1]:7414"},
       {"http.probe-listen", "*:7415"},
       {"http.hosts", "depot-1"},
+      {"http.access", "look"},
+      {"http.bodies", "false"},
       {"amqp.listen", "127.0.0.1:5672"},
       {"amqp.tls-listen", "127.0.0.1:5671"},
       {"amqp.product", "RabbitMQ"},
@@ -324,6 +326,7 @@ TEST_CASE("health and metrics are served on loopback, unless it is said where", 
   CHECK(refusal({everywhere})
             .starts_with("http.listen = *:7413 (the flag " + everywhere +
                          ") can be reached from other machines, and is refused"));
+  accept(config, {everywhere, "--net.listen=*:7411", "--node.allow-single=true"});
   accept(config, {everywhere, "--net.allow-insecure=true"});
   CHECK(refusal({"--http.hosts=a b"}).find("names with commas between") != std::string::npos);
 }

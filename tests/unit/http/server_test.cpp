@@ -149,6 +149,24 @@ TEST_CASE("a further connection than may be open is closed, and those that are g
   CHECK(first.rest().starts_with("HTTP/1.1 200 "));
 }
 
+TEST_CASE("an answer that breaks off has no last chunk, and a whole one has", "[http]") {
+  using enum http::piece::kind;
+  const auto end = GENERATE(last, broken);
+  auto options = options_with({});
+  options.others = [end](const auto&, const answerer& then) {
+    const auto next = [end, count = 0](const auto& give) mutable {
+      give(http::piece{"row", ++count < 3 ? more : end});
+    };
+    then({.body = {}, .more = std::make_shared<http::feed>(http::feed{next})});
+  };
+  const auto server = begin(std::move(options));
+  const http_peer asks{server->port()};
+  asks.send("GET /rows HTTP/1.1\r\n\r\n");
+  const auto answer = asks.rest();
+  CHECK(answer.find("3\r\nrow\r\n3\r\nrow\r\n") != std::string::npos);
+  CHECK(answer.ends_with("0\r\n\r\n") == (end == last));
+}
+
 TEST_CASE("a port that is taken is told by its key", "[http]") {
   const house h;
   auto options = options_with({});

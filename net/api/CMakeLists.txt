@@ -1,0 +1,27 @@
+# The HTTP API below /v1, and the console's files. Each folder adds its sources, as one unit.
+add_library(waybill_api STATIC)
+set_target_properties(waybill_api PROPERTIES UNITY_BUILD_MODE GROUP)
+target_link_libraries(waybill_api
+  PUBLIC waybill_http
+  PRIVATE waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
+target_precompile_headers(waybill_api PRIVATE <caf/all.hpp> <nlohmann/json.hpp>)
+
+# waybill_api_sources(UNIT file…)
+function(waybill_api_sources unit)
+  list(TRANSFORM ARGN PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+  target_sources(waybill_api PRIVATE ${ARGN})
+  set_source_files_properties(${ARGN} TARGET_DIRECTORY waybill_api PROPERTIES UNITY_GROUP ${unit})
+endfunction()
+
+waybill_api_sources(core call.cpp callers.cpp credentials.cpp description.cpp encodings.cpp export.cpp live.cpp
+                    problem.cpp service.cpp session.cpp workers.cpp)
+waybill_api_sources(pages pages.cpp)
+add_subdirectory(commands)
+add_subdirectory(messages)
+add_subdirectory(overview)
+
+include(embed)
+file(GLOB description CONFIGURE_DEPENDS openapi/*.json)
+waybill_embed(waybill_api description_parts ${CMAKE_CURRENT_SOURCE_DIR}/openapi DEPENDS ${description})
+include(${PROJECT_SOURCE_DIR}/apps/console/pages.cmake)
+waybill_console(waybill_api)

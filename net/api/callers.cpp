@@ -1,0 +1,78 @@
+// A caller's client logs in with a pass, when it is first needed.
+#include "net/api/callers.hpp"
+
+#include "actors/access/login_desk.hpp"
+#include "net/api/problem.hpp"
+#include "net/tls/certificate.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+constexpr std::chrono::minutes caller_stays{1};
+constexpr milliseconds leader_patience{10'000};
+
+} // namespace
+
+caller::caller(const node_parts& node, pass as) : node_{node}, as_{std::move(as)} {}
+
+caller::~caller() {
+  if (depot_)
+    node_.logins.passes().revoke(pass_);
+}
+
+std::vector<grant> caller::grants() const {
+  const auto table = node_.users.table();
+  const auto* record = standing_of(*table, node_.users.how(), as_.who, tls::time_now());
+  if (!record)
+    throw problem{
+        401, {ec::not_allowed, "the login of " + as_.who.user + " holds no more: log in again"}};
+  return record->grants;
+}
+
+void caller::require(const need& what) const {
+  if (!allows(grants(), what))
+    throw problem{not_granted(as_.who.user, what)};
+}
+
+client& caller::depot() {
+  std::call_once(connected_, [this] {
+    pass_ = node_.logins.passes().issue(as_);
+    depot_.emplace(node_.own_address, client_options{.secret = std::string{pass_.reveal()},
+                                                     .name = "http",
+                                                     .call_timeout = leader_patience,
+                                                     .log = [](const std::string&) {},
+                                                     .tls = tls_use::never,
+                                                     .is_in_node = true});
+  });
+  return *depot_;
+}
+
+caller_ptr callers::find(const pass& as) {
+  const auto& who = as.who;
+  const key which{who.by, who.user, who.proof, who.serial, who.ends, as.address, as.has_tls};
+  const std::lock_guard lock{guard_};
+  if (all_.size() >= node_.node->bounds.http.connections_max && !all_.contains(which))
+    throw problem{{ec::overloaded, "as many users and addresses have asked within a minute as "
+                                   "http.connections-max allows; repeat"}};
+  auto& found = all_[which];
+  if (!found.who)
+    found.who = std::make_shared<caller>(node_, as);
+  found.last = std::chrono::steady_clock::now();
+  return found.who;
+}
+
+void callers::tidy() {
+  std::vector<caller_ptr> gone; // they end after the lock
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock{guard_};
+  std::erase_if(all_, [&](const auto& each) {
+    const auto& [who, last] = each.second;
+    const bool goes = who.use_count() == 1 && now - last >= caller_stays;
+    if (goes)
+      gone.push_back(who);
+    return goes;
+  });
+}
+
+} // namespace waybill::api

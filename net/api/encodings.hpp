@@ -1,0 +1,27 @@
+// Bytes in URLs and headers. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace waybill::api {
+
+/// For a part of a path, or a value in a query.
+[[nodiscard]] std::string url_encoded(std::string_view bytes);
+/// None: a `%` is not followed by two hex digits.
+[[nodiscard]] std::optional<std::string> url_decoded(std::string_view text);
+
+using parameters = std::vector<std::pair<std::string, std::string>>;
+/// In their order; `+` is a space. None: as of `url_decoded`.
+[[nodiscard]] std::optional<parameters> parse_query(std::string_view query);
+
+/// Takes both alphabets of RFC 4648, with or without padding. None: the text is something else.
+[[nodiscard]] std::optional<std::string> base64_decoded(std::string_view text);
+
+/// The parts between the separators; an empty text has one.
+[[nodiscard]] std::vector<std::string_view> parts_of(std::string_view text, char separator);
+
+} // namespace waybill::api

@@ -1,0 +1,112 @@
+// The status and the title of each code.
+#include "net/api/problem.hpp"
+
+#include "net/client/client.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+struct meaning {
+  unsigned status;
+  std::string_view title;
+};
+
+const std::map<ec, meaning>& meanings() {
+  static const std::map<ec, meaning> all{
+      {ec::not_leader, {503, "The partition has another leader"}},
+      {ec::overloaded, {503, "Too much waits"}},
+      {ec::storage_failed, {500, "The disk has failed"}},
+      {ec::stopping, {503, "The node does not serve now"}},
+      {ec::timed_out, {504, "No answer in time"}},
+      {ec::disk_full, {507, "No room on the disk"}},
+      {ec::partition_offline, {503, "No replica can serve the partition"}},
+      {ec::unknown_topic, {404, "No such topic"}},
+      {ec::topic_exists, {409, "The topic exists already"}},
+      {ec::unknown_group, {404, "No such group"}},
+      {ec::unknown_partition, {404, "No such partition"}},
+      {ec::bad_name, {400, "Not a valid name"}},
+      {ec::bad_argument, {400, "The request is wrong"}},
+      {ec::message_too_large, {413, "The message is too large"}},
+      {ec::batch_too_large, {413, "The request is too large"}},
+      {ec::malformed_batch, {400, "The batch cannot be read"}},
+      {ec::limit_reached, {422, "A limit is reached"}},
+      {ec::fenced, {409, "Another producer has taken the name"}},
+      {ec::number_reused, {422, "The number or key was used for other bytes"}},
+      {ec::out_of_order, {409, "The batch before is missing"}},
+      {ec::too_old_to_know, {409, "The number is older than what is remembered"}},
+      {ec::unknown_producer, {409, "The producer is not open"}},
+      {ec::lease_lost, {409, "The lease has ended"}},
+      {ec::not_allowed, {403, "Not allowed"}},
+      {ec::damaged, {500, "Data is damaged"}},
+      {ec::not_found, {404, "Not found"}},
+      {ec::version_unsupported, {500, "The version is not known"}},
+      {ec::unreachable, {503, "No node answers"}},
+      {ec::internal, {500, "A defect of the node"}},
+      {ec::rejected, {422, "An interceptor has refused the message"}},
+      {ec::extension_failed, {503, "An interceptor has not answered"}},
+      {ec::under_way, {409, "The dead letter is on its way"}},
+      {ec::in_doubt, {409, "Nobody knows whether the dead letter has arrived"}}};
+  return all;
+}
+
+meaning meaning_of(ec code) {
+  const auto found = meanings().find(code);
+  return found == meanings().end() ? meanings().at(ec::internal) : found->second;
+}
+
+} // namespace
+
+problem::problem(const failure& why, json more)
+    : runtime_error{why.detail}, code_{why.code}, status_{meaning_of(why.code).status},
+      more_(std::move(more)) {}
+
+problem::problem(unsigned status, const failure& why) : problem{why} { status_ = status; }
+
+json problem::object() const {
+  const std::string code{to_string(code_)};
+  json made{{"type", "/errors/" + code},
+            {"title", meaning_of(code_).title},
+            {"status", status_},
+            {"code", code},
+            {"retry", retry_can_help(code_)},
+            {"detail", what()}};
+  made.update(more_);
+  return made;
+}
+
+http::answer problem::answer() const {
+  http::answer made{status_, shared_bytes{json_line(object())}, "application/problem+json"};
+  if (retry_can_help(code_))
+    made.headers.emplace_back("Retry-After", code_ == ec::disk_full ? "5" : "1");
+  if (status_ == 401) // not `Basic`: a browser would ask by itself, over the console's form
+    made.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return made;
+}
+
+problem bad_argument(const std::string& why) { return problem{{ec::bad_argument, why}}; }
+
+problem current_problem() {
+  try {
+    throw;
+  } catch (const problem& e) {
+    return e;
+  } catch (const client_error& e) {
+    return problem{{e.code(), e.what()}};
+  } catch (const std::exception& e) {
+    return problem{{ec::internal, e.what()}};
+  }
+}
+
+std::optional<std::string> error_page(std::string_view code) {
+  for (const auto& [each, means] : meanings())
+    if (to_string(each) == code)
+      return std::string{code} + ": " + std::string{means.title} + ".\n" +
+             (retry_can_help(each) ? "The same request may succeed later.\n"
+                                   : "The same request will fail again.\n") +
+             "The problem's `detail` says where, and what to do. All codes stand in "
+             "docs/guarantees.md.\n";
+  return std::nullopt;
+}
+
+} // namespace waybill::api

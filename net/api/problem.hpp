@@ -1,0 +1,36 @@
+// Errors as RFC 9457 has them, with the codes of the contract.
+#pragma once
+
+#include "net/admin/json.hpp"
+#include "net/http/exchange.hpp"
+#include "storage/model/error.hpp"
+
+#include <stdexcept>
+
+namespace waybill::api {
+
+class problem : public std::runtime_error {
+public:
+  /// @param more further members of the answer
+  explicit problem(const failure& why, json more = json::object());
+  /// With another status than the code's own.
+  problem(unsigned status, const failure& why);
+
+  void add(const json& more) { more_.update(more); }
+  [[nodiscard]] json object() const;
+  [[nodiscard]] http::answer answer() const;
+
+private:
+  ec code_;
+  unsigned status_;
+  json more_;
+};
+
+/// `bad_argument`, with this sentence.
+[[nodiscard]] problem bad_argument(const std::string& why);
+/// The problem that the exception being handled stands for. Call within a `catch`.
+[[nodiscard]] problem current_problem();
+/// The page that a problem's `type` names. None: there is no such code.
+[[nodiscard]] std::optional<std::string> error_page(std::string_view code);
+
+} // namespace waybill::api

@@ -1,0 +1,297 @@
+// The way of a request: route, login, lane, endpoint, answer.
+#include "net/api/service.hpp"
+
+#include "net/api/credentials.hpp"
+#include "net/api/export.hpp"
+#include "net/api/live.hpp"
+#include "net/api/pages.hpp"
+#include "net/api/workers.hpp"
+
+#include <condition_variable>
+#include <shared_mutex>
+
+namespace waybill::api {
+
+namespace {
+
+constexpr std::string_view live_operation = "watch";
+constexpr std::chrono::seconds tidy_every{10};
+
+using request_ptr = std::shared_ptr<const http::request>;
+
+problem no_room() {
+  return problem{{ec::overloaded, "too many requests of this kind wait at this node (for messages: "
+                                  "http.waiting-max); repeat"}};
+}
+
+/// A `GET` that the node makes of itself, for the same caller.
+http::request request_for(std::string_view link) {
+  const auto mark = std::min(link.find('?'), link.size());
+  return {std::string{link.substr(0, mark)},
+          std::string{link.substr(std::min(mark + 1, link.size()))},
+          {}};
+}
+
+/// @returns the operation, or the methods that the path has instead
+std::variant<routed, std::string> route_of(const http::request& what) {
+  const auto found = description::of_node().at(what.path);
+  if (found.empty())
+    throw problem{{ec::not_found, "there is nothing at " + http::shown(what.path) +
+                                      "; /v1/openapi.json lists all requests"}};
+  std::string methods;
+  for (const auto& each : found) {
+    if (each.to->method == (what.method == "HEAD" ? "GET" : what.method))
+      return each;
+    methods += (methods.empty() ? "" : ", ") + each.to->method;
+  }
+  return methods;
+}
+
+http::answer wrong_method(const std::string& methods) {
+  auto told = problem{405, {ec::bad_argument, "this path takes " + methods}}.answer();
+  told.headers.emplace_back("Allow", methods);
+  return told;
+}
+
+void check_line(const node_parts& node, const http::request& what) {
+  if (!what.from.is_here && !what.from.has_tls && !node.takes_plain)
+    throw problem{{ec::not_allowed,
+                   "this node speaks to other machines over TLS only: ask it with https://"}};
+  if (what.body_state == http::body_is::too_large)
+    throw problem{{ec::batch_too_large,
+                   "a request's body has " + std::to_string(node.node->bounds.net.batch_bytes_max) +
+                       " bytes at the most (net.batch-bytes-max): send it in parts"}};
+  if (what.body_state == http::body_is::without_room)
+    throw problem{{ec::overloaded, "the bodies of other requests fill this node; repeat"}};
+  if (what.header("content-type").starts_with("multipart/form-data"))
+    throw problem{
+        415,
+        {ec::bad_argument,
+         "a form is not taken: send the bytes themselves, as curl --data-binary @FILE does"}};
+  if (const auto coding = what.header("content-encoding"); !coding.empty() && coding != "identity")
+    throw problem{
+        415, {ec::bad_argument, "a body is not unpacked here: send it without Content-Encoding"}};
+}
+
+} // namespace
+
+/// What the server's loop and the logins hold of the service. They may outlive it.
+struct service::door {
+  std::shared_mutex guard;
+  impl* open = nullptr; ///< null: the service has stopped
+
+  /// @returns false: the service has stopped, or the lane is full
+  bool add(lane where, std::function<void(impl&)> job);
+};
+
+struct service::impl {
+  impl(node_parts parts, std::shared_ptr<door> own) : node{std::move(parts)}, way{std::move(own)} {
+    for (const auto make : {session_area, command_area, message_area, overview_area})
+      for (const auto& each : areas.emplace_back(make(node)).endpoints)
+        endpoints.emplace(each.operation, each);
+  }
+
+  const node_parts node;
+  const std::shared_ptr<door> way;
+  callers known{node};
+  std::vector<area> areas;
+  std::map<std::string, endpoint, std::less<>> endpoints;
+  std::jthread tidier{[this](const std::stop_token& stop) {
+    std::mutex alone;
+    std::condition_variable_any never;
+    for (std::unique_lock lock{alone};
+         !never.wait_for(lock, stop, tidy_every, [&stop] { return stop.stop_requested(); });)
+      known.tidy();
+  }};
+  /// In the order of `lane`. They end first.
+  std::array<workers, 5> lanes{workers{{2, 2'000}}, workers{{64, 256}}, workers{{8, 64}},
+                               workers{{256, 1'000}},
+                               workers{{node.node->bounds.http.waiting_max, 0}}};
+
+  [[nodiscard]] const endpoint& endpoint_of(const operation& which) const {
+    const auto found = endpoints.find(which.id);
+    if (found == endpoints.end())
+      throw problem{{ec::internal, "the operation " + which.id + " has no endpoint"}};
+    return found->second;
+  }
+
+  [[nodiscard]] lane lane_of(const operation& which) const {
+    return which.id == live_operation ? lane::board : endpoint_of(which).lane;
+  }
+
+  /// On the loop. @throws problem
+  void admit(const request_ptr& what, const routed& where, const http::answerer& then) const {
+    check_line(node, *what);
+    const auto go_on = [way = way, what, where, then,
+                        queue = lane_of(*where.to)](std::optional<pass> as) {
+      if (!way->add(queue, [=](impl& i) { then(i.run(*what, where, as)); }))
+        then(no_room().answer());
+    };
+    if (where.to->is_open)
+      return go_on(std::nullopt);
+    node.logins.log_in(login_of(*what), [what, then, go_on](const login_outcome& outcome) {
+      if (const auto* who = std::get_if<identity>(&outcome))
+        go_on(pass{*who, what->from.address, what->from.has_tls});
+      else
+        then(refusal_of(std::get<login_refused>(outcome)));
+    });
+  }
+
+  http::answer run(const http::request& what, const routed& where, const std::optional<pass>& as) {
+    try {
+      call c{node, what, where, as ? known.find(*as) : nullptr};
+      if (where.to->id == live_operation)
+        return watch(c, *as);
+      const auto& code = endpoint_of(*where.to);
+      if (node.only_looks && where.to->method != "GET" && code.effect == effect::changes)
+        throw problem{
+            {ec::not_allowed,
+             "this node changes nothing over HTTP (http.access = look): use the command line"}};
+      if (const auto format = where.to->columns.empty() || where.to->method != "GET"
+                                  ? list_format::page
+                                  : format_of(c);
+          format != list_format::page)
+        return whole_list(c, *where.to, format, *as);
+      auto told = code.serve(c);
+      return {
+          told.status, shared_bytes{told.bytes ? *std::move(told.bytes) : json_line(told.object)},
+          told.type,   std::move(told.headers),
+          {},          told.delay};
+    } catch (const std::exception&) {
+      return current_problem().answer();
+    }
+  }
+
+  /// @param only the lane that the link must have
+  json read(const std::string& link, const pass& as, std::optional<lane> only = {}) {
+    const auto what = request_for(link);
+    const auto found = route_of(what);
+    const auto* where = std::get_if<routed>(&found);
+    if (!where || where->to->id == live_operation || (only && lane_of(*where->to) != only))
+      throw bad_argument(http::shown(what.path) +
+                         " cannot be watched: ask for it when it is needed");
+    call c{node, what, *where, known.find(as)};
+    return endpoint_of(*where->to).serve(c).object;
+  }
+
+  /// @param make runs in the lane; an exception breaks the answer off
+  [[nodiscard]] std::shared_ptr<http::feed> feed_of(lane where,
+                                                    std::function<http::piece(impl&)> make) const {
+    const http::piece broken{{}, http::piece::kind::broken};
+    return std::make_shared<http::feed>(
+        http::feed{[=, way = way](const std::function<void(http::piece)>& then) {
+          const bool runs = way->add(where, [=](impl& i) {
+            try {
+              then(make(i));
+            } catch (const std::exception&) {
+              then(broken);
+            }
+          });
+          if (!runs)
+            then(broken);
+        }});
+  }
+
+  /// The first page is read at once, so that its error is the answer's.
+  http::answer whole_list(const call& c, const operation& which, list_format format,
+                          const pass& as) {
+    using enum list_writer::cells;
+    const auto writer = std::make_shared<list_writer>(
+        format, which.columns, c.flag("exact").value_or(false) ? exact : guarded);
+    const bool has_pages = std::ranges::count(which.parameters, "limit") > 0 && !c.text("limit");
+    const auto page = std::make_shared<json>(
+        read(c.link_with(has_pages ? parameters{{"limit", "1000"}} : parameters{}), as));
+    const auto link = std::make_shared<std::string>();
+    return {
+        .body = {},
+        .type = writer->type(),
+        .headers = {{"Content-Disposition", "attachment; filename=" + which.id +
+                                                (format == list_format::csv ? ".csv" : ".ndjson")}},
+        .more = feed_of(lane_of(which), [=](impl& i) {
+          const auto found = link->empty() ? std::exchange(*page, {}) : i.read(*link, as);
+          const bool goes_on = found.contains("next") && found["next"].is_string();
+          *link = goes_on ? found["next"].get<std::string>() : "";
+          return http::piece{writer->write(found.at("items")),
+                             goes_on ? http::piece::kind::more : http::piece::kind::last};
+        })};
+  }
+
+  http::answer watch(const call& c, const pass& as) {
+    using enum live_news::carrier;
+    const auto watched = c.texts("watch");
+    const auto news =
+        std::make_shared<live_news>(c.request().is_websocket() ? websocket : events, watched);
+    if (watched.empty() && !c.request().is_websocket())
+      throw bad_argument("name what to watch: /v1/live?watch=alarms");
+    for (const auto& each : watched)
+      read(live_news::link_of(each), as, lane::board);
+    const auto more = feed_of(lane::board, [news, as](impl& i) {
+      (void)i.known.find(as)->grants(); // a login that holds no more ends the news
+      return news->next([&](const std::string& link) { return i.read(link, as, lane::board); },
+                        std::chrono::steady_clock::now());
+    });
+    more->hear = [news](std::string message) { news->hear(std::move(message)); };
+    return {.body = {}, .type = "text/event-stream", .more = more};
+  }
+};
+
+bool service::door::add(lane where, std::function<void(impl&)> job) {
+  const std::shared_lock lock{guard};
+  return open &&
+         open->lanes.at(static_cast<std::size_t>(where)).add([i = open, job = std::move(job)] {
+           job(*i);
+         });
+}
+
+std::optional<http::answer> answer_at_door(const http::request& what) {
+  constexpr std::string_view errors = "/errors/";
+  if (what.path.starts_with(errors))
+    if (auto page = error_page(std::string_view{what.path}.substr(errors.size())))
+      return http::answer{200, shared_bytes{*std::move(page)}};
+  if (what.path != "/v1" && !what.path.starts_with("/v1/"))
+    return page_for(what);
+  if (is_foreign(what))
+    return problem{{ec::not_allowed,
+                    "a page of another origin gets nothing here: open this node's own console"}}
+        .answer();
+  return std::nullopt;
+}
+
+http::answer not_serving(const std::string& standing) {
+  return problem{{ec::stopping, standing}}.answer();
+}
+
+service::service(node_parts node)
+    : door_{std::make_shared<door>()}, impl_{std::make_unique<impl>(std::move(node), door_)} {
+  door_->open = impl_.get();
+}
+
+service::~service() { stop(); }
+
+void service::serve(std::shared_ptr<const http::request> what, http::answerer then) {
+  try {
+    const auto found = route_of(*what);
+    const auto* where = std::get_if<routed>(&found);
+    if (!where)
+      return then(wrong_method(std::get<std::string>(found)));
+    then = [then, &route = where->to->path](http::answer told) {
+      told.route = route;
+      then(std::move(told));
+    };
+    impl_->admit(what, *where, then);
+  } catch (const std::exception&) {
+    then(current_problem().answer());
+  }
+}
+
+void service::stop() {
+  {
+    const std::unique_lock lock{door_->guard};
+    if (!std::exchange(door_->open, nullptr))
+      return;
+  }
+  for (const auto& each : impl_->areas)
+    each.stop();
+}
+
+} // namespace waybill::api

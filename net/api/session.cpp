@@ -1,0 +1,76 @@
+// Who the caller is; and a browser's login, which is a token in a cookie.
+#include "net/api/credentials.hpp"
+#include "net/api/endpoint.hpp"
+#include "net/tls/authority.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+constexpr std::chrono::hours login_lasts{12};
+constexpr std::string_view login_token_name = "console-";
+
+std::pair<std::string, std::string> cookie_header(const call& c, const std::string& token,
+                                                  std::chrono::seconds lasts) {
+  return {"Set-Cookie",
+          std::string{cookie_name} + "=" + token +
+              "; Path=/v1; HttpOnly; SameSite=Strict; Max-Age=" + std::to_string(lasts.count()) +
+              (c.request().from.has_tls ? "; Secure" : "")};
+}
+
+reply describe_session(call& c) {
+  const auto& node = c.node();
+  auto grants = json::array();
+  for (const auto& each : c.by()->grants())
+    grants.push_back(to_string(each));
+  return json{{"user", c.by()->who().user},
+              {"by", to_string(c.by()->who().by)},
+              {"grants", std::move(grants)},
+              {"node", node.node->node},
+              {"clustered", node.node->cluster.is_clustered},
+              {"access", node.only_looks ? "look" : "all"},
+              {"bodies", node.shows_bodies}};
+}
+
+/// A password is exchanged for a token, as by `waybill login`. So every node takes the cookie.
+reply log_in(call& c) {
+  const auto& who = c.by()->who();
+  auto told = describe_session(c);
+  std::string token;
+  if (who.by == identity::kind::token)
+    token = login_of(c.request()).given.reveal();
+  else if (who.by == identity::kind::password)
+    token = c.depot()
+                .set_user(who.user,
+                          {.token = token_wish{std::string{login_token_name} + tls::random_text(6),
+                                               login_lasts}})
+                .token;
+  told.headers.push_back(
+      cookie_header(c, token, token.empty() ? std::chrono::hours{0} : login_lasts));
+  return told;
+}
+
+/// A token that a person has typed in stays valid.
+reply log_out(call& c) {
+  const auto& who = c.by()->who();
+  const auto table = c.node().users.table();
+  if (const auto* record = who.by == identity::kind::token ? table->with_token(who.proof) : nullptr)
+    for (const auto& each : record->tokens)
+      if (each.id == who.proof && each.name.starts_with(login_token_name))
+        c.depot().set_user(who.user, {.revoke = each.id});
+  reply told{json{{"logged_out", true}}};
+  told.headers.push_back(cookie_header(c, "", {}));
+  return told;
+}
+
+} // namespace
+
+area session_area(const node_parts& /*node*/) {
+  return {{{"getSession", lane::board, describe_session},
+           {"logIn", lane::asking, log_in, effect::looks},
+           {"logOut", lane::asking, log_out, effect::looks},
+           {"getDescription", lane::board,
+            [](call&) -> reply { return description::of_node().whole(); }}}};
+}
+
+} // namespace waybill::api

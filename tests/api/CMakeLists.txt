@@ -1,0 +1,12 @@
+# The HTTP API, asked as a program or curl would. Every answer is held against the OpenAPI description.
+file(GLOB tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
+foreach(test IN LISTS tests)
+  string(REPLACE _test.py "" subject ${test})
+  set(labels api)
+  if(NOT subject MATCHES "cluster|scale")
+    list(APPEND labels sanitize)
+  endif()
+  waybill_program_test(api_${subject}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${test} --bin ${PROJECT_BINARY_DIR}/apps
+    PROGRAMS waybilld waybill LABELS ${labels})
+endforeach()
