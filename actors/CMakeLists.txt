@@ -14,7 +14,8 @@ add_library(waybill_rules STATIC
   rules/delivery/dispatch_view.cpp rules/delivery/gathering.cpp rules/delivery/group.cpp
   rules/delivery/groups_state.cpp rules/delivery/groups_view.cpp rules/delivery/key_order.cpp
   rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp rules/delivery/placement.cpp
-  rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/retention.cpp
+  rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/request_keys.cpp
+  rules/delivery/retention.cpp
   rules/delivery/transfers.cpp
   rules/replication/adoption.cpp rules/replication/can_stop.cpp rules/replication/claimant.cpp
   rules/replication/cluster_view.cpp rules/replication/commit_wait.cpp
@@ -30,7 +31,8 @@ add_library(waybill_rules STATIC
   rules/serving/consumer_desk.cpp rules/serving/courier.cpp rules/serving/desk_context.cpp
   rules/serving/group_desk.cpp rules/serving/history_writer.cpp rules/serving/letter_desk.cpp
   rules/serving/publish_desk.cpp rules/serving/retention_watch.cpp
-  rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp)
+  rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp
+  rules/delivery/reason_shape.cpp)
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
@@ -47,7 +49,8 @@ target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
 add_library(waybill_figures STATIC
   figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/partitions_page.cpp figures/metrics_text.cpp
-  figures/partition_figures.cpp figures/publish_times.cpp figures/topic_sums.cpp)
+  figures/partition_figures.cpp figures/publish_times.cpp figures/topic_sums.cpp
+  figures/letter_count.cpp figures/node_trends.cpp figures/own_summary.cpp figures/series.cpp)
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The actors: thin shells around the rules and the store.
@@ -80,7 +83,9 @@ add_library(waybill_actors STATIC
   partition/supervising/move_desk.cpp partition/supervising/own_copy.cpp
   partition/supervising/peer_table.cpp partition/supervising/supervisor_scope.cpp
   partition/supervising/topic_desk.cpp partition/supervising/topic_recall.cpp
-  partition/supervising/topic_table.cpp)
+  partition/supervising/topic_table.cpp
+  figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
+  figures/figures_desk.cpp)
 waybill_use_precompiled(waybill_actors caf)
 set_target_properties(waybill_actors PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core
@@ -88,6 +93,6 @@ target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybil
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
-  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
+  access/access_log.cpp access/login_desk.cpp access/passes.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
 waybill_use_precompiled(waybill_access caf)
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)

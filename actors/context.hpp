@@ -30,6 +30,13 @@ struct cluster_terms {
   milliseconds replica_lag{3'000};
 };
 
+/// What a node tells people about itself.
+struct node_label {
+  std::string version;
+  std::string http_address; ///< HOST:PORT; empty: it serves no HTTP
+  std::string data_dir;
+};
+
 struct node_context {
   node_context(limits l, std::string name, process_id p, std::shared_ptr<store> s)
       : bounds{l}, node{std::move(name)}, process{p}, data{std::move(s)},
@@ -41,6 +48,7 @@ struct node_context {
       std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
   bool development = false;             ///< a single node without a coordinator
   cluster_terms cluster;                ///< set before the actors start
+  node_label label;                     ///< likewise
   std::atomic<std::size_t> carriers{0}; ///< that are bringing a checkpoint to a replica
   /// Leaders that hand their partition over to the node that should have it.
   std::atomic<std::size_t> handing_over{0};
@@ -72,6 +80,7 @@ inline constexpr auto coordinator = caf::atom("coord");
 inline constexpr auto partition_supervisor = caf::atom("parts");
 inline constexpr auto session_supervisor = caf::atom("sessions");
 inline constexpr auto alarm_desk = caf::atom("alarms");
+inline constexpr auto figures_desk = caf::atom("figures");
 inline constexpr auto extensions = caf::atom("extensions");
 inline constexpr auto links = caf::atom("links"); ///< in a cluster
 } // namespace role

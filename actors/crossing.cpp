@@ -1,5 +1,6 @@
 // Writes and reads structs member by member. Adds what CAF 0.17 lacks: optional values, checked
 // enumerators, and shared values.
+#include "actors/figures/summary.hpp"
 #include "actors/messages.hpp"
 #include "actors/tie_members.hpp"
 
@@ -9,6 +10,13 @@
 #include <utility>
 
 namespace waybill {
+
+#define WAYBILL_DECLARE(type, ...)                                                                 \
+  caf::error inspect(caf::serializer& to, type& x);                                                \
+  caf::error inspect(caf::deserializer& from, type& x);
+WAYBILL_CROSSING_FIGURES(WAYBILL_DECLARE)
+WAYBILL_DECLARE(report_ptr)
+#undef WAYBILL_DECLARE
 
 namespace {
 
@@ -29,7 +37,7 @@ constexpr bool is_known(ec) { return true; }
 constexpr bool is_known(replica_answer::kind x) { return x <= replica_answer::kind::refused; }
 constexpr bool is_known(install_piece::kind x) { return x <= install_piece::kind::finish; }
 constexpr bool is_known(close_verdict x) { return x <= close_verdict::in_use; }
-constexpr bool is_known(settle_kind x) { return x <= settle_kind::bury; }
+constexpr bool is_known(settle_kind x) { return x <= settle_kind::lend; }
 constexpr bool is_known(seek_target::kind x) { return x <= seek_target::kind::time; }
 constexpr bool is_known(verify_finding x) { return x <= verify_finding::lost; }
 constexpr bool is_known(standing::place x) {
@@ -42,6 +50,8 @@ constexpr bool is_known(finding::cause x) {
   return x >= finding::cause::nothing && x <= finding::cause::slow;
 }
 constexpr bool is_known(browse_wish::start x) { return x <= browse_wish::start::before; }
+constexpr bool is_known(alarm_level x) { return x <= alarm_level::critical; }
+constexpr bool is_known(group_wish::kind x) { return x <= group_wish::kind::reasons; }
 constexpr bool is_known(failed_because x) {
   return x >= failed_because::nack && x <= failed_because::expired;
 }
@@ -127,12 +137,14 @@ caf::error each_member(Inspector& f, T& x) {
   caf::error inspect(caf::serializer& to, type& x) { return each_member<count>(to, x); }           \
   caf::error inspect(caf::deserializer& from, type& x) { return each_member<count>(from, x); }
 WAYBILL_CROSSING_STRUCTS(WAYBILL_DEFINE)
+WAYBILL_CROSSING_FIGURES(WAYBILL_DEFINE)
 #undef WAYBILL_DEFINE
 
 #define WAYBILL_DEFINE(type)                                                                       \
   caf::error inspect(caf::serializer& to, type& x) { return write_shared(to, x); }                 \
   caf::error inspect(caf::deserializer& from, type& x) { return read_shared(from, x); }
 WAYBILL_CROSSING_POINTERS(WAYBILL_DEFINE)
+WAYBILL_DEFINE(report_ptr)
 #undef WAYBILL_DEFINE
 
 } // namespace waybill

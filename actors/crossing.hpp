@@ -42,7 +42,7 @@
   X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
   X(taken_message, 3)                                                                              \
-  X(settle_request, 6)                                                                             \
+  X(settle_request, 7)                                                                             \
   X(settle_outcome, 3)                                                                             \
   /* administration */                                                                             \
   X(group_policy, 7)                                                                               \
@@ -82,6 +82,10 @@
   X(letter_list)                                                                                   \
   X(transfers_ptr)                                                                                 \
   X(books_ptr)                                                                                     \
+  X(summary_cursor_ptr)                                                                            \
+  X(summary_ptr)                                                                                   \
+  X(group_wish_ptr)                                                                                \
+  X(group_part_ptr)                                                                                \
   X(story_ptr)                                                                                     \
   X(browsed_ptr)
 

@@ -67,6 +67,11 @@ CAF_ADD_TYPE_ID(waybill, (waybill::count_wish))
 CAF_ADD_TYPE_ID(waybill, (waybill::group_count))
 CAF_ADD_TYPE_ID(waybill, (waybill::close_wish))
 CAF_ADD_TYPE_ID(waybill, (waybill::close_result))
+CAF_ADD_TYPE_ID(waybill, (waybill::settle_outcome))
+CAF_ADD_TYPE_ID(waybill, (waybill::summary_cursor_ptr))
+CAF_ADD_TYPE_ID(waybill, (waybill::summary_ptr))
+CAF_ADD_TYPE_ID(waybill, (waybill::group_wish_ptr))
+CAF_ADD_TYPE_ID(waybill, (waybill::group_part_ptr))
 CAF_END_TYPE_ID_BLOCK(waybill)
 
 // Types for one node alone: CAF leaves their contents out when it writes a message. None of them

@@ -1,12 +1,15 @@
 // Keeps the figures of leaders, alarms, peers and the disk, and copies them out for readers.
 #include "actors/figures/figures_board.hpp"
 
+#include "actors/rules/books/ledger.hpp"
+
 namespace waybill {
 
 namespace {
 
 constexpr milliseconds example_again{10'000};  ///< of one bucket
 constexpr std::size_t example_bytes_max = 120; ///< of OpenMetrics' 128 characters for name and text
+constexpr std::size_t faults_kept_max = 10;    ///< of one audit
 
 wall_time now() {
   return std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
@@ -59,7 +62,9 @@ void figures_board::tell(const disk_figures& now) {
 
 void figures_board::tell_peer(const std::string& node, bool is_reachable) {
   const std::lock_guard lock{guard_};
-  others_.peers[node].is_reachable = is_reachable;
+  auto& peer = others_.peers[node];
+  if (std::exchange(peer.is_reachable, is_reachable) != is_reachable)
+    peer.lost = is_reachable ? wall_time{} : now();
 }
 
 void figures_board::tell_clock(const std::string& node, milliseconds ahead) {
@@ -79,6 +84,24 @@ void figures_board::checked(partition_id partition) {
     found->second.checked = now();
 }
 
+void figures_board::audited(partition_id partition, books_check found) {
+  if (found.books) {
+    auto brief = std::make_shared<audited_partition>(*found.books);
+    brief->faults.resize(std::min(brief->faults.size(), faults_kept_max));
+    brief->epochs = std::vector<epoch_begin>{};
+    brief->mark = {};
+    found.books = std::move(brief);
+  }
+  const std::lock_guard lock{guard_};
+  for (auto led = led_.lower_bound({partition, 0});
+       led != led_.end() && led->first.first == partition; ++led) {
+    auto all = led->second.books ? *led->second.books : books_checks{};
+    std::erase_if(all, [&](const books_check& each) { return each.node == found.node; });
+    all.push_back(found);
+    led->second.books = std::make_shared<const books_checks>(std::move(all));
+  }
+}
+
 void figures_board::forget(topic_id topic) {
   const std::lock_guard lock{guard_};
   others_.past.erase(topic);
@@ -89,7 +112,7 @@ board_view figures_board::view() const {
   auto all = others_;
   all.partitions.reserve(led_.size());
   for (const auto& [key, each] : led_)
-    all.partitions.push_back({key.first, each.figures, each.checked});
+    all.partitions.push_back({key.first, each.figures, each.checked, each.books});
   return all;
 }
 

@@ -32,6 +32,7 @@ struct disk_figures {
 struct peer_figures {
   bool is_reachable = false;
   std::optional<milliseconds> clock_ahead{}; ///< ahead of this node's clock; none: not known
+  wall_time lost{}; ///< when it ceased to be reachable; the clock's epoch: it has not
 };
 
 /// A message that serves as the example of its bucket in a histogram.
@@ -64,6 +65,7 @@ struct board_view {
     partition_id partition;
     std::shared_ptr<const partition_figures> figures;
     wall_time checked{}; ///< the last audit of its books, or else the start of its leadership
+    std::shared_ptr<const books_checks> books{}; ///< null: none in this leadership
   };
   std::vector<led> partitions; ///< by topic
   std::map<topic_id, std::shared_ptr<const past_topic>> past;
@@ -134,6 +136,8 @@ public:
   void answered(const std::string& route, unsigned status);
   /// The books of a partition that is led here were audited.
   void checked(partition_id partition);
+  /// The outcome of an audit, whoever asked for it. It replaces that of the same replica.
+  void audited(partition_id partition, books_check found);
   /// The topic is deleted.
   void forget(topic_id topic);
 
@@ -150,6 +154,7 @@ private:
   struct place {
     std::shared_ptr<const partition_figures> figures;
     wall_time checked{};
+    std::shared_ptr<const books_checks> books{};
   };
   [[nodiscard]] place_key begin(partition_id partition, std::string topic);
   void put(const place_key& where, partition_figures now);

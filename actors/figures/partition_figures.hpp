@@ -8,6 +8,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -67,8 +68,24 @@ inline constexpr std::array<std::string_view, 8> leader_limits{
     "delivery.timed-max",     "delivery.settled-ranges-max", "delivery.waiting-max",
     "delivery.behind-max",    "delivery.consumers-max"};
 
+struct audited_partition;
+struct partition_view;
+
+/// The last audit of one replica.
+struct books_check {
+  std::string node;
+  wall_time at{};
+  std::shared_ptr<const audited_partition> books{}; ///< null: they could not be read
+  std::string why_unread{};
+};
+using books_checks = std::vector<books_check>;
+
 struct partition_figures {
   std::string topic;
+  /// Without what only the store knows: `first` is `next`, and `held` counts dropped messages too.
+  /// Null: the leader has told nothing yet.
+  std::shared_ptr<const partition_view> view;
+  std::chrono::milliseconds told{}; ///< by the steady clock
   topic_counters counted;
   leader_durations took;
   std::vector<std::pair<std::string, group_figures>> groups; ///< by name

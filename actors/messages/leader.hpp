@@ -4,6 +4,7 @@
 #include "actors/messages/replicas.hpp"
 #include "actors/rules/delivery/delivery.hpp"
 #include "actors/rules/delivery/diagnosis.hpp"
+#include "actors/rules/serving/partition_view.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -28,23 +29,6 @@ using receiver_actor =
                      // The leader ended the subscription (its group was removed).
                      caf::reacts_to<atom::ended, std::uint32_t, caf::error>>;
 
-struct partition_view {
-  std::uint32_t number = 0;
-  std::string state;  ///< "leading", "recovering", "offline"
-  std::string detail; ///< offline: why; leading: it confirms nothing now, and whom it waits for
-  epoch leading;
-  message_offset first, next;
-  log_position commit;
-  std::uint64_t held = 0; ///< messages still in the log
-  std::vector<group_view> groups;
-  std::string leader;               ///< its node
-  std::vector<std::string> in_sync; ///< nodes of the in-sync set
-  std::vector<std::string>
-      replicas; ///< nodes that should have a replica, the preferred leader first
-  std::uint32_t min_in_sync = 1;
-  /// So old a message will be when the time comes that it waits for: of those that wait, the most.
-  milliseconds longest_wait{};
-};
 using transfers_ptr = std::shared_ptr<const letter_transfers>;
 
 /// PARTITION LEADER: leads one partition in one epoch, then ends.
@@ -66,6 +50,8 @@ using partition_leader_actor = audited_actor::extend<
     caf::replies_to<atom::take, consumer_id>::with<taken_message>,
     // From a consumer session; answered by `settled`.
     caf::reacts_to<atom::settle, settle_request>,
+    // From any node, for a borrower of this group. Answers once committed.
+    caf::replies_to<atom::settle, std::string, settle_request>::with<settle_outcome>,
     // From an admin session: create or change a group. Answers once committed.
     caf::replies_to<atom::group, std::string, policy_update>::with<done>,
     caf::replies_to<atom::remove, std::string>::with<done>,

@@ -86,8 +86,22 @@ struct adoption {
 };
 using adoption_ptr = std::shared_ptr<const adoption>;
 
+// Figures for people who look: actors/figures/summary.hpp.
+using summary_cursor_ptr = std::shared_ptr<const struct summary_cursor>;
+using summary_ptr = std::shared_ptr<const struct node_summary>;
+using group_wish_ptr = std::shared_ptr<const struct group_wish>;
+using group_part_ptr = std::shared_ptr<const struct group_part>;
+
+/// What a node's figures desk tells to that of another node.
+using figures_source_actor = caf::typed_actor<
+    // What has changed on its board.
+    caf::replies_to<atom::describe, summary_cursor_ptr>::with<summary_ptr>,
+    // What it knows of one group: its series, or the reasons of its dead letters.
+    caf::replies_to<atom::describe, group_wish_ptr>::with<group_part_ptr>>;
+
 /// What nodes ask of each other about partitions: a part of the PARTITION SUPERVISOR's interface.
-using peer_actor = caf::typed_actor<
+/// It passes questions for figures on to its figures desk.
+using peer_actor = figures_source_actor::extend<
     // From another node's partition supervisor: what it leads, or leads no longer.
     caf::reacts_to<atom::leads, std::string, std::vector<led_partition>>,
     // From a leader: this node has a replica, which is to follow it. Answers once the epoch is

@@ -65,8 +65,9 @@ struct exact_topic {
 /// A node of the cluster, as this one sees it.
 struct node_view {
   std::string name;
-  node_record record;     ///< empty: the coordinator does not know it now
-  bool reachable = false; ///< it answers this node
+  node_record record;      ///< empty: the coordinator does not know it now
+  bool reachable = false;  ///< it answers this node
+  peer_actor partitions{}; ///< empty: it is this node, or cannot be reached
 };
 using node_list = std::vector<node_view>;
 

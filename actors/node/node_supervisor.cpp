@@ -3,6 +3,7 @@
 
 #include "actors/coordination/embedded_coordinator.hpp"
 #include "actors/coordination/zookeeper_coordinator.hpp"
+#include "actors/figures/figures_desk.hpp"
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/extension_supervisor.hpp"
 #include "actors/node/link_supervisor.hpp"
@@ -21,9 +22,10 @@ namespace {
 
 /// In the order in which they are started; they end in the opposite one.
 constexpr std::array roles{
-    role::alarm_desk, role::extensions,        role::storage_writer, role::storage_reader,
-    role::auditor,    role::onlooker,          role::coordinator,    role::partition_supervisor,
-    role::links,      role::session_supervisor};
+    role::alarm_desk,     role::extensions,        role::storage_writer,
+    role::storage_reader, role::auditor,           role::onlooker,
+    role::figures_desk,   role::coordinator,       role::partition_supervisor,
+    role::links,          role::session_supervisor};
 constexpr std::chrono::seconds stop_patience{30};
 constexpr std::uint64_t log_waiting_max = 10'000; ///< alarms that wait to be written
 
@@ -77,6 +79,8 @@ struct node_supervisor_state {
       return strong(spawn_alarm_desk(system, desk_args()));
     if (what == role::extensions)
       return strong(spawn_extension_supervisor(system, args.node));
+    if (what == role::figures_desk)
+      return strong(spawn_figures_desk(system, args.node));
     if (what == role::storage_writer)
       return strong(spawn_storage_writer(system, args.node));
     if (what == role::coordinator && args.cluster)

@@ -140,11 +140,28 @@ caf::result<answer_message<T>> by_desk(supervisor& all, Desk& desk, Call call,
                          [&](answer_to<T> answer) { (desk.*call)(with..., std::move(answer)); });
 }
 
+/// The desk has a thread of its own, so figures cost this actor two messages.
+template <class Answer, class Question>
+caf::result<Answer> ask_figures_desk(supervisor& all, const Question& what) {
+  const auto self = all.scope.self;
+  const auto desk = find_role<figures_source_actor>(self->system(), role::figures_desk);
+  return answer_surely<Answer>(self, [&](answer_to<Answer> answer) {
+    when_answered<Answer>(self->request(desk, all.scope.patience(), atom::describe_v, what),
+                          answer);
+  });
+}
+
 using text = const std::string&;
 
 partition_supervisor_actor::behavior_type messages_of(supervisor& all) {
   return {
       // Other nodes.
+      [&all](atom::describe, const summary_cursor_ptr& at) {
+        return ask_figures_desk<summary_ptr>(all, at);
+      },
+      [&all](atom::describe, const group_wish_ptr& of) {
+        return ask_figures_desk<group_part_ptr>(all, of);
+      },
       [&all](atom::leads, text from, const std::vector<led_partition>& partitions) {
         all.leaders.hear(from, partitions);
       },

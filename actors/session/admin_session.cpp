@@ -155,13 +155,8 @@ struct admin_session_state : admin_letter_calls {
     self->request(coordinator, patience(), atom::get_v, partition_key(id))
         .then(
             [view, then](const versioned_record& found) mutable {
-              if (const auto record = parse_partition_record(found.value)) {
-                view.leading = record->current;
-                view.commit = record->committed;
-                view.replicas = record->replicas;
-                for (const auto& each : record->in_sync)
-                  view.in_sync.push_back(each.node);
-              }
+              if (const auto record = parse_partition_record(found.value))
+                add_record(view, *record);
               then(std::move(view));
             },
             [view, then](const caf::error&) { then(view); });

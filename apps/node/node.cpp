@@ -63,6 +63,13 @@ std::optional<cluster_place> place_of(const node_settings& from, const node_cont
   return place;
 }
 
+node_label label_of(const node_settings& from, std::optional<listen_address> http) {
+  if (http && http->host == "*")
+    http->host = from.node.actor_listen.host;
+  const auto version = version_text();
+  return {version.substr(version.find(' ') + 1), http ? to_string(*http) : "", from.node.data_dir};
+}
+
 /// Other nodes resolve this node's name themselves. They would find another address than the one it
 /// listens at.
 result<void> look_at_door(const node_settings& from) {
@@ -142,7 +149,7 @@ struct node::impl {
     if (!secured)
       return secured.error();
     closed = *std::move(secured);
-    auto told = http_front::start(config, figures, options.log);
+    auto told = http_front::start(config, figures, options.log, closed->keys());
     if (!told)
       return told.error();
     front = *std::move(told);
@@ -153,6 +160,7 @@ struct node::impl {
     context = std::make_shared<node_context>(config.bounds(), settings.node.id, draw_process_id(),
                                              std::shared_ptr<store>{*std::move(opened)});
     context->figures = figures;
+    context->label = label_of(settings, front ? front->address() : std::nullopt);
     context->development = config.development();
     context->cluster = {.is_clustered = !settings.coordinator.servers.empty(),
                         .session_timeout = settings.coordinator.session_timeout,
@@ -179,9 +187,27 @@ struct node::impl {
     closed->serve(*system);
     if (const auto listening = listen(); !listening)
       return listening;
-    if (front)
+    if (front) {
+      front->opens(parts_for_api());
       front->serves([this](milliseconds patience) { return well(patience); });
+    }
     return {};
+  }
+
+  [[nodiscard]] api::node_parts parts_for_api() const {
+    const auto& settings = config.values();
+    const auto access = closed->access();
+    const auto& host = settings.net.listen.host;
+    return {*system,
+            context,
+            *access.users,
+            *access.logins,
+            *access.log,
+            to_string(listen_address{host == "*" ? "127.0.0.1" : host, server->port()}),
+            access.takes_plain,
+            settings.http.access == "look",
+            settings.http.bodies,
+            [log = options.log](const std::string& line) { log(log_level::info, line); }};
   }
 
   /// For callers that have no other way to notice that the node has ended.
@@ -331,8 +357,8 @@ struct node::impl {
     connections.reset();
     root = node_supervisor_actor{};
     watcher = caf::actor{};
-    end_log();
     front.reset();
+    end_log();
     system.reset();
     closed.reset();
     context.reset();

@@ -104,7 +104,7 @@ struct service::impl {
       known.tidy();
   }};
   /// In the order of `lane`. They end first.
-  std::array<workers, 5> lanes{workers{{2, 2'000}}, workers{{64, 256}}, workers{{8, 64}},
+  std::array<workers, 5> lanes{workers{{16, 2'000}}, workers{{64, 256}}, workers{{8, 64}},
                                workers{{256, 1'000}},
                                workers{{node.node->bounds.http.waiting_max, 0}}};
 

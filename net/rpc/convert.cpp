@@ -443,7 +443,7 @@ void write(wire::NodesOutcome::Builder to, const client_answer& from) {
     return;
   auto list = to.initOk(static_cast<kj::uint>(found->size()));
   for (kj::uint i = 0; i < list.size(); ++i) {
-    const auto& [name, record, reachable] = (*found)[i];
+    const auto& [name, record, reachable, partitions] = (*found)[i];
     list[i].setName(text(name));
     list[i].setClients(text(record.clients));
     list[i].setActors(text(record.actors));

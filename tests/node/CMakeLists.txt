@@ -47,7 +47,7 @@ waybill_test(node_stats_test SOURCES node_stats_test.cpp
              LIBRARIES waybill_hosted_node waybill_node)
 waybill_test(stop_test SOURCES stop_test.cpp LIBRARIES waybill_hosted_node waybill_node
              LABELS sanitize)
-waybill_test(http_front_test SOURCES http_front_test.cpp LIBRARIES waybill_hosted_node waybill_node
+waybill_test(http_front_test SOURCES http_front_test.cpp figures_test.cpp LIBRARIES waybill_hosted_node waybill_node
              LABELS sanitize)
 waybill_test(answers_test SOURCES answers_test.cpp LIBRARIES waybill_hosted_node waybill_node)
 waybill_test(openings_test SOURCES openings_test.cpp raw_peer.cpp

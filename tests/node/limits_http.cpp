@@ -46,10 +46,89 @@ void metrics_topics() {
   house.finish();
 }
 
+http_answer post(small_house& house, const std::string& link, const std::string& header = {}) {
+  return ask_http(house.node().http_port(), "POST /v1/topics/orders/" + link,
+                  "Host: localhost\r\nContent-Length: 0\r\n" + header);
+}
+
+void request_keys_held() {
+  small_house house{{.flags = {anywhere, flag("producers.request-keys-max", 2)}}};
+  house.admin().create_topic("orders", 1);
+  const auto send = [&](const std::string& key) {
+    return post(house, "messages", "Idempotency-Key: " + key + "\r\n");
+  };
+  CHECK(send("a").status == 200);
+  CHECK(send("b").status == 200);
+  const auto further = send("c");
+  CHECK(further.status == 503);
+  CHECK_THAT(further.body,
+             Catch::Contains("overloaded") && Catch::Contains("producers.request-keys-max"));
+  CHECK_THAT(send("a").body, Catch::Contains(R"("repeated":true)"));
+  CHECK(post(house, "messages").status == 200);
+  CHECK(house.admin().describe_topic("orders").partitions[0].held_messages == 3);
+  house.finish();
+}
+
+void waiting_takes() {
+  small_house house{{.flags = {anywhere, flag("http.waiting-max", 1)}}};
+  house.admin().create_topic("orders", 1);
+  house.admin().set_group("orders", "billing", {});
+  const auto group = [&] { return house.group("orders", "billing").partitions[0]; };
+  const http_peer first{house.node().http_port()};
+  first.send(
+      "POST /v1/topics/orders/groups/billing/take?wait=15s HTTP/1.1\r\nHost: localhost\r\n\r\n");
+  CHECK(comes_true(patience, [&] { return group().consumers == 1; }));
+  const auto further = post(house, "groups/billing/take?wait=15s");
+  CHECK(further.status == 503);
+  CHECK_THAT(further.body, Catch::Contains("http.waiting-max"));
+  CHECK(post(house, "messages").status == 200);
+  CHECK(comes_true(patience, [&] { return group().leased == 1; }));
+  house.finish();
+}
+
+void longest_take() {
+  small_house house{{.flags = {anywhere, "--http.wait-max=50ms"}}};
+  house.admin().create_topic("orders", 1);
+  CHECK_THAT(post(house, "groups/billing/take?wait=50ms").body,
+             Catch::Contains(R"("messages":[])"));
+  const auto longer = post(house, "groups/billing/take?wait=51ms");
+  CHECK(longer.status == 400);
+  CHECK_THAT(longer.body, Catch::Contains("http.wait-max"));
+  house.finish();
+}
+
+/// The history of a quiet group weighs some 300 bytes.
+void series_room() {
+  small_house house{{.flags = {anywhere, flag("http.series-bytes", 3'000)}}};
+  const auto tells = [&house](const std::string& group, const std::string& words) {
+    const auto told = ask_http(house.node().http_port(), "GET /v1/topics/" + group + "/series");
+    return told.body.find(words) != std::string::npos;
+  };
+  for (const auto* topic : {"orders", "quiet"})
+    house.admin().create_topic(topic, 1);
+  house.admin().set_group("orders", "billing", {});
+  for (int i = 0; i < 20; ++i)
+    house.admin().set_group("quiet", "g" + std::to_string(i), {});
+  CHECK(comes_true(patience, [&] {
+    house.send("orders", 1);
+    return tells("quiet/groups/g19", R"("kept":false)") ||
+           tells("quiet/groups/g0", R"("kept":false)");
+  }));
+  CHECK(comes_true(patience, [&] {
+    house.send("orders", 1);
+    return tells("orders/groups/billing", R"("whole":true)");
+  }));
+  house.finish();
+}
+
 } // namespace
 
 void add_http_drivers(limit_drivers& to) {
   to["http.connections-max"] = http_connections;
+  to["http.waiting-max"] = waiting_takes;
+  to["http.wait-max"] = longest_take;
+  to["producers.request-keys-max"] = request_keys_held;
+  to["http.series-bytes"] = series_room;
   to["http.metrics-topics-max"] = metrics_topics;
 }
 

@@ -1,6 +1,8 @@
 // What a leader counts, and the figures that it makes of its state.
 #include "actors/partition/leading/figures_teller.hpp"
 
+#include "actors/partition/leading/lookup_desk.hpp"
+
 #include <algorithm>
 
 namespace waybill {
@@ -88,8 +90,10 @@ void figures_teller::count_delivered(consumer_id who, const chunks& messages) {
 
 void figures_teller::turned() {
   const auto now = leader_.time().steady();
-  if (now < next_)
+  const auto groups = leader_.state().groups().group_count();
+  if (now < next_ && groups == groups_told_) // who has made a group expects to find it
     return leader_.wake_at(next_);
+  groups_told_ = groups;
   next_ = now + tell_figures_every;
   place_->put(figures());
 }
@@ -97,6 +101,8 @@ void figures_teller::turned() {
 partition_figures figures_teller::figures() const {
   partition_figures made;
   made.topic = scope_.topic;
+  made.view = std::make_shared<const partition_view>(view_without_store(scope_, leader_));
+  made.told = leader_.time().steady();
   made.counted = tally_->counted();
   made.took = tally_->took();
   made.is_under_replicated = alarms_.is_under_replicated();
@@ -112,7 +118,7 @@ partition_figures figures_teller::figures() const {
   // The order is that of `leader_limits`.
   made.fill = {leader_.log().uncommitted(), groups.group_count(),
                leader_.state().senders().count_asked_for(), groups.timed_count()};
-  for (const auto& view : leader_.leases().views()) {
+  for (const auto& view : made.view->groups) {
     const auto fill = *leader_.leases().fill_of(view.group);
     auto fullest = made.fill.end() - 4;
     for (const auto each : {fill.settled_ranges, fill.waiting, fill.behind, fill.consumers}) {

@@ -1,5 +1,5 @@
-// Puts a leader's figures on the node's board: at most once a second, and only after an event.
-// Source: docs/monitoring.md.
+// Puts a leader's figures on the node's board: at most once a second, and only after an event. A
+// group that comes or goes is told at once. Source: docs/monitoring.md.
 #pragma once
 
 #include "actors/figures/figures_board.hpp"
@@ -40,6 +40,7 @@ private:
   std::optional<leader_place> place_;
   std::optional<leader_tally> tally_;
   milliseconds next_{}; ///< no figures are told before
+  std::size_t groups_told_ = 0;
 };
 
 } // namespace waybill

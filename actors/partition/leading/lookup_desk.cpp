@@ -1,6 +1,7 @@
 // What a leader answers from its state, and what it adds to its readers' answers.
 #include "actors/partition/leading/lookup_desk.hpp"
 
+#include "actors/figures/log_extent.hpp"
 #include "actors/partition/leading/replica_alarms.hpp"
 #include "actors/rules/delivery/group.hpp"
 
@@ -30,39 +31,38 @@ caf::result<T> lookup_desk::ask_auditor(Question... question) const {
 
 // ---- The state ----------------------------------------------------------------------------------
 
-partition_view lookup_desk::describe() const {
-  const auto& record = leader_.in_sync().record();
+partition_view view_without_store(const leader_scope& scope, leader& lead) {
+  const auto& record = lead.in_sync().record();
   partition_view view;
-  view.number = scope_.partition.number;
-  view.leading = leader_.leading();
-  view.state = leader_.is_recovering() ? "recovering" : "leading";
-  view.leader = scope_.node->node;
-  view.min_in_sync = leader_.terms().min_in_sync;
+  view.number = scope.partition.number;
+  view.leading = lead.leading();
+  view.state = lead.is_recovering() ? "recovering" : "leading";
+  view.leader = scope.node->node;
+  view.min_in_sync = lead.terms().min_in_sync;
   view.replicas = record.replicas;
   for (const auto& each : record.in_sync)
     view.in_sync.push_back(each.node);
-  view.detail = what_holds_up(leader_);
-  if (!leader_.has_begun())
+  view.detail = what_holds_up(lead);
+  if (!lead.has_begun())
     return view;
-  auto& state = leader_.state();
-  const auto& data = *scope_.node->data;
+  auto& state = lead.state();
+  const auto now = scope.now().wall;
   view.commit = state.at();
-  view.next = state.next_offset();
-  view.groups = groups_at(scope_.now().wall);
-  const auto first = data.first_message(scope_.partition, message_offset{});
-  view.first = first && *first ? **first : view.next;
-  if (const auto dropped = data.dropped(scope_.partition))
-    view.held = state.confirmed() - std::min(state.confirmed(), dropped->messages);
+  view.first = view.next = state.next_offset();
+  view.held = state.confirmed();
   view.longest_wait = state.longest_wait();
+  view.groups = lead.leases().views();
+  for (auto& each : view.groups)
+    if (const auto due = state.groups().first_due(each.group, now))
+      each.oldest = now - state.keeper().age_at(now, *due);
   return view;
 }
 
-std::vector<group_view> lookup_desk::groups_at(wall_time now) const {
-  auto views = leader_.leases().views();
-  for (auto& each : views)
-    if (const auto due = leader_.state().groups().first_due(each.group, now))
-      each.oldest = now - leader_.state().keeper().age_at(now, *due);
-  return views;
+partition_view lookup_desk::describe() const {
+  auto view = view_without_store(scope_, leader_);
+  if (leader_.has_begun())
+    log_extent::read(*scope_.node->data, scope_.partition).add_to(view);
+  return view;
 }
 
 caf::result<finding> lookup_desk::explain(const std::string& group) const {
@@ -71,7 +71,7 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
   const auto now = scope_.now();
   const auto& groups = leader_.state().groups();
   const auto& leases = leader_.leases();
-  auto views = groups_at(now.wall);
+  auto views = view_without_store(scope_, leader_).groups;
   group_facts facts;
   facts.topic = scope_.topic;
   facts.partition = scope_.partition.number;

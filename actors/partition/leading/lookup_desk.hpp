@@ -9,6 +9,9 @@
 
 namespace waybill {
 
+/// As `partition_figures::view`.
+[[nodiscard]] partition_view view_without_store(const leader_scope& scope, leader& lead);
+
 class lookup_desk {
 public:
   lookup_desk(const leader_scope& scope, served_partition& served, partition_gauges& gauges)
@@ -31,7 +34,6 @@ private:
   [[nodiscard]] answer_to<T> minding_damage(answer_to<T> answer) const;
   template <class T, class... Question>
   [[nodiscard]] caf::result<T> ask_auditor(Question... question) const;
-  [[nodiscard]] std::vector<group_view> groups_at(wall_time now) const;
   [[nodiscard]] browsed_ptr with_groups(browsed_messages found, const browse_wish& wish) const;
 
   const leader_scope& scope_;

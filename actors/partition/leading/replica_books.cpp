@@ -51,6 +51,7 @@ caf::result<audit_answer> replica_books::audit(const std::string& on, std::uint6
           result<audit_answer> theirs) {
         if (theirs && theirs->books)
           theirs->books = compared(on, *theirs->books);
+        tell_board(on, theirs);
         answer(theirs);
       });
   return promise;
@@ -70,11 +71,17 @@ caf::result<audit_answer> replica_books::audit_own(std::uint64_t number) {
                              scope_.partition, caf::actor_cast<caf::strong_actor_ptr>(scope_.self),
                              number),
         [this, answer](const result<audit_answer>& found) {
+          tell_board(scope_.node->node, found);
           answer(found);
           if (const auto damage = found && found->books ? damage_in(*found->books) : std::nullopt)
             leader_.cannot_read(*damage);
         });
   });
+}
+
+void replica_books::tell_board(const std::string& on, const result<audit_answer>& found) const {
+  if (found && found->books)
+    scope_.node->figures->audited(scope_.partition, {on, scope_.now().wall, found->books});
 }
 
 /// A replica's books must balance, and must also be those of the leader's log. Under traffic the

@@ -34,6 +34,7 @@ private:
   void replica_lost(const std::string& node) override;
   caf::result<audit_answer> audit_own(std::uint64_t number);
   [[nodiscard]] books_ptr compared(const std::string& on, audited_partition theirs);
+  void tell_board(const std::string& on, const result<audit_answer>& found) const;
   void differs(const std::string& node, const std::string& how);
 
   const leader_scope& scope_;

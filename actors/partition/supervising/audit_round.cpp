@@ -79,6 +79,7 @@ void audit_round::audited(partition_id id, const std::string& on, const result<v
   }
   if (!is_news)
     return;
+  all_.scope.node->figures->audited(id, {on, all_.scope.now().wall, {}, outcome.error().detail});
   const auto name = partition_name(all_.topics.find(id.topic)->name, id.number);
   unaudited_[id]
       .try_emplace(on, alarms_of(*all_.scope.self), "books-unread", name + ", node " + on,

@@ -63,8 +63,10 @@ node_list peer_table::list() const {
   all[here.node].reachable = true;
   for (const auto& [node, record] : listed_)
     all[node].record = record;
-  for (const auto& [node, each] : news_)
+  for (const auto& [node, each] : news_) {
     all[node].reachable = each.now == peer_state::up;
+    all[node].partitions = each.partitions;
+  }
   node_list nodes;
   for (auto& [node, each] : all) {
     each.name = node;

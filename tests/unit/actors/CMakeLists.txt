@@ -13,6 +13,7 @@ waybill_test(delivery_pump_test
 waybill_test(lost_lists_test
   SOURCES lost_lists_test.cpp LIBRARIES waybill_actors waybill_fault_env)
 waybill_test(alarm_desk_test SOURCES alarm_desk_test.cpp LIBRARIES waybill_actors LABELS sanitize)
+waybill_test(cluster_picture_test SOURCES cluster_picture_test.cpp LIBRARIES waybill_actors)
 waybill_test(crossing_test SOURCES crossing_test.cpp LIBRARIES waybill_actors LABELS sanitize)
 waybill_test(links_test
   SOURCES far_actors_test.cpp link_hub_test.cpp link_tls_test.cpp LIBRARIES waybill_actors waybill_tls LABELS sanitize)

@@ -1,5 +1,6 @@
 // What crosses between nodes arrives whole: every message type through CAF's own writer and reader.
 #include "actors/messages.hpp"
+#include "actors/figures/summary.hpp"
 #include "actors/tie_members.hpp"
 
 #include <catch2/catch.hpp>
@@ -38,6 +39,7 @@ constexpr std::size_t member_count<tally> = 2;
   template <>                                                                                      \
   constexpr std::size_t member_count<type> = count;
 WAYBILL_CROSSING_STRUCTS(COUNT)
+WAYBILL_CROSSING_FIGURES(COUNT)
 #undef COUNT
 
 template <class T>
@@ -128,6 +130,11 @@ private:
   template <class T>
   void fill_standard(std::vector<T>& x) {
     x.resize(2);
+    for (auto& each : x)
+      fill(each);
+  }
+  template <class T, std::size_t Size>
+  void fill_standard(std::array<T, Size>& x) {
     for (auto& each : x)
       fill(each);
   }

@@ -1,0 +1,96 @@
+// Reads the board, the store and the alarm desk for the summary of this node.
+#include "actors/figures/desk/recorder.hpp"
+
+#include <filesystem>
+#include <random>
+
+namespace waybill {
+
+namespace {
+
+/// A series ends with the present, which is at most so old.
+constexpr milliseconds series_age_max{2'000};
+
+std::vector<alarm_copy> copies_of(const std::vector<alarm_report>& reports) {
+  std::vector<alarm_copy> all;
+  for (const auto& each : reports)
+    all.push_back({each});
+  return all;
+}
+
+std::uint64_t draw_summary_source() {
+  std::random_device source;
+  return std::uniform_int_distribution<std::uint64_t>{1}(source);
+}
+
+} // namespace
+
+figures_recorder::figures_recorder(desk_scope& scope)
+    : scope_{scope}, reports_{draw_summary_source(), scope.now().steady},
+      series_{scope.node->bounds.http.series_bytes} {
+  sample();
+}
+
+/// All nodes sample at the same moments of the wall clock. So a partition that changes its leader
+/// is rarely in two samples, or in none.
+void figures_recorder::sample() {
+  const auto now = scope_.now();
+  const auto board = scope_.node->figures->view();
+  reports_.take(board, now.steady);
+  trends_.record_flow(slot_at(now.wall), reports_.all(), scope_.node->figures->confirms());
+  if (board.disk)
+    trends_.record_disk(now.steady, board.disk->free_bytes);
+  if (!recorded_ || slot_at(recorded_->wall) != slot_at(now.wall))
+    record_series();
+  constexpr auto every = own_summary::sample_every;
+  scope_.after(every - scope_.now().wall.time_since_epoch() % every, [this] { sample(); });
+}
+
+void figures_recorder::record_series() {
+  recorded_ = scope_.now();
+  series_.record(slot_at(recorded_->wall), reports_.all());
+}
+
+group_part figures_recorder::series_for(const group_wish& wish) {
+  if (scope_.now().steady - recorded_->steady > series_age_max)
+    record_series();
+  return series_.part_for(wish);
+}
+
+void figures_recorder::tell_changes(const summary_cursor& known, answer_to<summary_ptr> answer) {
+  const auto with_alarms = [this, known, answer](const result<alarm_news_ptr>& alarms) {
+    if (!alarms)
+      return answer(alarms.error());
+    const auto& node = *scope_.node;
+    const auto board = node.figures->view();
+    const auto now = scope_.now();
+    const auto store = board.disk ? board.disk->store : store_statistics{};
+    const own_summary::log_source logs{
+        store.generations_destroyed + store.entries_rewritten,
+        [&node](partition_id each) { return log_extent::read(*node.data, each); }};
+    reports_.take(board, now.steady, &logs);
+    trends_.record_flow(slot_at(now.wall), reports_.all(), node.figures->confirms());
+    auto made = reports_.changes_after(known);
+    made.facts = facts(board);
+    const auto& news = **alarms;
+    made.alarms = {news.last, copies_of(news.raised), news.unlisted, copies_of(news.changes)};
+    answer(std::make_shared<const node_summary>(std::move(made)));
+  };
+  scope_.ask<alarm_news_ptr>(
+      scope_.find<alarm_desk_actor>(role::alarm_desk), with_alarms, atom::follow_v,
+      known.source == reports_.source() ? known.alarms : std::uint64_t{0}, milliseconds{0});
+}
+
+node_facts figures_recorder::facts(const board_view& board) const {
+  const auto& node = *scope_.node;
+  node_facts made{node.label.version, node.label.http_address, {}, trends_.flow()};
+  std::error_code unknown;
+  const auto space = std::filesystem::space(node.label.data_dir, unknown);
+  if (!board.disk || unknown)
+    return made;
+  const auto free = board.disk->free_bytes, least = node.bounds.storage.disk_free_min;
+  made.disk = {space.capacity, free, least, trends_.lasting(free - std::min(free, least))};
+  return made;
+}
+
+} // namespace waybill

@@ -1,0 +1,33 @@
+// The figures desk's part for this node: it samples the board, and answers with what has changed.
+#pragma once
+
+#include "actors/figures/desk/desk_scope.hpp"
+#include "actors/figures/node_trends.hpp"
+#include "actors/figures/own_summary.hpp"
+#include "actors/figures/series.hpp"
+
+namespace waybill {
+
+class figures_recorder {
+public:
+  /// Begins to sample, whether or not somebody looks.
+  explicit figures_recorder(desk_scope& scope);
+
+  void tell_changes(const summary_cursor& known, answer_to<summary_ptr> answer);
+  [[nodiscard]] group_part series_for(const group_wish& wish);
+  /// As of the last question or sample.
+  [[nodiscard]] const own_summary& reports() const noexcept { return reports_; }
+
+private:
+  void sample();
+  void record_series();
+  [[nodiscard]] node_facts facts(const board_view& board) const;
+
+  desk_scope& scope_;
+  own_summary reports_;
+  series_store series_;
+  node_trends trends_;
+  std::optional<moment> recorded_; ///< the series, last
+};
+
+} // namespace waybill

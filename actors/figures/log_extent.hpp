@@ -1,0 +1,32 @@
+// What only the store knows of a partition's view. It changes without the leader's knowledge.
+#pragma once
+
+#include "actors/rules/serving/partition_view.hpp"
+#include "storage/store.hpp"
+
+#include <algorithm>
+#include <optional>
+
+namespace waybill {
+
+struct log_extent {
+  std::optional<message_offset> first{};  ///< none: the log has no message, or cannot be read
+  std::optional<std::uint64_t> dropped{}; ///< messages; none: the store has no such log
+
+  /// May read a page of a table of contents. Any thread.
+  [[nodiscard]] static log_extent read(const store& data, partition_id partition) {
+    log_extent found;
+    if (const auto first = data.first_message(partition, message_offset{}))
+      found.first = *first;
+    if (const auto dropped = data.dropped(partition))
+      found.dropped = dropped->messages;
+    return found;
+  }
+  /// @param view as `partition_figures::view`
+  void add_to(partition_view& view) const {
+    view.first = first.value_or(view.next);
+    view.held -= std::min(view.held, dropped.value_or(view.held));
+  }
+};
+
+} // namespace waybill

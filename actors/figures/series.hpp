@@ -1,0 +1,54 @@
+// The history of the groups that a node leads, within a limit of memory, and the sum of several
+// nodes' histories. A point is kept only if it differs from the one before. So a quiet group costs
+// almost nothing. Pure. Source: docs/figures.md.
+#pragma once
+
+#include "actors/figures/summary.hpp"
+
+#include <span>
+
+namespace waybill {
+
+struct series_scale {
+  time_slot step = 1;  ///< between two points
+  time_slot reach = 1; ///< how far back
+};
+inline constexpr series_scale fine_scale{1, 360};       ///< 10 s, for an hour
+inline constexpr series_scale coarse_scale{30, 17'280}; ///< 5 min, for two days
+
+class series_store {
+public:
+  /// @param bytes_max `http.series-bytes`; beyond it the quietest groups lose their history
+  explicit series_store(std::uint64_t bytes_max) : bytes_max_{bytes_max} {}
+
+  /// Takes the place of what was recorded in this slot, or in later ones.
+  /// @param led all that the node leads
+  void record(time_slot now, std::span<const report_ptr> led);
+  /// Only `points` and `is_kept`.
+  [[nodiscard]] group_part part_for(const group_wish& wish) const;
+  [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
+
+private:
+  using key = std::pair<topic_id, std::string>;
+  struct history {
+    std::vector<series_point> fine, coarse;
+    series_point sum{}; ///< of the present call of `record`
+    float traffic = 0;  ///< messages a second, as a fading mean
+  };
+  void add(history& to, time_slot now) const;
+  void make_room();
+  [[nodiscard]] static std::uint64_t weight_of(const key& name, const history& each);
+
+  const std::uint64_t bytes_max_;
+  std::uint64_t bytes_ = 0;
+  time_slot last_ = 0;   ///< that was recorded
+  bool is_full_ = false; ///< the last call of `record` has left groups out
+  std::map<key, history> groups_;
+};
+
+/// A point for each step of `scale` up to `now`, but for those of which no part knows anything.
+/// @param parts of several nodes
+[[nodiscard]] std::vector<series_point> series_sum(std::span<const group_part> parts,
+                                                   series_scale scale, time_slot now);
+
+} // namespace waybill

@@ -1,0 +1,40 @@
+// A partition as people see it. A plain value.
+#pragma once
+
+#include "actors/rules/delivery/delivery_types.hpp"
+#include "actors/rules/replication/partition_record.hpp"
+
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+struct partition_view {
+  std::uint32_t number = 0;
+  std::string state;  ///< "leading", "recovering", "offline"
+  std::string detail; ///< offline: why; leading: it confirms nothing now, and whom it waits for
+  epoch leading;
+  message_offset first, next;
+  log_position commit;
+  std::uint64_t held = 0; ///< messages still in the log
+  std::vector<group_view> groups;
+  std::string leader;               ///< its node
+  std::vector<std::string> in_sync; ///< nodes of the in-sync set
+  std::vector<std::string>
+      replicas; ///< nodes that should have a replica, the preferred leader first
+  std::uint32_t min_in_sync = 1;
+  /// So old a message will be when the time comes that it waits for: of those that wait, the most.
+  milliseconds longest_wait{};
+};
+
+/// Fills in what the coordinator's record knows of a partition whose leader cannot tell.
+inline void add_record(partition_view& view, const partition_record& record) {
+  view.leading = record.current;
+  view.commit = record.committed;
+  view.replicas = record.replicas;
+  view.in_sync.clear();
+  for (const auto& each : record.in_sync)
+    view.in_sync.push_back(each.node);
+}
+
+} // namespace waybill

@@ -1,0 +1,127 @@
+// Asks the figures desk, and checks what the request names.
+#include "net/api/overview/glance.hpp"
+
+#include "actors/rules/delivery/placement.hpp"
+#include "net/api/overview/rows.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+/// So all open consoles together cost two rounds a second.
+constexpr milliseconds picture_age_max{500};
+constexpr milliseconds desk_patience{5'000};
+
+template <class Answer, class... Question>
+Answer ask_figures_desk(const node_parts& node, const Question&... what) {
+  const caf::scoped_actor asker{node.system};
+  Answer found;
+  std::optional<failure> trouble;
+  asker
+      ->request(find_role<figures_desk_actor>(node.system, role::figures_desk), desk_patience,
+                what...)
+      .receive([&found](Answer& told) { found = std::move(told); },
+               [&trouble](const caf::error& why) { trouble = to_failure(why); });
+  if (trouble)
+    throw problem{*trouble};
+  return found;
+}
+
+const pictured_group* group_in(const pictured_topic& topic, const std::string& name) {
+  const auto found = std::ranges::find(topic.groups, name, &pictured_group::name);
+  return found == topic.groups.end() ? nullptr : &*found;
+}
+
+} // namespace
+
+wall_time wall_now() {
+  return std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
+}
+
+glance::glance(const call& c, need::kind what)
+    : node_{c.node()}, grants_{c.by()->grants()}, pattern_{c.text("match").value_or("")} {
+  if (pattern_.find('*') == std::string::npos)
+    pattern_ = "*" + pattern_ + "*";
+  if (c.text("topic"))
+    only_ = c.name("topic");
+  if (what == need::kind::see_group)
+    group_ = c.name("group");
+  if (only_ || what == need::kind::oversee)
+    c.by()->require({what, only_.value_or(""), group_.value_or("")});
+  look(picture_age_max);
+  if (what_lacks()) // it may have been made a moment ago
+    look(milliseconds{0});
+  if (const auto why = what_lacks())
+    throw problem{*why};
+}
+
+void glance::look(milliseconds age_max) {
+  picture_ = ask_figures_desk<picture_ptr>(node_, atom::list_v, age_max);
+}
+
+/// A topic whose figures are lacking may have the group.
+std::optional<failure> glance::what_lacks() const {
+  if (!only_)
+    return std::nullopt;
+  const auto* found = picture_->find(*only_);
+  if (!found)
+    return failure{ec::unknown_topic,
+                   "there is no topic \"" + *only_ + "\"; `waybill topic create` makes one"};
+  if (group_ && !found->late.is_stale && !group_in(*found, *group_))
+    return failure{ec::unknown_group, "there is no group \"" + *group_ + "\" in topic \"" + *only_ +
+                                          "\"; `waybill group list " + *only_ +
+                                          "` shows its groups"};
+  return std::nullopt;
+}
+
+std::vector<const pictured_topic*> glance::topics() const {
+  if (only_)
+    return {&topic()};
+  std::vector<const pictured_topic*> all;
+  for (const auto& each : picture_->topics)
+    if (may({need::kind::know, each.topic->name}))
+      all.push_back(&each);
+  return all;
+}
+
+bool glance::fits(std::string_view name) const { return matches(pattern_, name); }
+
+const pictured_group& glance::group() const {
+  static const pictured_group unknown;
+  const auto* found = group_in(topic(), *group_);
+  return found ? *found : unknown;
+}
+
+std::vector<group_part> glance::parts(group_wish::kind what) {
+  group_wish wish{what, topic().topic->id, *group_};
+  if (what == group_wish::kind::reasons)
+    for (const auto& each : topic().topic->partitions)
+      wish.leaders.push_back(each.node);
+  const auto asked = wall_now();
+  std::vector<group_part> all;
+  for (const auto& [node, part] : ask_figures_desk<group_parts>(
+           node_, atom::find_v, std::make_shared<const group_wish>(std::move(wish))))
+    if (part)
+      all.push_back(*part);
+    else
+      silent_.emplace(node, asked);
+  return all;
+}
+
+json glance::dated(json answer) const {
+  lateness late;
+  auto missing = json::array();
+  for (const auto& each : picture_->nodes) {
+    const auto& name = each.node.name;
+    late += each.late;
+    if (each.late.is_stale || silent_.contains(name))
+      missing.push_back(
+          {{"node", name},
+           {"since", time_json(each.late.is_stale ? each.silent_since : silent_.at(name))}});
+  }
+  answer["as_of"] = time_json(late.as_of);
+  answer["missing"] = std::move(missing);
+  return answer;
+}
+
+} // namespace waybill::api

@@ -1,0 +1,52 @@
+// One request's look at the figures of all nodes, through the caller's grants. The grants decide
+// as they do in net/rpc/needs.cpp.
+#pragma once
+
+#include "actors/figures/cluster_picture.hpp"
+#include "actors/figures/figures_desk.hpp"
+#include "net/api/endpoint.hpp"
+
+namespace waybill::api {
+
+class glance {
+public:
+  /// Blocks for half a second at the most, unless the node is overloaded.
+  /// @throws problem: the request names a topic or, in its path, a group that the caller may not
+  ///   see or that does not exist
+  /// @param what the need on a topic that the argument `topic` names
+  explicit glance(const call& c, need::kind what = need::kind::know);
+
+  [[nodiscard]] const picture_ptr& picture() const { return picture_; }
+  [[nodiscard]] bool may(const need& what) const { return allows(grants_, what); }
+  [[nodiscard]] bool sees(const pictured_topic& topic, const std::string& group) const {
+    return may({need::kind::see_group, topic.topic->name, group});
+  }
+  /// The topics that the caller may know: all, or the one that the argument `topic` names.
+  [[nodiscard]] std::vector<const pictured_topic*> topics() const;
+  /// Whether the argument `match` takes this name.
+  [[nodiscard]] bool fits(std::string_view name) const;
+
+  /// The group that the path names. @pre the need was `see_group`
+  [[nodiscard]] const pictured_topic& topic() const { return *picture_->find(*only_); }
+  [[nodiscard]] const pictured_group& group() const;
+  /// What the nodes know of that group; those that do not say are missing from then on.
+  [[nodiscard]] std::vector<group_part> parts(group_wish::kind what);
+
+  /// Adds `as_of` and `missing`.
+  [[nodiscard]] json dated(json answer) const;
+
+private:
+  void look(milliseconds age_max);
+  [[nodiscard]] std::optional<failure> what_lacks() const;
+
+  const node_parts& node_;
+  const std::vector<grant> grants_;
+  std::optional<std::string> only_, group_;
+  std::string pattern_;
+  picture_ptr picture_;
+  std::map<std::string, wall_time> silent_; ///< nodes that were asked for a part in vain
+};
+
+[[nodiscard]] wall_time wall_now();
+
+} // namespace waybill::api

@@ -1,0 +1,176 @@
+// Which rows each list has, and in which order.
+#include "net/api/overview/lists.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+using row_rank = std::array<std::uint64_t, 2>;
+
+/// @param words that `sort` takes here @returns the place of `order` among them
+std::size_t order_among(const std::string& order, std::span<const std::string_view> words) {
+  const auto found = std::ranges::find(words, order);
+  if (found != words.end())
+    return static_cast<std::size_t>(found - words.begin());
+  std::string all;
+  for (const auto each : words)
+    all += (all.empty() ? "" : ", ") + std::string{each};
+  throw bad_argument("`sort` is one of " + all + ", not `" + http::shown(order) + "`");
+}
+
+constexpr std::array<std::string_view, 8> topic_orders{"name", "worst", "waiting", "oldest",
+                                                       "in",   "out",   "dead",    "held"};
+std::array<row_rank, topic_orders.size()> ranks_of(const pictured_topic& topic,
+                                                   const topic_totals& sum) {
+  const std::uint64_t trouble = sum.offline + sum.not_confirming > 0              ? 2
+                                : sum.under_replicated > 0 || topic.late.is_stale ? 1
+                                                                                  : 0;
+  return {{{},
+           {rank_of(trouble), rank_of(sum.oldest)},
+           {rank_of(sum.ready)},
+           {rank_of(sum.oldest), rank_of(sum.ready)},
+           {rank_of(topic.in)},
+           {rank_of(sum.out)},
+           {rank_of(sum.dead)},
+           {rank_of(sum.held)}}};
+}
+
+constexpr std::array<std::string_view, 6> group_orders{"oldest", "name", "waiting",
+                                                       "in",     "out",  "dead"};
+std::array<row_rank, group_orders.size()> ranks_of(const pictured_topic& topic,
+                                                   const pictured_group& group) {
+  return {{{rank_of(group.oldest), rank_of(group.ready)},
+           {},
+           {rank_of(group.ready)},
+           {rank_of(topic.in)},
+           {rank_of(group.rates.out)},
+           {rank_of(group.dead)}}};
+}
+
+void each_audited(
+    const glance& by,
+    const std::function<void(const pictured_topic&, const pictured_partition&)>& visit) {
+  for (const auto* topic : by.topics())
+    if (by.fits(topic->topic->name) && by.may({need::kind::look, topic->topic->name}))
+      for (const auto& each : topic->partitions)
+        visit(*topic, each);
+}
+
+} // namespace
+
+reply topics_from_board(call& c) {
+  const auto order = order_among(c.text("sort").value_or("name"), topic_orders);
+  const glance by{c};
+  listing all;
+  for (const auto* each : by.topics())
+    if (by.fits(each->topic->name))
+      all.add({ranks_of(*each, topic_totals{by, *each})[order], each->topic->name},
+              [&by, each] { return topic_row(by, *each); });
+  return by.dated(all.page(c));
+}
+
+listing groups_listed(const glance& by, const std::string& order, const group_choice& takes) {
+  const auto which = order_among(order, group_orders);
+  listing all;
+  for (const auto* topic : by.topics())
+    for (const auto& group : topic->groups)
+      if (by.sees(*topic, group.name) && (by.fits(topic->topic->name) || by.fits(group.name)) &&
+          takes(*topic, group))
+        all.add({ranks_of(*topic, group)[which], topic->topic->name, 0, group.name},
+                [topic, &group] { return group_row(*topic, group); });
+  return all;
+}
+
+reply groups_from_board(call& c) {
+  const auto only = c.text("group") ? c.name("group") : "";
+  const glance by{c};
+  const auto takes = [&only](const pictured_topic&, const pictured_group& group) {
+    return only.empty() || group.name == only;
+  };
+  return by.dated(groups_listed(by, c.text("sort").value_or("oldest"), takes).page(c));
+}
+
+reply groups_with_letters(call& c) {
+  const glance by{c};
+  std::uint64_t letters = 0;
+  const auto takes = [&letters](const pictured_topic&, const pictured_group& group) {
+    letters += group.dead;
+    return group.dead > 0;
+  };
+  auto page = groups_listed(by, "dead", takes).page(c);
+  page["letters"] = letters;
+  return by.dated(std::move(page));
+}
+
+reply partitions_from_board(call& c) {
+  const glance by{c};
+  listing all;
+  for (const auto* topic : by.topics())
+    for (const auto& each : topic->partitions)
+      all.add({{}, topic->topic->name, each.report->view.number},
+              [&by, topic, &each] { return partition_row(by, *topic, each); });
+  return by.dated(all.page(c));
+}
+
+json books_summed(const glance& by) {
+  std::array<std::uint64_t, books_verdicts.size()> counts{};
+  wall_time oldest{};
+  each_audited(by, [&](const pictured_topic&, const pictured_partition& each) {
+    const last_audit last{*each.report};
+    ++counts.at(static_cast<std::size_t>(last.verdict));
+    if (last.check)
+      oldest = earlier_of({oldest, last.check->at});
+  });
+  json sum;
+  for (std::size_t i = 0; i < counts.size(); ++i)
+    sum[books_verdicts[i]] = counts[i];
+  sum["oldest_check"] = time_json(oldest);
+  return sum;
+}
+
+reply books_from_board(call& c) {
+  const glance by{c, need::kind::look};
+  listing all;
+  each_audited(by, [&all](const pictured_topic& topic, const pictured_partition& each) {
+    all.add({{static_cast<std::uint64_t>(last_audit{*each.report}.verdict)},
+             topic.topic->name,
+             each.report->view.number},
+            [&topic, &each] { return books_row(topic, each); });
+  });
+  auto page = all.page(c);
+  page["sum"] = books_summed(by);
+  return by.dated(std::move(page));
+}
+
+listing alarms_listed(const glance& by) {
+  listing all;
+  for (const auto& node : by.picture()->nodes)
+    for (const auto& each : node.news->raised) {
+      const auto weight = node.late.is_stale ? 0 : 1 + static_cast<std::uint64_t>(each.level);
+      all.add({{rank_of(weight), rank_of(each.since)}, node.node.name, each.number},
+              [&node, &each] { return alarm_row(node, each); });
+    }
+  return all;
+}
+
+reply alarms_from_board(call& c) {
+  const glance by{c, need::kind::oversee};
+  auto page = alarms_listed(by).page(c);
+  std::uint64_t unlisted = 0;
+  for (const auto& each : by.picture()->nodes)
+    unlisted += each.news->unlisted;
+  page["unlisted"] = unlisted;
+  return by.dated(std::move(page));
+}
+
+reply alarm_changes(call& c) {
+  const glance by{c, need::kind::oversee};
+  listing all;
+  for (const auto& node : by.picture()->nodes)
+    for (const auto& each : *node.news->changes)
+      all.add({{~rank_of(each.at), rank_of(each.number)}, node.node.name},
+              [&node, &each] { return alarm_row(node, each); });
+  return by.dated(all.page(c));
+}
+
+} // namespace waybill::api

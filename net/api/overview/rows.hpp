@@ -1,0 +1,48 @@
+// The items of the lists. Each is the command line's object, by the same writer, with more behind.
+#pragma once
+
+#include "net/admin/operation.hpp"
+#include "net/api/overview/glance.hpp"
+
+namespace waybill::api {
+
+using admin::time_json;
+
+/// To a hundredth.
+[[nodiscard]] double shown_rate(double each_second);
+
+/// What a caller sees of a topic.
+struct topic_totals {
+  topic_totals(const glance& by, const pictured_topic& topic);
+
+  std::uint64_t groups = 0;
+  std::uint64_t ready = 0; ///< of the group that has most
+  std::uint64_t dead = 0, held = 0;
+  wall_time oldest{};
+  double out = 0;
+  std::uint64_t offline = 0, not_confirming = 0, under_replicated = 0; ///< partitions
+};
+
+/// The worst first.
+enum class books_verdict : std::uint8_t { differ, unread, unchecked, balance };
+inline constexpr std::array<const char*, 4> books_verdicts{"differ", "unread", "unchecked",
+                                                           "balance"};
+
+/// The audit that speaks for a partition: of its worst replica, or else the newest.
+struct last_audit {
+  explicit last_audit(const partition_report& of);
+
+  books_verdict verdict = books_verdict::unchecked;
+  const books_check* check = nullptr; ///< null: it is unchecked
+};
+
+[[nodiscard]] json topic_row(const glance& by, const pictured_topic& topic);
+[[nodiscard]] json group_row(const pictured_topic& topic, const pictured_group& group);
+[[nodiscard]] json partition_row(const glance& by, const pictured_topic& topic,
+                                 const pictured_partition& partition);
+[[nodiscard]] json books_row(const pictured_topic& topic, const pictured_partition& partition);
+[[nodiscard]] json alarm_row(const pictured_node& node, const alarm_report& alarm);
+/// In the order of the picture's nodes. Takes a walk over all partitions for each node.
+[[nodiscard]] json node_rows(const cluster_picture& picture);
+
+} // namespace waybill::api
