@@ -212,6 +212,16 @@ struct ProducerState {
   since @8 :UInt64;   # changes when the name is forgotten and comes again; 0: not known
 }
 
+struct RememberedRequest {
+  # A request over HTTP that came with a key.
+  keyHigh @0 :UInt64;
+  keyLow @1 :UInt64;
+  digest @2 :UInt64;
+  stamped @3 :Int64;
+  firstOffset @4 :UInt64;
+  entry @5 :Position;   # of its batch; none: the key is only claimed here
+}
+
 struct AttemptsState {
   offset @0 :UInt64;
   failed @1 :UInt32;
@@ -322,4 +332,5 @@ struct PartitionState {
   confirmedSum @14 :UInt64;       # of all messages ever committed, as in GroupSums
   hasSums @15 :Bool;              # false: the partition is older than sums are
   closed @16 :Bool;               # the partition takes no more messages
+  requests @17 :List(RememberedRequest);   # the oldest first
 }

@@ -271,6 +271,7 @@ struct subscribe_call {
   bool accepts_compressed = false; ///< else the node decompresses for it
   bool is_paused = false;          ///< from the start: messages come by `take` alone
   bool is_sole = false;            ///< as in `join_request`
+  std::uint32_t first_asked = 0;   ///< the first take begins at this partition, modulo their number
 };
 
 /// SESSION SUPERVISOR: spawns and watches sessions; the way in for connections.

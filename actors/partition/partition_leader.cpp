@@ -118,9 +118,22 @@ private:
 
   /// The session of an unknown consumer is gone, or joins again and has answered the call itself.
   void settle(const settle_request& request) {
-    auto& consumers = served_.consumers(now());
-    if (consumers.has_joined(request.consumer) && !policies_.takes(request))
-      consumers.settle(request, clients_.settlements_for(request.consumer));
+    if (served_.consumers(now()).has_joined(request.consumer))
+      settle(request, clients_.settlements_for(request.consumer));
+  }
+
+  void settle(const settle_request& request, settlement_to answer) {
+    if (!policies_.takes(request, answer))
+      served_.consumers(now()).settle(request, std::move(answer));
+  }
+
+  caf::result<settle_outcome> settle_borrowed(text group, const settle_request& request) {
+    return answer_surely<settle_outcome>(scope_.self, [&](answer_to<settle_outcome> answer) {
+      if (auto refused = served_.consumers(now()).not_borrowed(group, request))
+        answer(*std::move(refused));
+      else
+        settle(request, [answer](settle_outcome outcome) { answer(std::move(outcome)); });
+    });
   }
 
   transfers_ptr transfers_of(text group) {
@@ -196,6 +209,9 @@ auto partition_leader_state::messages_of_clients() {
         return credit(who, messages, bytes);
       },
       [this](atom::settle, const settle_request& request) { settle(request); },
+      [this](atom::settle, text group, const settle_request& request) {
+        return settle_borrowed(group, request);
+      },
       [this](atom::take, consumer_id who) {
         return by<taken_message>(served_.consumers(now()), &consumer_desk::take, who);
       },

@@ -65,7 +65,7 @@ struct consumer_session_state {
   std::uint32_t granted = 0;        ///< credit: messages
   std::size_t fruitless_rounds = 0; ///< rebalancing rounds since the last delivery
   bool is_paused = false;           ///< no leader has credit
-  std::uint32_t takes_from = 0;     ///< the partition that the next take asks first
+  std::uint32_t takes_from = 0;     ///< partitions that takes have asked
 
   [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
   [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
@@ -277,7 +277,7 @@ struct consumer_session_state {
   void take(call_id call, std::size_t left, client_answer none) {
     if (left == 0)
       return args.port->answer(call, std::move(none));
-    const auto number = takes_from++ % places.size();
+    const auto number = (what().first_asked + takes_from++) % places.size();
     const auto& p = places[number];
     if (!p.joined || ending)
       return take(call, left - 1,

@@ -1,6 +1,8 @@
 // Users' limits, the record of visits, and the rate-limited log of refusals.
 #include "net/rpc/gate.hpp"
 
+#include "actors/access/traffic.hpp"
+
 namespace waybill::rpc {
 
 namespace {
@@ -12,11 +14,7 @@ constexpr milliseconds told_for{60'000};
 } // namespace
 
 std::uint64_t gate::limit_of(const user& who, user_limit which) const {
-  const auto& node = options_.user_limits;
-  const std::array defaults{node.connections_max, node.partitions_max, node.publish_bytes_max,
-                            node.deliver_bytes_max};
-  const auto at = static_cast<std::size_t>(which);
-  return who.limits[at].value_or(defaults[at]);
+  return waybill::limit_of(who, which, options_.user_limits);
 }
 
 visit& gate::visit_of(const visit_key& which) {

@@ -1,9 +1,7 @@
-// The state of users that all connections share: connection counts, paces and past visits. On the
-// loop.
+// The state of users that all connections share: connection counts and past visits. On the loop.
 #pragma once
 
 #include "actors/rules/access/logins.hpp"
-#include "actors/rules/access/paces.hpp"
 #include "net/rpc/rpc_server.hpp"
 
 #include <kj/timer.h>
@@ -29,7 +27,6 @@ struct visit {
 struct user_account {
   std::uint64_t connections = 0;
   std::uint64_t partitions_coming = 0; ///< of topics that are being made
-  byte_pace published, delivered;
 };
 
 class gate {

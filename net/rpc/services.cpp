@@ -1,7 +1,7 @@
 // The capabilities `Depot` and `Session`: login, opening, and the administrative calls.
 #include "net/rpc/services.hpp"
 
-#include "actors/rules/amqp/names.hpp"
+#include "actors/rules/access/reserved_producers.hpp"
 #include "net/rpc/convert.hpp"
 #include "net/rpc/gateway.hpp"
 #include "net/rpc/opened_services.hpp"
@@ -62,10 +62,8 @@ public:
       write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
-    if (read(params.getName()).starts_with(amqp::producer_prefix)) {
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::not_allowed, "nodes publish for AMQP clients under names that begin with " +
-                                         std::string{amqp::producer_prefix} + ": choose another"});
+    if (const auto why = reserved_producer(read(params.getName()))) {
+      write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
     const need on{need::kind::publish, read(params.getTopic())};

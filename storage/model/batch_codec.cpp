@@ -92,6 +92,8 @@ void fill(format::MessageTimes::Builder out, const message_spans& from) {
   out.setPosition(from.position);
   out.setDelayMs(static_cast<std::uint64_t>(from.delay.count()));
   out.setTtlMs(static_cast<std::uint64_t>(from.time_to_live.count()));
+  out.setDeliverAt(from.deliver_at.time_since_epoch().count());
+  out.setExpires(from.expires.time_since_epoch().count());
 }
 
 template <class Times = kept_times>

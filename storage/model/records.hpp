@@ -315,6 +315,16 @@ struct producer_snapshot {
   friend bool operator==(const producer_snapshot&, const producer_snapshot&) = default;
 };
 
+/// A request over HTTP that came with a key, as remembered for its repeats.
+struct remembered_request {
+  hash128 key;
+  std::uint64_t digest = 0; ///< of all its messages, in whatever partition
+  wall_time stamped{};
+  log_position entry{}; ///< of its batch; index 0: the key is only claimed here
+  message_offset first_offset{};
+  friend bool operator==(const remembered_request&, const remembered_request&) = default;
+};
+
 /// Messages that a redrive sent to one group alone.
 struct addressed_range {
   offset_range offsets;
@@ -367,7 +377,8 @@ struct partition_snapshot {
   std::vector<epoch_begin> epochs;         ///< the newest epochs that wrote something, ascending
   /// False: the partition was created before tallies had sums, so only their counts are valid.
   bool has_sums = true;
-  bool is_closed = false; ///< by `group_action::close`
+  bool is_closed = false;                     ///< by `group_action::close`
+  std::vector<remembered_request> requests{}; ///< the oldest first
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

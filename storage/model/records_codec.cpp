@@ -66,7 +66,6 @@ void put(format::AttemptStarted::Builder out, const attempt_started& a);
 void put(format::AttemptFailed::Builder out, const attempt_failed& a);
 void put(format::DeadLetter::Builder out, const dead_letter& d);
 void put(format::GroupChanges::Builder out, const group_changes& g);
-void put(format::RememberedBatch::Builder out, const remembered_batch& b);
 void put(format::ProducerState::Builder out, const producer_snapshot& p);
 void put(format::AttemptsState::Builder out, const attempts_item& item);
 void put(format::DeadLetterHeld::Builder out, const held_item& item);
@@ -78,7 +77,6 @@ attempt_started take(format::AttemptStarted::Reader in);
 attempt_failed take(format::AttemptFailed::Reader in);
 dead_letter take(format::DeadLetter::Reader in);
 group_changes take(format::GroupChanges::Reader in);
-remembered_batch take(format::RememberedBatch::Reader in);
 producer_snapshot take(format::ProducerState::Reader in);
 attempts_item take(format::AttemptsState::Reader in);
 held_item take(format::DeadLetterHeld::Reader in);
@@ -198,22 +196,6 @@ group_policy take(format::Policy::Reader in) {
 }
 
 // ---- The checkpoint -----------------------------------------------------------------------------
-
-void put(format::RememberedBatch::Builder out, const remembered_batch& b) {
-  out.setNumber(b.number.value);
-  out.setHashHigh(b.hash.high);
-  out.setHashLow(b.hash.low);
-  put(out.initEntry(), b.entry);
-  out.setFirstOffset(b.first_offset.value);
-  out.setMessageCount(b.message_count);
-}
-remembered_batch take(format::RememberedBatch::Reader in) {
-  return {.number = batch_number{in.getNumber()},
-          .hash = {in.getHashHigh(), in.getHashLow()},
-          .entry = take(in.getEntry()),
-          .first_offset = message_offset{in.getFirstOffset()},
-          .message_count = in.getMessageCount()};
-}
 
 void put(format::ProducerState::Builder out, const producer_snapshot& p) {
   out.setProducer(text_of(p.producer));
@@ -463,6 +445,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   out.setConfirmedSum(s.confirmed.sum);
   out.setHasSums(s.has_sums);
   out.setClosed(s.is_closed);
+  put_list([&](unsigned n) { return out.initRequests(n); }, s.requests);
 }
 partition_snapshot take(format::PartitionState::Reader in) {
   return {.at = take(in.getAt()),
@@ -479,7 +462,8 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .marks = take_list<retention_mark>(in.getMarks()),
           .epochs = take_list<epoch_begin>(in.getEpochs()),
           .has_sums = in.getHasSums(),
-          .is_closed = in.getClosed()};
+          .is_closed = in.getClosed(),
+          .requests = take_list<remembered_request>(in.getRequests())};
 }
 
 template <class Schema, class T>

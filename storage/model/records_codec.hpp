@@ -85,8 +85,10 @@ join_messages(const std::vector<std::string>& messages,
 struct message_spans {
   std::uint32_t position = 0;
   milliseconds delay{}, time_to_live{};
+  wall_time deliver_at{}, expires{}; ///< instead of the spans; the clock's epoch: none
 };
-/// A batch of these messages. @pre `spans` ascend by position, and each sets one span at least
+/// A batch of these messages. @pre `spans` ascend by position, and each sets one span or time at
+/// least
 [[nodiscard]] std::string batch_of_messages(const std::vector<message_view>& messages,
                                             const std::vector<message_spans>& spans);
 /// A batch of messages with these bodies, without keys and headers.

@@ -52,6 +52,39 @@ inline log_position take(format::Position::Reader in) {
   return {log_index{in.getIndex()}, epoch{in.getEpoch()}, {in.getHashHigh(), in.getHashLow()}};
 }
 
+inline void put(format::RememberedBatch::Builder out, const remembered_batch& b) {
+  out.setNumber(b.number.value);
+  out.setHashHigh(b.hash.high);
+  out.setHashLow(b.hash.low);
+  put(out.initEntry(), b.entry);
+  out.setFirstOffset(b.first_offset.value);
+  out.setMessageCount(b.message_count);
+}
+inline remembered_batch take(format::RememberedBatch::Reader in) {
+  return {.number = batch_number{in.getNumber()},
+          .hash = {in.getHashHigh(), in.getHashLow()},
+          .entry = take(in.getEntry()),
+          .first_offset = message_offset{in.getFirstOffset()},
+          .message_count = in.getMessageCount()};
+}
+
+inline void put(format::RememberedRequest::Builder out, const remembered_request& r) {
+  out.setKeyHigh(r.key.high);
+  out.setKeyLow(r.key.low);
+  out.setDigest(r.digest);
+  out.setStamped(stamp_of(r.stamped));
+  out.setFirstOffset(r.first_offset.value);
+  if (r.entry.index != log_index{})
+    put(out.initEntry(), r.entry);
+}
+inline remembered_request take(format::RememberedRequest::Reader in) {
+  return {{in.getKeyHigh(), in.getKeyLow()},
+          in.getDigest(),
+          time_of(in.getStamped()),
+          take(in.getEntry()),
+          message_offset{in.getFirstOffset()}};
+}
+
 inline void put(format::Mark::Builder out, const retention_mark& m) {
   out.setOffset(m.offset.value);
   out.setBytesBefore(m.bytes_before);

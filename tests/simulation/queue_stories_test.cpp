@@ -1,5 +1,7 @@
-// A leader's desks when a partition is used as a queue: takes, exclusive consumers, and closing.
+// A leader's desks when a partition is used as a queue: takes, exclusive consumers, closing,
+// and requests over HTTP.
 #include "history.hpp"
+#include "storage/model/request_names.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -104,6 +106,41 @@ struct counter {
   void settle(consumer_id who, settle_kind how, std::uint64_t offset) {
     lead().settle(who, how, just(message_offset{offset}), [](const settle_answer&) {});
     commit();
+  }
+  /// The outcome is there once the batch is committed or refused.
+  std::shared_ptr<std::optional<publish_outcome>> send_with_key(const std::string& body) {
+    const auto name = request_producer_of({1, 2});
+    const auto bytes = batch_of({body});
+    const batch_number digest{hash_of(bytes).low};
+    h.s.eyes.sends(body);
+    auto told = std::make_shared<std::optional<publish_outcome>>();
+    lead().publish({0,
+                    name,
+                    {},
+                    digest,
+                    {},
+                    hash_of(bytes),
+                    1,
+                    0,
+                    encode_publish_body({name, {}, digest, {}, bytes})},
+                   [told](const publish_outcome& outcome) { *told = outcome; });
+    return told;
+  }
+  /// `ann` takes the message, lends it for a second, and leaves.
+  void borrow(consumer_id who) {
+    REQUIRE(join(ann, 0) == ec::none);
+    const auto offset = take(ann);
+    REQUIRE(offset);
+    desks()
+        .consumers(lead().now())
+        .settle({0, ann, settle_kind::lend, {just(*offset)}, 1s, {}, who},
+                [](const settle_outcome& told) { CHECK(told.lost.empty()); });
+    lead().leave(ann, leaving::closed);
+  }
+  [[nodiscard]] bool is_borrower(consumer_id who, const std::string& group = "g") {
+    return !desks()
+                .consumers(lead().now())
+                .not_borrowed(group, {0, who, settle_kind::ack, {just(message_offset{0})}});
   }
   result<close_result> close() {
     std::optional<result<close_result>> told;
@@ -219,6 +256,52 @@ TEST_CASE("a closed partition takes no message, consumer or group under any lead
   CHECK(c.join(ann, 1, "late") == ec::unknown_topic);
   CHECK_FALSE(c.lead().rules().state().groups().has_group("late"));
   CHECK(c.verdict() == close_verdict::closed);
+}
+
+TEST_CASE("a request's repeat gets the first receipt, under way and from the next leader",
+          "[queues]") {
+  counter c;
+  const auto first = c.send_with_key("two boxes"), early = c.send_with_key("two boxes");
+  CHECK_FALSE(early->has_value());
+  c.commit();
+  c.change_leader();
+  for (const auto& repeat : {early, c.send_with_key("two boxes")}) {
+    CHECK(repeat->value().repeated);
+    CHECK(repeat->value().entry == first->value().entry);
+  }
+  CHECK(c.send_with_key("three boxes")->value().why.code == ec::number_reused);
+  CHECK(c.lead().rules().state().confirmed() == 1);
+}
+
+TEST_CASE("a borrower speaks for its own delivery alone, and ends with it", "[queues]") {
+  constexpr consumer_id later{9'003};
+  counter c{retrying_at_once(GENERATE(false, true))};
+  REQUIRE(c.publish() == ec::none);
+  c.borrow(bob);
+  CHECK(c.is_borrower(bob));
+  CHECK_FALSE(c.is_borrower(bob, "other"));
+  SECTION("its lease runs out") {
+    c.h.work_for(1'100ms);
+    c.borrow(later);
+    CHECK(c.got.back().attempt == 2);
+    CHECK(c.is_borrower(later));
+  }
+  SECTION("its leader changes") {
+    c.change_leader();
+    REQUIRE(c.join(later, 1) == ec::none);
+    c.commit();
+    CHECK(c.got.size() == 2);
+    CHECK_FALSE(c.is_borrower(later));
+  }
+  SECTION("a seek passes its message") {
+    c.desks().groups(c.lead().now()).seek("g", {seek_target::kind::latest, {}}, [](const auto&) {});
+    c.commit();
+  }
+  SECTION("its group is deleted") {
+    c.desks().groups(c.lead().now()).remove("g", [](const auto&) {});
+    c.commit();
+  }
+  CHECK_FALSE(c.desks().consumers(c.lead().now()).has_joined(bob));
 }
 
 } // namespace

@@ -20,7 +20,7 @@ void tell_late(caf::local_actor& self, extension_slot& policy, bool late) {
 
 } // namespace
 
-bool policy_desk::takes(const settle_request& request) {
+bool policy_desk::takes(const settle_request& request, const settlement_to& answer) {
   auto& node = *scope_.node;
   if (request.kind != settle_kind::nack || node.extensions.slots().empty())
     return false;
@@ -45,12 +45,12 @@ bool policy_desk::takes(const settle_request& request) {
   if (!failed)
     return false; // the policy hangs, and keeps what it was asked about
   const auto number = next_number_++;
-  questions_.emplace(number, question{request, held->lease});
+  questions_.emplace(number, question{request, held->lease, answer});
   scope_.self->request(policy, node.bounds.extensions.redelivery_timeout, atom::failed_v, failed)
       .then(
-          [this, number, slot](const redelivery& answer) {
+          [this, number, slot](const redelivery& decided) {
             tell_late(*scope_.self, *slot, false);
-            answered(number, answer);
+            answered(number, decided);
           },
           [this, number, slot](const caf::error& why) {
             if (why == caf::sec::request_timeout)
@@ -69,10 +69,8 @@ void policy_desk::answered(std::uint64_t number, const redelivery& answer) {
 }
 
 void policy_desk::settle(const question& asked, const redelivery& answer) {
-  auto& consumers = served_.consumers(scope_.now());
-  if (consumers.has_joined(asked.nack.consumer))
-    consumers.settle(asked.nack, {asked.lease, answer.delay, answer.then},
-                     clients_.settlements_for(asked.nack.consumer));
+  served_.consumers(scope_.now())
+      .settle(asked.nack, {asked.lease, answer.delay, answer.then}, asked.answer);
 }
 
 void policy_desk::settle_unjudged(consumer_id who) {
@@ -86,8 +84,7 @@ void policy_desk::settle_unjudged(consumer_id who) {
 
 void policy_desk::ends(const failure& told) {
   for (const auto& [number, each] : std::exchange(questions_, {}))
-    if (served_.consumers(scope_.now()).has_joined(each.nack.consumer))
-      clients_.settlements_for(each.nack.consumer)({each.nack.question, told, {}});
+    each.answer({each.nack.question, told, {}});
   clients_.send_settlements();
 }
 

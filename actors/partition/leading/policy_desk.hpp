@@ -16,7 +16,7 @@ public:
       : scope_{scope}, served_{served}, clients_{clients} {}
 
   /// @returns whether a policy is asked about this call: then this desk settles it
-  [[nodiscard]] bool takes(const settle_request& request);
+  [[nodiscard]] bool takes(const settle_request& request, const settlement_to& answer);
   /// Settles a consumer's nacks without their policies' answers, before the consumer leaves.
   void settle_unjudged(consumer_id who);
 
@@ -24,6 +24,7 @@ private:
   struct question {
     settle_request nack;
     std::shared_ptr<const void> lease; ///< the delivery that the nack speaks of
+    settlement_to answer;
   };
 
   void ends(const failure& told) override;

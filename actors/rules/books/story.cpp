@@ -4,6 +4,7 @@
 #include "actors/rules/delivery/redriven_batch.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
+#include "storage/model/request_names.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -113,9 +114,11 @@ result<void> storyteller::read_published(const struct entry& e) {
   const auto body = decode_publish_body(e.body.view());
   if (!body)
     return body.error();
-  story_.producer = body->producer;
-  story_.number = body->number;
-  tell(e, kind::received).who = body->producer;
+  // The key and the digest of a request over HTTP are its user's alone.
+  const bool is_request = is_request_producer(body->producer);
+  story_.producer = is_request ? request_producer : body->producer;
+  story_.number = is_request ? batch_number{1} : body->number;
+  tell(e, kind::received).who = story_.producer;
   return read_batch_of(e, e.body.slice(body->batch));
 }
 

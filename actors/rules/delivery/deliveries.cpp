@@ -179,6 +179,15 @@ settling deliveries::extend(consumer_id who, std::span<const offset_range> range
   return member ? member->leading.extend(member->state, who, ranges, lease, now) : all_lost(ranges);
 }
 
+result<settling> deliveries::lend(consumer_id who, std::span<const offset_range> ranges,
+                                  consumer_id to, milliseconds lease, const moment& now) {
+  auto* const member = impl_->consumers.at(who);
+  auto done = member->leading.lend(member->state, who, ranges, to, lease, now);
+  if (done)
+    impl_->consumers[to] = member;
+  return done;
+}
+
 settling deliveries::give_back(consumer_id who, std::span<const offset_range> ranges) {
   auto* const member = impl_->of(who);
   return member ? member->leading.give_back(member->state, who, ranges) : all_lost(ranges);

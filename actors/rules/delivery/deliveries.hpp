@@ -73,6 +73,10 @@ public:
   /// Leases run for `lease` from now (0: the group's; at most `lease_max`).
   [[nodiscard]] settling extend(consumer_id who, std::span<const offset_range> ranges,
                                 milliseconds lease, const moment& now);
+  /// As `extend`, and the leases go to `to`. It joins with the name of `who`, and without credit.
+  /// @pre `who` has joined, and `to` has not @errors `limit_reached` (consumers)
+  [[nodiscard]] result<settling> lend(consumer_id who, std::span<const offset_range> ranges,
+                                      consumer_id to, milliseconds lease, const moment& now);
   [[nodiscard]] settling give_back(consumer_id who, std::span<const offset_range> ranges);
   /// Notes, for people, that the consumer has acknowledged a message or failed at one.
   void worked(consumer_id who, wall_time now);

@@ -211,6 +211,19 @@ std::optional<held_message> dispatch::held(consumer_id who, message_offset offse
 
 settling dispatch::extend(const group& g, consumer_id who, std::span<const offset_range> ranges,
                           milliseconds lease_time, const moment& now) {
+  return renew(g, who, ranges, who, lease_time, now);
+}
+
+result<settling> dispatch::lend(const group& g, consumer_id who,
+                                std::span<const offset_range> ranges, consumer_id to,
+                                milliseconds lease_time, const moment& now) {
+  if (const auto joined = join(g, to, consumers_.at(who).name, 0, 0); !joined)
+    return joined.error();
+  return renew(g, who, ranges, to, lease_time, now);
+}
+
+settling dispatch::renew(const group& g, consumer_id who, std::span<const offset_range> ranges,
+                         consumer_id to, milliseconds lease_time, const moment& now) {
   if (lease_time <= milliseconds{0})
     lease_time = g.policy().lease;
   const auto until = now.steady + std::min(lease_time, limits_.lease_max);
@@ -221,7 +234,7 @@ settling dispatch::extend(const group& g, consumer_id who, std::span<const offse
     extended.emplace_back(piece.end, std::move(of));
   });
   for (auto& [end, what] : extended)
-    put(who, consumers_.at(who), end, std::move(what));
+    put(to, consumers_.at(to), end, std::move(what));
   return answer;
 }
 

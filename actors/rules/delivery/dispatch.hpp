@@ -84,6 +84,11 @@ public:
   [[nodiscard]] settling extend(const group& g, consumer_id who,
                                 std::span<const offset_range> ranges, milliseconds lease,
                                 const moment& now);
+  /// As `extend`; the leases go to `to`, which joins under the name of `who`, without credit.
+  /// @pre `who` has joined, and `to` has not @errors as `join`
+  [[nodiscard]] result<settling> lend(const group& g, consumer_id who,
+                                      std::span<const offset_range> ranges, consumer_id to,
+                                      milliseconds lease, const moment& now);
   [[nodiscard]] settling give_back(const group& g, consumer_id who,
                                    std::span<const offset_range> ranges);
 
@@ -188,6 +193,8 @@ private:
   template <class Act>
   settling take_all(consumer_id who, std::span<const offset_range> ranges, Act act);
   void put(consumer_id who, consumer& into, message_offset end, lease what);
+  settling renew(const group& g, consumer_id who, std::span<const offset_range> ranges,
+                 consumer_id to, milliseconds lease_time, const moment& now);
   proposal_number fail(const group& g, gathering& out, offset_range piece, const lease& of,
                        const failing& how, const moment& now, spread& random);
   void fail_recorded(const group& g, gathering& out, message_offset offset,

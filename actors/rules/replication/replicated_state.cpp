@@ -4,10 +4,14 @@
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
+#include "storage/model/request_names.hpp"
 
 namespace waybill {
 
 namespace {
+
+/// Each so many request keys make checkpoints rarer by one interval: a key weighs 80 bytes in each.
+constexpr std::size_t keys_of_an_interval = 10'000;
 
 /// What our own log holds was checked before it was written, and by its hash when it came or was
 /// read.
@@ -59,9 +63,9 @@ letter_changes letters_removed(partition_id partition, const std::string& group,
 replicated_state::replicated_state(const limits& bounds, const partition_snapshot& from,
                                    milliseconds now)
     : bounds_{bounds.partitions}, groups_{bounds.delivery, from}, senders_{bounds.producers, from},
-      keeper_{from}, at_{from.at}, next_offset_{from.next_offset}, last_stamp_{from.last_stamp},
-      confirmed_{from.confirmed}, has_sums_{from.has_sums}, epochs_{from.epochs}, checkpointed_at_{
-                                                                                      now} {}
+      requests_{bounds.producers, from}, keeper_{from}, at_{from.at},
+      next_offset_{from.next_offset}, last_stamp_{from.last_stamp}, confirmed_{from.confirmed},
+      has_sums_{from.has_sums}, epochs_{from.epochs}, checkpointed_at_{now} {}
 
 /// What an epoch wrote is named by epoch and index alone, also when its hash was dropped.
 void replicated_state::note_epoch(const entry& e) {
@@ -94,6 +98,7 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   applied_entry result;
   result.mark = mark_before(e);
   note_epoch(e);
+  requests_.pass_time(e.stamped);
   switch (e.kind) {
   case entry_kind::epoch_start:
     break;
@@ -107,7 +112,7 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
     apply_group(e, listener, result);
     break;
   case entry_kind::producer:
-    senders_.apply(must(decode_producer_record(e.body.view())), e.stamped);
+    apply_opening(e);
     break;
   case entry_kind::redrive:
     apply_redrive(e, result);
@@ -136,9 +141,12 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
 void replicated_state::apply_messages(const entry& e, const own_entry& known,
                                       groups_listener* listener, applied_entry& into) {
   const auto body = must(decode_publish_body(e.body.view()));
-  const batch_claim claim{body.producer, body.opened, body.number, body.previous,
-                          known.batch_hash ? *known.batch_hash : hash_as_sent(body)};
-  senders_.apply(claim, position_of(e), e.first_offset, e.message_count, e.stamped);
+  if (const auto key = request_key_in(body.producer))
+    requests_.apply({*key, body.number.value, e.stamped, position_of(e), e.first_offset});
+  else if (body.producer != request_producer)
+    senders_.apply({body.producer, body.opened, body.number, body.previous,
+                    known.batch_hash ? *known.batch_hash : hash_as_sent(body)},
+                   position_of(e), e.first_offset, e.message_count, e.stamped);
   groups_.apply_messages(offsets_of(e), std::nullopt);
   into.batch = e.body.slice(body.batch);
   if (known.batch_hash && known.timed == 0)
@@ -154,6 +162,14 @@ void replicated_state::apply_messages(const entry& e, const own_entry& known,
     if (each.not_before != wall_time{})
       waits_->add(offset, each.not_before - e.stamped);
   waits_->tidy(groups_.timed());
+}
+
+void replicated_state::apply_opening(const entry& e) {
+  const auto record = must(decode_producer_record(e.body.view()));
+  if (const auto key = request_key_in(record.producer))
+    requests_.apply({*key, record.instance, e.stamped});
+  else
+    senders_.apply(record, e.stamped);
 }
 
 milliseconds replicated_state::longest_wait() {
@@ -214,6 +230,7 @@ partition_snapshot replicated_state::snapshot() const {
   state.epochs = epochs_;
   groups_.snapshot(state);
   senders_.snapshot(state);
+  requests_.snapshot(state);
   keeper_.snapshot(state);
   return state;
 }
@@ -223,7 +240,9 @@ std::optional<milliseconds> replicated_state::next_checkpoint() const {
     return std::nullopt;
   if (bytes_since_checkpoint_ >= bounds_.checkpoint_bytes)
     return checkpointed_at_;
-  return checkpointed_at_ + bounds_.checkpoint_interval;
+  const auto intervals =
+      static_cast<milliseconds::rep>(1 + requests_.count() / keys_of_an_interval);
+  return checkpointed_at_ + bounds_.checkpoint_interval * intervals;
 }
 
 checkpoint replicated_state::make_checkpoint(milliseconds now) {

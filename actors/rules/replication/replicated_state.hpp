@@ -6,6 +6,7 @@
 #include "actors/rules/books/books_marks.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/producers.hpp"
+#include "actors/rules/delivery/request_keys.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "actors/rules/delivery/timed_waits.hpp"
 #include "actors/rules/replication/replica_calls.hpp"
@@ -68,6 +69,7 @@ public:
   /// Read-only: `apply` alone changes the groups.
   [[nodiscard]] const groups_state& groups() const noexcept { return groups_; }
   [[nodiscard]] producers& senders() noexcept { return senders_; }
+  [[nodiscard]] request_keys& requests() noexcept { return requests_; }
   [[nodiscard]] retention& keeper() noexcept { return keeper_; }
 
   /// So old a message will be when the time comes that it waits for, the most of those that wait.
@@ -85,6 +87,7 @@ private:
   [[nodiscard]] std::optional<books_mark> mark_before(const entry& e) const;
   void apply_messages(const entry& e, const own_entry& known, groups_listener* listener,
                       applied_entry& into);
+  void apply_opening(const entry& e);
   void apply_delivery(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_group(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_redrive(const entry& e, applied_entry& into);
@@ -93,6 +96,7 @@ private:
   partition_limits bounds_;
   groups_state groups_;
   producers senders_;
+  request_keys requests_;
   retention keeper_;
   std::optional<timed_waits> waits_; ///< none: nobody has asked yet
   log_position at_;

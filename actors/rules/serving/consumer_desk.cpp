@@ -81,6 +81,7 @@ void consumer_desk::leave(consumer_id who, leaving how) {
 
 void consumer_desk::forget(consumer_id who) {
   consumers_.erase(who);
+  borrowers_.erase(who);
   std::erase_if(sole_, [who](const auto& each) { return each.second == who; });
   if (const auto waiting = takes_.extract(who))
     waiting.mapped()(failure{ec::not_leader, "the consumer has left its group; repeat"});
@@ -142,13 +143,56 @@ void consumer_desk::answer_take(consumer_id who, std::optional<message_offset> o
       taken_message{offset, ready, context_.lead().terms().partition.number});
 }
 
+// ---- Borrowers ----------------------------------------------------------------------------------
+
+std::optional<settle_outcome> consumer_desk::not_borrowed(const std::string& group,
+                                                          const settle_request& request) const {
+  if (!context_.lead().is_serving())
+    return settle_outcome{request.question, *context_.lead().refusal(), {}};
+  if (borrowers_.contains(request.consumer) && request.kind != settle_kind::lend &&
+      !request.ranges.empty() && context_.leases().group_of(request.consumer) == group)
+    return std::nullopt;
+  return settle_outcome{request.question, {ec::none, {}}, request.ranges};
+}
+
+void consumer_desk::lend(const settle_request& request, const settlement_to& answer) {
+  auto& leases = context_.leases();
+  const auto to = request.borrower;
+  if (has_joined(to))
+    return answer({request.question, {ec::overloaded, "the lease's number is in use; repeat"}, {}});
+  auto done = leases.lend(request.consumer, request.ranges, to,
+                          request.span.value_or(milliseconds{0}), context_.time());
+  if (!done)
+    return answer({request.question, done.error(), {}});
+  consumers_.insert(to);
+  borrowers_.insert(to);
+  if (const auto lent = leases.held_by(to); !lent.empty()) {
+    const auto first = *leases.held(to, lent.front().first);
+    context_.tell(&partition_observer::joined, join_request{first.group, to, first.consumer});
+  }
+  end_if_spent(to);
+  answer({request.question, {ec::none, {}}, std::move(done->lost)});
+}
+
+void consumer_desk::end_if_spent(consumer_id who) {
+  if (!borrowers_.contains(who) || !context_.leases().held_by(who).empty())
+    return;
+  context_.leases().leave(who, leaving::closed, context_.time());
+  forget(who);
+}
+
 // ---- Settling -----------------------------------------------------------------------------------
 
 void consumer_desk::settle(const settle_request& request, settlement_to answer) {
   WAYBILL_ASSERT(has_joined(request.consumer));
+  if (request.kind == settle_kind::lend) {
+    lend(request, answer);
+    return context_.turn();
+  }
   auto done = settling_of(request);
   if (request.kind != settle_kind::extend && request.kind != settle_kind::give_back)
     context_.leases().worked(request.consumer, context_.time().wall);
+  end_if_spent(request.consumer);
   answer_when_committed(request.question, std::move(done), std::move(answer));
   context_.turn();
 }
@@ -169,8 +213,10 @@ settling consumer_desk::settling_of(const settle_request& request) {
   case settle_kind::extend:
     return leases.extend(who, request.ranges, request.span.value_or(milliseconds{0}), now);
   case settle_kind::give_back:
+  case settle_kind::lend:
     break;
   }
+  WAYBILL_ASSERT(request.kind == settle_kind::give_back);
   auto done = leases.give_back(who, request.ranges);
   offset_set given;
   for (const auto& each : request.ranges)
@@ -194,6 +240,7 @@ void consumer_desk::settle(const settle_request& request, const judged_nack& jud
                        request.reason, context_.time(), context_.draw(), judged.then);
   else
     done.lost.push_back(just(offset));
+  end_if_spent(request.consumer);
   answer_when_committed(request.question, std::move(done), std::move(answer));
 }
 
@@ -212,10 +259,14 @@ void consumer_desk::pass_time() {
   auto& leases = context_.leases();
   if (const auto due = leases.next_tick(); due && *due <= context_.time().steady)
     leases.tick(context_.time(), context_.draw());
-  for (const auto& each : leases.take_lapsed()) {
-    clients_.tell_lapsed(each);
+  const auto lapsed = leases.take_lapsed();
+  for (const auto& each : lapsed) {
+    if (!borrowers_.contains(each.consumer))
+      clients_.tell_lapsed(each);
     context_.tell(&partition_observer::lapsed, each);
   }
+  for (const auto& each : lapsed)
+    end_if_spent(each.consumer);
 }
 
 void consumer_desk::propose() {
@@ -302,6 +353,10 @@ void consumer_desk::applied(const entry&, const applied_entry& changes, const ow
       dropped && filling_)
     for (auto& each : filling_->record.groups)
       forget_below(each, dropped->dropped_below);
+  if (std::holds_alternative<group_record>(changes.record) ||
+      std::holds_alternative<retention_record>(changes.record)) // these end leases too
+    for (auto each = borrowers_.begin(); each != borrowers_.end();)
+      end_if_spent(*each++);
   if (known.proposal == proposal_number{})
     return;
   --proposals_waiting_;
@@ -324,7 +379,8 @@ void consumer_desk::applied_group(const group_record& record) {
       if (is_its(each))
         forget_below(each, record.start);
   for (const auto who : context_.leases().take_ended()) {
-    clients_.end_subscription(who, {ec::unknown_group, "the group was deleted"});
+    if (!borrowers_.contains(who))
+      clients_.end_subscription(who, {ec::unknown_group, "the group was deleted"});
     forget(who);
   }
 }
@@ -339,7 +395,8 @@ void consumer_desk::ends(const failure& told) {
   clients_.send_settlements();
   if (told.code == ec::unknown_topic)
     for (const auto who : consumers_)
-      clients_.end_subscription(who, told);
+      if (!borrowers_.contains(who))
+        clients_.end_subscription(who, told);
 }
 
 } // namespace waybill

@@ -19,6 +19,9 @@ struct judged_nack {
   after_failure then = after_failure::again;
 };
 
+/// A *borrower* is a consumer without a session: a client over HTTP. It gets its leases from one
+/// `lend` and never another message, so its id names those deliveries alone. Any node may speak for
+/// it. It ends with its last lease, or with this leader.
 class consumer_desk final : public partition_observer {
 public:
   struct hosts {
@@ -42,6 +45,10 @@ public:
   /// Likewise for a nack that a policy has judged. No turn follows: the consumer may be leaving.
   void settle(const settle_request& request, const judged_nack& judged, settlement_to answer);
   [[nodiscard]] bool has_joined(consumer_id who) const { return consumers_.contains(who); }
+  /// For a call that comes without a session. None: it is of a borrower of this group, and may be
+  /// settled. Else its answer.
+  [[nodiscard]] std::optional<settle_outcome> not_borrowed(const std::string& group,
+                                                           const settle_request& request) const;
 
   // ---- Steps of a turn
   void pass_time();
@@ -63,6 +70,8 @@ private:
   void enter(const join_request& request, const answer_to<milliseconds>& answer);
   [[nodiscard]] std::optional<failure> objection_to(const join_request& request) const;
   void forget(consumer_id who);
+  void lend(const settle_request& request, const settlement_to& answer);
+  void end_if_spent(consumer_id who);
   void answer_takes(const std::vector<delivery_order>& orders);
   void end_fruitless_takes();
   void answer_take(consumer_id who, std::optional<message_offset> offset);
@@ -77,6 +86,7 @@ private:
   client_host& clients_;
   message_host& messages_;
   std::set<consumer_id> consumers_;
+  std::set<consumer_id> borrowers_;         ///< are among `consumers_`
   std::map<std::string, consumer_id> sole_; ///< by group
   std::map<consumer_id, answer_to<taken_message>> takes_;
   std::multimap<proposal_number, settlement> settlements_; ///< wait for their proposal's commit

@@ -3,13 +3,24 @@
 
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
+#include "storage/model/request_names.hpp"
 
 namespace waybill {
+
+namespace {
+
+batch_claim claim_of(const publish_request& request) {
+  return {request.producer, request.opened, request.number, request.previous, request.hash};
+}
+
+} // namespace
 
 void publish_desk::open(const opening_request& request, answer_to<opened_here> answer) {
   auto& lead = context_.lead();
   if (const auto why = lead.refusal())
     return answer(*why);
+  if (is_request_producer(request.producer))
+    return open_request(request, std::move(answer));
   auto& senders = lead.state().senders();
   const auto verdict = senders.judge_opening(request.producer, request.instance, request.take_over,
                                              request.named, request.user);
@@ -32,6 +43,43 @@ void publish_desk::open(const opening_request& request, answer_to<opened_here> a
   senders.appended(record);
 }
 
+void publish_desk::open_request(const opening_request& request, answer_to<opened_here> answer) {
+  const auto key = request_key_in(request.producer);
+  if (!key || !request.take_over)
+    return answer(opened_here{});
+  auto& keys = context_.lead().state().requests();
+  const request_claim claim{*key, request.instance};
+  const auto is_new = keys.judge_claim(claim, context_.lead().stamp());
+  if (!is_new)
+    return answer(is_new.error());
+  if (!*is_new)
+    return answer(opened_here{});
+  if (const auto why = context_.no_room())
+    return answer(*why);
+  keys.appended(claim);
+  context_.append(entry_kind::producer, producer_record{request.producer, {}, request.instance},
+                  [answer](const result<applied_entry>& outcome) {
+                    answer(outcome ? result<opened_here>{opened_here{}} : outcome.error());
+                  });
+}
+
+batch_verdict publish_desk::judge(const publish_request& request) const {
+  auto& lead = context_.lead();
+  if (const auto key = request_key_in(request.producer))
+    return lead.state().requests().judge({*key, request.number.value}, lead.stamp());
+  if (request.producer == request_producer)
+    return take_it{};
+  return lead.state().senders().judge(claim_of(request));
+}
+
+void publish_desk::note_appended(const publish_request& request, log_index entry) {
+  auto& state = context_.lead().state();
+  if (const auto key = request_key_in(request.producer))
+    state.requests().appended({*key, request.number.value}, entry);
+  else if (request.producer != request_producer)
+    state.senders().appended(claim_of(request), entry);
+}
+
 void publish_desk::publish(const publish_request& request, receipt_to answer) {
   auto& lead = context_.lead();
   publisher from{request.question, std::move(answer)};
@@ -41,9 +89,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   };
   if (const auto why = lead.refusal())
     return refuse(*why);
-  const batch_claim claim{request.producer, request.opened, request.number, request.previous,
-                          request.hash};
-  const auto verdict = lead.state().senders().judge(claim);
+  const auto verdict = judge(request);
   if (const auto* const why = std::get_if<failure>(&verdict))
     return refuse(*why);
   if (const auto* const found = std::get_if<already_committed>(&verdict)) {
@@ -63,7 +109,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   const auto index = lead.append(entry_kind::messages, request.messages, request.body, {},
                                  {{}, request.hash, request.timed});
   waiting_.emplace_hint(waiting_.end(), index, std::move(from));
-  lead.state().senders().appended(claim, index);
+  note_appended(request, index);
 }
 
 /// Only a new batch is asked this: a repeat keeps its first answer.

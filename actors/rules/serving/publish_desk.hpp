@@ -25,7 +25,8 @@ public:
   publish_desk(const desk_context& context, const retention_watch& retention, client_host& clients)
       : context_{context}, retention_{retention}, clients_{clients} {}
 
-  /// Answers once the opening is committed. @errors as `producers::judge_opening`
+  /// Answers once the opening is committed. A request over HTTP needs none; with `take_over` it
+  /// claims its key. @errors as `producers::judge_opening`, `request_keys::judge_claim`
   void open(const opening_request& request, answer_to<opened_here> answer);
   /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it.
   void publish(const publish_request& request, receipt_to answer);
@@ -40,6 +41,9 @@ private:
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
   void ends(const failure& told) override;
 
+  void open_request(const opening_request& request, answer_to<opened_here> answer);
+  [[nodiscard]] batch_verdict judge(const publish_request& request) const;
+  void note_appended(const publish_request& request, log_index entry);
   [[nodiscard]] std::optional<failure> objection_to(const publish_request& request) const;
   [[nodiscard]] std::optional<failure> never_delivered(const publish_request& request) const;
   [[nodiscard]] std::optional<failure> no_room_for_timed(std::uint32_t more) const;

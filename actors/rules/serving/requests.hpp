@@ -84,15 +84,17 @@ enum class settle_kind : std::uint8_t {
   nack,
   extend,
   give_back,
-  bury ///< a nack after which the message is a dead letter at once
+  bury, ///< a nack after which the message is a dead letter at once
+  lend  ///< the leases go to a borrower, and run anew: see `consumer_desk`
 };
 struct settle_request {
   std::uint64_t question = 0;
   consumer_id consumer;
   settle_kind kind = settle_kind::ack;
   std::vector<offset_range> ranges;   ///< one message for a nack or bury
-  std::optional<milliseconds> span{}; ///< nack: its delay; extend: the lease
+  std::optional<milliseconds> span{}; ///< nack: its delay; extend, lend: the lease
   std::string reason{};
+  consumer_id borrower{}; ///< for lend: drawn at random, and told to the client alone
 };
 struct settle_outcome {
   std::uint64_t question = 0;

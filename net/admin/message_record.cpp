@@ -1,0 +1,166 @@
+// Parses a line of JSON into a message.
+#include "net/admin/message_record.hpp"
+
+#include "net/admin/json.hpp"
+#include "net/admin/text.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace waybill::admin {
+
+namespace {
+
+/// The fault of a line; thrown and caught within this file.
+struct bad_record : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+constexpr std::array known_fields{"id",      "key",       "key_base64", "headers",
+                                  "attempt", "published", "deliver_at", "expires",
+                                  "settled", "groups",    "body",       "body_base64"};
+
+std::string in_marks(std::string_view name) { return "`" + printable(name, 40) + "`"; }
+
+int value_of(char letter) {
+  if (letter >= 'A' && letter <= 'Z')
+    return letter - 'A';
+  if (letter >= 'a' && letter <= 'z')
+    return letter - 'a' + 26;
+  if (letter >= '0' && letter <= '9')
+    return letter - '0' + 52;
+  return letter == '+' ? 62 : letter == '/' ? 63 : -1;
+}
+
+std::string from_base64(std::string_view text, const std::string& field) {
+  const auto letters = text.substr(0, text.find('='));
+  const auto padding = text.size() - letters.size();
+  if (text.size() % 4 != 0 || padding > 2 ||
+      text.find_first_not_of('=', letters.size()) != std::string_view::npos)
+    throw bad_record{in_marks(field) + " is no base64: it was cut, or has no padding"};
+  std::string bytes;
+  bytes.reserve(text.size() / 4 * 3);
+  std::uint32_t bits = 0;
+  int count = 0;
+  for (const auto letter : letters) {
+    const auto value = value_of(letter);
+    if (value < 0)
+      throw bad_record{in_marks(field) + " is no base64: it holds " + in_marks({&letter, 1})};
+    bits = bits << 6 | static_cast<std::uint32_t>(value);
+    if ((count += 6) >= 8) {
+      count -= 8;
+      bytes += static_cast<char>(bits >> count & 0xff);
+    }
+  }
+  return bytes;
+}
+
+const std::string& text_in(const json& object, const std::string& field) {
+  const auto& value = object.at(field);
+  if (!value.is_string())
+    throw bad_record{in_marks(field) + " is " + value.type_name() + ", and has to be text"};
+  return value.get_ref<const std::string&>();
+}
+
+/// Reads `name` or `name_base64`. @returns whether one of them exists
+bool read_bytes(const json& object, const std::string& name, std::string& into) {
+  const auto encoded = name + "_base64";
+  if (object.contains(name) && object.contains(encoded))
+    throw bad_record{"both " + in_marks(name) + " and " + in_marks(encoded) +
+                     " are there: leave one"};
+  if (object.contains(encoded))
+    into = from_base64(text_in(object, encoded), encoded);
+  else if (object.contains(name))
+    into = text_in(object, name);
+  else
+    return false;
+  return true;
+}
+
+/// A list of `{name, value}`, or an object, as people write it.
+headers read_headers(const json& from) {
+  headers all;
+  if (from.is_object())
+    for (const auto& [name, value] : from.items())
+      all.emplace_back(name, text_in(from, name));
+  else if (!from.is_array())
+    throw bad_record{"`headers` is " + std::string{from.type_name()} +
+                     ", and has to be a list of {\"name\", \"value\"}"};
+  else
+    for (const auto& each : from) {
+      std::string name, value;
+      if (!each.is_object() || !each.contains("name"))
+        throw bad_record{"a header has no `name`"};
+      name = each.contains("name_base64") ? from_base64(text_in(each, "name_base64"), "name_base64")
+                                          : text_in(each, "name");
+      if (!read_bytes(each, "value", value))
+        throw bad_record{"header " + in_marks(name) + " has no `value`"};
+      all.emplace_back(std::move(name), std::move(value));
+    }
+  return all;
+}
+
+std::optional<wall_time> read_time(const json& object, const std::string& field) {
+  if (!object.contains(field))
+    return std::nullopt;
+  const auto& text = text_in(object, field);
+  const auto at = parse_time(text);
+  if (!at)
+    throw bad_record{in_marks(field) +
+                     " is no time such as 2026-01-31T12:00:00Z: " + in_marks(text)};
+  return at;
+}
+
+json parse_object(std::string_view line) {
+  if (!is_utf8(line))
+    throw bad_record{"it is not UTF-8: save the file so, or convert it, as with `iconv -f "
+                     "WINDOWS-1252 -t UTF-8`"};
+  json object;
+  try {
+    object = json::parse(line);
+  } catch (const json::parse_error& e) {
+    throw bad_record{e.byte > line.size()
+                         ? "its JSON has no end: a message is one line (`jq -c .` writes it so)"
+                         : "it is no JSON, from character " + std::to_string(e.byte) + " on"};
+  }
+  if (!object.is_object())
+    throw bad_record{"it is " + std::string{object.type_name()} +
+                     " and no object: a message is {\"key\": …, \"body\": …}"};
+  for (const auto& [name, value] : object.items())
+    if (std::ranges::find(known_fields, name) == known_fields.end())
+      throw bad_record{in_marks(name) + " is no field of a message: those are key, headers, body, "
+                                        "deliver_at and expires"};
+  return object;
+}
+
+void add_published(headers& to, const std::optional<wall_time>& at) {
+  const auto is_it = [](const auto& header) { return header.first == published_header; };
+  if (at && std::ranges::none_of(to, is_it))
+    to.emplace_back(published_header, iso_time(*at));
+}
+
+} // namespace
+
+result<outgoing_message> parse_message(std::string_view line, import_as how) {
+  try {
+    const auto object = parse_object(line);
+    outgoing_message m;
+    read_bytes(object, "key", m.key);
+    if (!read_bytes(object, "body", m.body))
+      throw bad_record{"it has no `body`"};
+    if (object.contains("headers"))
+      m.headers = read_headers(object.at("headers"));
+    const auto published = read_time(object, "published");
+    const auto deliver_at = read_time(object, "deliver_at"), expires = read_time(object, "expires");
+    if (how == import_as::new_message)
+      return m;
+    add_published(m.headers, published);
+    m.deliver_at = deliver_at;
+    m.expires = expires;
+    return m;
+  } catch (const bad_record& e) {
+    return failure{ec::bad_argument, e.what()};
+  }
+}
+
+} // namespace waybill::admin

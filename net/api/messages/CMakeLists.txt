@@ -1,0 +1,2 @@
+waybill_api_sources(messages endpoints.cpp outgoing.cpp publishing.cpp sending.cpp session_line.cpp settling.cpp
+                    taking.cpp usage.cpp)

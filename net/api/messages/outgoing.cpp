@@ -1,0 +1,184 @@
+// From a body and a query to messages, and from messages to a batch.
+#include "net/api/messages/outgoing.hpp"
+
+#include "net/admin/message_record.hpp"
+#include "net/admin/when.hpp"
+#include "net/api/problem.hpp"
+#include "storage/model/bytes.hpp"
+#include "storage/model/entry.hpp"
+#include "storage/model/records_codec.hpp"
+#include "storage/model/text_encoding.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+std::optional<wall_time> time_argument(const call& c, const std::string& name) {
+  const auto text = c.text(name);
+  const auto at = text ? parse_time(*text) : std::nullopt;
+  if (text && !at)
+    throw bad_argument("`" + name + "` is a time such as 2026-01-31T12:00:00Z, not `" +
+                       http::shown(*text) + "`; in a query, + is written %2B");
+  return at;
+}
+
+/// What the query says of every message.
+outgoing_message pattern_in(const call& c) {
+  outgoing_message m{.key = c.text("key").value_or(""),
+                     .deliver_at = time_argument(c, "deliver_at"),
+                     .delay = c.span("delay"),
+                     .expires = time_argument(c, "expires"),
+                     .time_to_live = c.span("ttl")};
+  if (const auto partition = c.number("partition", {0, UINT32_MAX}))
+    m.partition = static_cast<std::uint32_t>(*partition);
+  for (const auto& each : c.texts("header")) {
+    const auto equals = each.find('=');
+    if (equals == 0 || equals == std::string::npos)
+      throw bad_argument("`header` is NAME=VALUE, not `" + http::shown(each) + "`");
+    m.headers.emplace_back(each.substr(0, equals), each.substr(equals + 1));
+  }
+  return m;
+}
+
+/// Checks each message as it comes: the query's part is copied into every one of them.
+class message_list {
+public:
+  explicit message_list(const call& c)
+      : pattern_{pattern_in(c)}, limits_{c.node().node->bounds.net} {}
+
+  void add(outgoing_message m) {
+    if (all_.size() == limits_.batch_messages_max)
+      throw problem{{ec::batch_too_large,
+                     "a request has " + std::to_string(all_.size()) +
+                         " messages at the most (net.batch-messages-max): send it in parts"}};
+    complete(m);
+    std::uint64_t bytes = m.key.size() + m.body.size();
+    for (const auto& [name, value] : m.headers)
+      bytes += name.size() + value.size();
+    if (bytes > limits_.message_bytes_max)
+      throw problem{{ec::message_too_large, next_name() + " has " + std::to_string(bytes) +
+                                                " bytes, and net.message-bytes-max allows " +
+                                                std::to_string(limits_.message_bytes_max)}};
+    if ((bytes_ += bytes + m.headers.size() * header_bytes) > limits_.batch_bytes_max)
+      throw problem{
+          {ec::batch_too_large,
+           "the messages weigh more than net.batch-bytes-max allows: send them in parts"}};
+    if (const auto why =
+            objection_to(asked_times{m.deliver_at, m.delay, m.expires, m.time_to_live}))
+      throw bad_argument(next_name() + " has " + *why);
+    all_.push_back(std::move(m));
+  }
+  [[nodiscard]] std::string next_name() const {
+    return "message " + std::to_string(all_.size() + 1);
+  }
+  [[nodiscard]] std::vector<outgoing_message> take() { return std::move(all_); }
+
+private:
+  static constexpr std::uint64_t header_bytes = 16; ///< in a batch, beside its name and value
+
+  void complete(outgoing_message& m) const {
+    if (m.key.empty())
+      m.key = pattern_.key;
+    m.headers.insert(m.headers.begin(), pattern_.headers.begin(), pattern_.headers.end());
+    m.partition = pattern_.partition;
+    if (!m.deliver_at)
+      std::tie(m.deliver_at, m.delay) = std::tie(pattern_.deliver_at, pattern_.delay);
+    if (!m.expires)
+      std::tie(m.expires, m.time_to_live) = std::tie(pattern_.expires, pattern_.time_to_live);
+  }
+
+  const outgoing_message pattern_;
+  const net_limits& limits_;
+  std::vector<outgoing_message> all_;
+  std::uint64_t bytes_ = 0;
+};
+
+/// As `waybill publish` reads lines.
+void add_lines(std::string_view body, message_list& to) {
+  std::string text;
+  text_decoder decoder{unmarked_utf16::refused};
+  for (const auto& step : {decoder.add(body, text), decoder.end(text)})
+    if (!step)
+      throw bad_argument("the body cannot be read as lines: " + step.error().detail);
+  std::string_view rest = text;
+  if (rest.find('\n') == std::string_view::npos && rest.find('\r') < rest.size() - 1)
+    throw bad_argument("the body's lines end in CR alone: end them with LF, or CR LF");
+  while (!rest.empty()) {
+    auto line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    if (line.starts_with(byte_order_mark))
+      line.remove_prefix(byte_order_mark.size());
+    if (line.ends_with('\r'))
+      line.remove_suffix(1);
+    to.add({.body = std::string{line}});
+  }
+}
+
+void add_records(std::string_view body, message_list& to) {
+  const auto list = parse_body(body);
+  if (!list.is_array())
+    throw bad_argument(
+        R"(with as=json the body is a list, such as [{"key":"a","body":"b"}]; `jq -s .` makes one of lines)");
+  for (const auto& each : list) {
+    auto read = admin::parse_message(json_line(each), admin::import_as::it_was);
+    if (!read)
+      throw bad_argument(to.next_name() + " cannot be read: " + read.error().detail);
+    to.add(*std::move(read));
+  }
+}
+
+} // namespace
+
+std::vector<outgoing_message> messages_in(const call& c) {
+  message_list list{c};
+  const auto as = c.text("as").value_or("one");
+  if (as == "one")
+    list.add({.body = c.request().body});
+  else if (as == "lines")
+    add_lines(c.request().body, list);
+  else if (as == "json")
+    add_records(c.request().body, list);
+  else
+    throw bad_argument("`as` is one, lines or json, not `" + http::shown(as) + "`");
+  auto all = list.take();
+  if (all.empty())
+    throw bad_argument("the body holds no message: send one at least");
+  return all;
+}
+
+std::uint64_t request_digest(const std::vector<outgoing_message>& all) {
+  std::string bytes;
+  byte_writer out{bytes};
+  for (const auto& m : all) {
+    out.text(m.key);
+    out.text(m.body);
+    out.u64(m.headers.size());
+    for (const auto& [name, value] : m.headers) {
+      out.text(name);
+      out.text(value);
+    }
+    out.u64(m.partition ? std::uint64_t{*m.partition} + 1 : 0);
+    for (const auto& at : {m.deliver_at, m.expires})
+      out.u64(static_cast<std::uint64_t>(at.value_or(wall_time{}).time_since_epoch().count()));
+    for (const auto& span : {m.delay, m.time_to_live})
+      out.u64(static_cast<std::uint64_t>(span.value_or(milliseconds{}).count()));
+  }
+  return hash_of(bytes).low;
+}
+
+std::string batch_at(const std::vector<outgoing_message>& all,
+                     const std::vector<std::size_t>& places) {
+  std::vector<message_view> views;
+  std::vector<message_spans> times;
+  for (const auto place : places) {
+    const auto& m = all[place];
+    if (m.has_times())
+      times.push_back({static_cast<std::uint32_t>(views.size()), m.delay.value_or(milliseconds{}),
+                       m.time_to_live.value_or(milliseconds{}), m.deliver_at.value_or(wall_time{}),
+                       m.expires.value_or(wall_time{})});
+    views.push_back({m.key, {m.headers.begin(), m.headers.end()}, m.body});
+  }
+  return batch_of_messages(views, times);
+}
+
+} // namespace waybill::api
