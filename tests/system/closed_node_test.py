@@ -91,7 +91,7 @@ def http_has_the_same_doors(w: World) -> None:
         said = w.sh(command)
         must(f"{command} says {words}", words in said, said)
     visits = [each for each in json.loads(w.sh(w.on(1, "waybill user show shop --json")))["visits"] if each["client"] == "http"]
-    must("a visit has the caller's address", [(each["address"], each["tls"]) for each in visits] == [("10.0.0.254", True)], visits)
+    must("a visit has the caller's address", [(each["from"], each["tls"]) for each in visits] == [("10.0.0.254", True)], visits)
     say("HTTP: the kernel's word on this machine; TLS and a user from others")
 
 
