@@ -15,6 +15,11 @@ inline constexpr milliseconds minute{60'000};
 inline constexpr milliseconds hour{3'600'000};
 inline constexpr milliseconds day{24 * 3'600'000};
 
+template <class Number>
+struct between {
+  Number low, high;
+};
+
 /// A limit's key is made of the names in the code, so that either can be found from the other.
 template <auto Group, auto Member>
 auto& member_of(limits& all) {
@@ -22,9 +27,9 @@ auto& member_of(limits& all) {
 }
 
 template <auto Group, auto Member>
-limit_key count(std::string_view key, std::string_view unit, std::uint64_t low, std::uint64_t high,
+limit_key count(std::string_view key, std::string_view unit, between<std::uint64_t> range,
                 std::string_view bounds, std::string_view at_end, limit_alarm alarm) {
-  return {key, unit, &member_of<Group, Member>, low, high, bounds, at_end, alarm};
+  return {key, unit, &member_of<Group, Member>, range.low, range.high, bounds, at_end, alarm};
 }
 
 template <auto Group, auto Member>
@@ -34,9 +39,9 @@ limit_key span(std::string_view key, milliseconds low, milliseconds high, std::s
 }
 
 template <auto Group, auto Member>
-limit_key factor(std::string_view key, double low, double high, std::string_view bounds,
+limit_key factor(std::string_view key, between<double> range, std::string_view bounds,
                  std::string_view at_end, limit_alarm alarm) {
-  return {key, "a factor", &member_of<Group, Member>, low, high, bounds, at_end, alarm};
+  return {key, "a factor", &member_of<Group, Member>, range.low, range.high, bounds, at_end, alarm};
 }
 
 using keys = std::vector<limit_key>;

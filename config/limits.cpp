@@ -12,19 +12,19 @@ void add_users(keys& to) {
   constexpr auto g = &limits::users;
   using m = user_limits;
   to.push_back(count<g, &m::connections_max>(
-      "users.connections-max", "connections", 0, 1'000'000,
+      "users.connections-max", "connections", {0, 1'000'000},
       "How many connections one user may have to this node; 0: any number.",
       "A further login is refused with limit_reached.", answered));
   to.push_back(count<g, &m::partitions_max>(
-      "users.partitions-max", "partitions", 0, 1'000'000,
+      "users.partitions-max", "partitions", {0, 1'000'000},
       "How many partitions the topics that one user manages may have together; 0: any number.",
       "Making a further topic is refused with limit_reached.", answered));
   to.push_back(count<g, &m::publish_bytes_max>(
-      "users.publish-bytes-max", "bytes", 0, 64 * gib,
+      "users.publish-bytes-max", "bytes", {0, 64 * gib},
       "How many bytes a second one user may publish to this node; 0: any number.",
       "Its receipts wait, 8 s at the most, so that its producers slow down.", none));
   to.push_back(count<g, &m::deliver_bytes_max>(
-      "users.deliver-bytes-max", "bytes", 0, 64 * gib,
+      "users.deliver-bytes-max", "bytes", {0, 64 * gib},
       "How many bytes a second this node delivers to one user; 0: any number.",
       "Its deliveries wait, while their leases run.", none));
 }
@@ -33,27 +33,27 @@ void add_storage_sizes(keys& to) {
   constexpr auto g = &limits::storage;
   using m = storage_limits;
   to.push_back(count<g, &m::generation_bytes>(
-      "storage.generation-bytes", "bytes", 64 * kib, 64 * gib,
+      "storage.generation-bytes", "bytes", {64 * kib, 64 * gib},
       "How large one generation of the journal grows.",
       "The generation is sealed and the next one takes over.", none));
   to.push_back(count<g, &m::generation_entries>(
-      "storage.generation-entries", "entries", 16, 100'000'000,
+      "storage.generation-entries", "entries", {16, 100'000'000},
       "How many entries one generation of the journal holds.",
       "The generation is sealed and the next one takes over.", none));
-  to.push_back(count<g, &m::write_buffer_bytes>("storage.write-buffer-bytes", "bytes", 64 * kib,
-                                                gib,
+  to.push_back(count<g, &m::write_buffer_bytes>("storage.write-buffer-bytes", "bytes",
+                                                {64 * kib, gib},
                                                 "LevelDB's write buffer, for each open generation.",
                                                 "LevelDB writes the buffer out as a table.", none));
   to.push_back(count<g, &m::block_cache_bytes>(
-      "storage.block-cache-bytes", "bytes", 64 * kib, 64 * gib,
+      "storage.block-cache-bytes", "bytes", {64 * kib, 64 * gib},
       "LevelDB's cache of blocks, for all generations together.",
       "The block used longest ago leaves the cache and is read again when needed.", none));
   to.push_back(count<g, &m::open_generations_max>(
-      "storage.open-generations-max", "generations", 1, 10'000,
+      "storage.open-generations-max", "generations", {1, 10'000},
       "How many sealed generations are kept open for reading.",
       "The one used longest ago is closed and opened again when needed.", none));
   to.push_back(count<g, &m::tables_bytes_max>(
-      "storage.tables-bytes-max", "bytes", 64 * kib, 64 * gib,
+      "storage.tables-bytes-max", "bytes", {64 * kib, 64 * gib},
       "The tables of contents of sealed generations kept in memory.",
       "The table used longest ago leaves memory and is read again when needed.", none));
 }
@@ -62,25 +62,25 @@ void add_storage_flow(keys& to) {
   constexpr auto g = &limits::storage;
   using m = storage_limits;
   to.push_back(count<g, &m::group_commit_bytes>(
-      "storage.group-commit-bytes", "bytes", 4 * kib, gib,
+      "storage.group-commit-bytes", "bytes", {4 * kib, gib},
       "How much one synced write gathers; a single larger entry is written alone.",
       "What is left waits for the next synced write.", none));
   to.push_back(count<g, &m::pending_bytes_max>(
-      "storage.pending-bytes-max", "bytes", 64 * kib, 64 * gib,
+      "storage.pending-bytes-max", "bytes", {64 * kib, 64 * gib},
       "What waits in memory to be written, as it came, for all partitions together.",
       "A further publish is refused with overloaded and may be repeated.", near));
   to.push_back(count<g, &m::empty_below_percent>(
-      "storage.empty-below-percent", "percent", 0, 90,
+      "storage.empty-below-percent", "percent", {0, 90},
       "How little of a sealed generation may still be live before it is emptied.",
       "Its live entries are written again, synced, and then it is destroyed.", none));
   to.push_back(count<g, &m::disk_free_min>(
-      "storage.disk-free-min", "bytes", 0, std::uint64_t{1} << 50,
+      "storage.disk-free-min", "bytes", {0, std::uint64_t{1} << 50},
       "How much space must stay free on the disk of the data directory.",
       "Publishing is refused with disk_full, with the alarm disk-full; reading and acknowledging "
       "go on.",
       near));
   to.push_back(count<g, &m::tail_bytes_max>(
-      "storage.tail-bytes-max", "bytes", 0, 64 * gib,
+      "storage.tail-bytes-max", "bytes", {0, 64 * gib},
       "The newest entries kept in memory, as they came and with 12 bytes for each message, for all "
       "partitions together.",
       "The oldest of them leaves memory and is read from the journal when needed.", none));
@@ -90,7 +90,7 @@ void add_storage_flow(keys& to) {
       "The request ends with timed_out and may be repeated; its outcome counts as unknown.",
       answered));
   to.push_back(count<g, &m::history_bytes>(
-      "storage.history-bytes", "bytes", 0, std::uint64_t{1} << 50,
+      "storage.history-bytes", "bytes", {0, std::uint64_t{1} << 50},
       "How much of the journal's end stays for waybill trace, although every group has settled "
       "what "
       "is in it; 0: nothing stays, and nothing is written for it.",
@@ -107,7 +107,7 @@ void add_delivery_policy(keys& to) {
       "The lease ends, an attempt is counted, and the message is delivered again by policy.",
       none));
   to.push_back(count<g, &m::attempts_max>(
-      "delivery.attempts-max", "attempts", 1, 1'000'000,
+      "delivery.attempts-max", "attempts", {1, 1'000'000},
       "How often a new group tries to process one message.",
       "The message becomes a dead letter of the group, with the last reason.", none));
   to.push_back(
@@ -115,7 +115,7 @@ void add_delivery_policy(keys& to) {
                          "How long a new group waits after a message's first failed attempt.",
                          "The message is delivered again.", none));
   to.push_back(factor<g, &m::factor>(
-      "delivery.factor", 1.0, 100.0,
+      "delivery.factor", {1.0, 100.0},
       "By how much a new group's delay grows from one failed attempt to the next.",
       "The delay stops growing at the group's longest delay (delivery.delay-max).", none));
   to.push_back(
@@ -123,7 +123,7 @@ void add_delivery_policy(keys& to) {
                              "How long the delay between two attempts of a new group grows.",
                              "The delay stays at this length.", none));
   to.push_back(factor<g, &m::jitter>(
-      "delivery.jitter", 0.0, 1.0,
+      "delivery.jitter", {0.0, 1.0},
       "Which part of a new group's delay is drawn at random, so that retries spread out.",
       "The delay leaves its computed length by this part of it at the most.", none));
 }
@@ -132,53 +132,53 @@ void add_delivery_bounds(keys& to) {
   constexpr auto g = &limits::delivery;
   using m = delivery_limits;
   to.push_back(count<g, &m::settled_ranges_max>(
-      "delivery.settled-ranges-max", "ranges", 1, 10'000'000,
+      "delivery.settled-ranges-max", "ranges", {1, 10'000'000},
       "How many separate ranges of settled messages one group keeps in one partition.",
       "The group gets nothing beyond its last settled message until ranges close, with the alarm "
       "group-held-back; acks go on.",
       near));
   to.push_back(count<g, &m::waiting_max>(
-      "delivery.waiting-max", "messages", 1, 100'000'000,
+      "delivery.waiting-max", "messages", {1, 100'000'000},
       "How many messages with failed attempts wait in one group and partition.",
       "The group gets only those until some are settled, with the alarm group-held-back; acks go "
       "on.",
       near));
   to.push_back(count<g, &m::timed_max>(
-      "delivery.timed-max", "messages", 1, 100'000'000,
+      "delivery.timed-max", "messages", {1, 100'000'000},
       "How many messages that came with a time to be delivered at or to expire at, and that some "
       "group may still get, one partition holds.",
       "A further one is refused with overloaded and may be repeated.", near));
   to.push_back(count<g, &m::behind_max>(
-      "delivery.behind-max", "messages", 1, 100'000'000,
+      "delivery.behind-max", "messages", {1, 100'000'000},
       "How many messages of one ordered group and partition wait behind an earlier one of their "
       "key.",
       "The group gets nothing beyond them until some are settled, with the alarm group-held-back; "
       "acks go on.",
       near));
   to.push_back(count<g, &m::keys_max>(
-      "delivery.keys-max", "keys", 1, 100'000'000,
+      "delivery.keys-max", "keys", {1, 100'000'000},
       "For how many keys without a message an ordered group remembers, in one partition, which "
       "consumer had them.",
       "The key that is idle for the longest is forgotten: its next message may go to another "
       "consumer.",
       none));
-  to.push_back(count<g, &m::groups_max>("delivery.groups-max", "groups", 1, 100'000,
+  to.push_back(count<g, &m::groups_max>("delivery.groups-max", "groups", {1, 100'000},
                                         "How many groups may read one partition.",
                                         "A further group is refused with limit_reached.", near));
   to.push_back(
-      count<g, &m::consumers_max>("delivery.consumers-max", "consumers", 1, 1'000'000,
+      count<g, &m::consumers_max>("delivery.consumers-max", "consumers", {1, 1'000'000},
                                   "How many consumers may share one group in one partition.",
                                   "A further consumer is refused with limit_reached.", near));
   to.push_back(count<g, &m::reason_bytes_max>(
-      "delivery.reason-bytes-max", "bytes", 16, 64 * kib,
+      "delivery.reason-bytes-max", "bytes", {16, 64 * kib},
       "How much of the reason of a nack is kept.",
       "A longer reason is cut, and the cut is marked by an ellipsis.", none));
   to.push_back(count<g, &m::credit_messages_max>(
-      "delivery.credit-messages-max", "messages", 1, 10'000'000,
+      "delivery.credit-messages-max", "messages", {1, 10'000'000},
       "How many messages one consumer may ask to hold unsettled at once.",
       "A greater grant is refused with limit_reached.", answered));
   to.push_back(count<g, &m::credit_bytes_max>(
-      "delivery.credit-bytes-max", "bytes", kib, 64 * gib,
+      "delivery.credit-bytes-max", "bytes", {kib, 64 * gib},
       "How many bytes of messages, decompressed, one consumer may ask to hold unsettled at once.",
       "A greater grant is refused with limit_reached.", answered));
   to.push_back(span<g, &m::lease_max>(
@@ -195,7 +195,7 @@ void add_delivery_seeks(keys& to) {
       "How long, at the least, what a seek skipped unread comes back when its group seeks back.",
       "It does not come back any more, and may be dropped.", none));
   to.push_back(count<g, &m::skipped_ranges_max>(
-      "delivery.skipped-ranges-max", "ranges", 1, 10'000'000,
+      "delivery.skipped-ranges-max", "ranges", {1, 10'000'000},
       "How many separate ranges of messages, skipped by seeks, one group keeps in one partition "
       "so that they can come back.",
       "A further seek that skips unread messages is refused with limit_reached, unless it skips "
@@ -212,7 +212,7 @@ void add_delivery_alarms(keys& to) {
       "with consumers; 0 is for ever.",
       "The alarm group-stuck is raised; nothing else happens.", none));
   to.push_back(count<g, &m::dead_letters_alarm>(
-      "delivery.dead-letters-alarm", "dead letters", 0, 100'000'000,
+      "delivery.dead-letters-alarm", "dead letters", {0, 100'000'000},
       "How many dead letters a group may get in one partition until somebody looks at them; 0 is "
       "any number.",
       "The alarm dead-letters-growing is raised; nothing else happens.", none));
@@ -222,19 +222,19 @@ void add_producers(keys& to) {
   constexpr auto g = &limits::producers;
   using m = producer_limits;
   to.push_back(count<g, &m::request_keys_max>(
-      "producers.request-keys-max", "keys", 1, 1'000'000,
+      "producers.request-keys-max", "keys", {1, 1'000'000},
       "How many idempotency keys of requests over HTTP one partition remembers.",
       "The oldest is forgotten; while none is ten minutes old, a further one is refused with "
       "overloaded.",
       answered));
   to.push_back(count<g, &m::producers_max>(
-      "producers.producers-max", "producers", 1, 10'000'000,
+      "producers.producers-max", "producers", {1, 10'000'000},
       "How many producers one partition remembers.",
       "One whose name was drawn at random is forgotten, else the one unused for longest; its next "
       "publish is answered unknown_producer; the alarm counts chosen names alone.",
       near));
   to.push_back(count<g, &m::remembered_batches>(
-      "producers.remembered-batches", "batches", 1, 1'000'000,
+      "producers.remembered-batches", "batches", {1, 1'000'000},
       "How many of a producer's last batches one partition remembers.",
       "A repeat of an older batch is answered too_old_to_know and never taken as new.", answered));
   to.push_back(span<g, &m::age_max>(
@@ -247,22 +247,22 @@ void add_partitions(keys& to) {
   constexpr auto g = &limits::partitions;
   using m = partition_limits;
   to.push_back(count<g, &m::topics_max>(
-      "partitions.topics-max", "topics", 1, 1'000'000, "How many topics the node may have.",
+      "partitions.topics-max", "topics", {1, 1'000'000}, "How many topics the node may have.",
       "Creating a further topic is refused with limit_reached.", near));
   to.push_back(count<g, &m::partitions_max>(
-      "partitions.partitions-max", "partitions", 1, 100'000,
+      "partitions.partitions-max", "partitions", {1, 100'000},
       "How many partitions one topic may have.",
       "Creating a topic with more is refused with limit_reached.", answered));
   to.push_back(count<g, &m::partitions_total_max>(
-      "partitions.partitions-total-max", "partitions", 1, 1'000'000,
+      "partitions.partitions-total-max", "partitions", {1, 1'000'000},
       "How many partitions the node may hold, of all topics together.",
       "Creating a topic beyond it is refused with limit_reached.", near));
   to.push_back(count<g, &m::waiting_max>(
-      "partitions.waiting-max", "requests", 1, 10'000'000,
+      "partitions.waiting-max", "requests", {1, 10'000'000},
       "How many requests of one partition may wait to be committed.",
       "A further publish is refused with overloaded and may be repeated.", near));
   to.push_back(count<g, &m::checkpoint_bytes>(
-      "partitions.checkpoint-bytes", "bytes", 64 * kib, 16 * gib,
+      "partitions.checkpoint-bytes", "bytes", {64 * kib, 16 * gib},
       "How much log a partition writes from one checkpoint to the next.",
       "The partition's state is written as a checkpoint.", none));
   to.push_back(span<g, &m::checkpoint_interval>(
@@ -285,7 +285,7 @@ void add_links(keys& to) {
   constexpr auto g = &limits::links;
   using m = link_limits;
   to.push_back(count<g, &m::connections_max>(
-      "links.connections-max", "connections", 1, 100'000,
+      "links.connections-max", "connections", {1, 100'000},
       "How many connections between nodes there may be at the same time.",
       "A further one is closed at once, with the alarm link-refused; those that exist go on.",
       near));
@@ -294,22 +294,22 @@ void add_links(keys& to) {
       "How long a connection between nodes may take to say which node it comes from.",
       "The connection is closed, with the alarm link-refused.", answered));
   to.push_back(count<g, &m::message_bytes_max>(
-      "links.message-bytes-max", "bytes", 64 * kib, gib,
+      "links.message-bytes-max", "bytes", {64 * kib, gib},
       "What one message between two nodes may weigh.",
       "Who sends a larger one is refused, with the alarm link-refused.", answered));
   to.push_back(count<g, &m::gathered_bytes_max>(
-      "links.gathered-bytes-max", "bytes", 64 * kib, 64 * gib,
+      "links.gathered-bytes-max", "bytes", {64 * kib, 64 * gib},
       "What one node's messages that have come in part may weigh together when they are whole.",
       "The other node waits with a further message until one of these is whole; if it does not, "
       "its link is cut, with the alarm link-refused.",
       answered));
   to.push_back(count<g, &m::waiting_bytes_max>(
-      "links.waiting-bytes-max", "bytes", 64 * kib, 64 * gib,
+      "links.waiting-bytes-max", "bytes", {64 * kib, 64 * gib},
       "What may wait to be sent to one other node.",
       "The link is cut, with the alarm link-refused, and begins anew; nothing confirmed is lost.",
       near));
   to.push_back(count<g, &m::actors_max>(
-      "links.actors-max", "actors", 16, 100'000'000,
+      "links.actors-max", "actors", {16, 100'000'000},
       "How many leaders, replicas and sessions of one other node this node knows.",
       "The link is cut, with the alarm link-refused, and begins anew.", answered));
 }
@@ -318,7 +318,7 @@ void add_supervision(keys& to) {
   constexpr auto g = &limits::supervision;
   using m = supervision_limits;
   to.push_back(count<g, &m::restarts_max>(
-      "supervision.restarts-max", "restarts", 0, 1'000,
+      "supervision.restarts-max", "restarts", {0, 1'000},
       "How often a failed actor is started again within supervision.restarts-within.",
       "The parent fails in its turn; at the top the node stops, and says why.", each));
   to.push_back(span<g, &m::restarts_within>(
@@ -326,7 +326,7 @@ void add_supervision(keys& to) {
       "The span of time in which failures of an actor are counted together.",
       "A failure that lies further back no longer counts.", none));
   to.push_back(count<g, &m::restarts_alarm>(
-      "supervision.restarts-alarm", "restarts", 0, 1'000,
+      "supervision.restarts-alarm", "restarts", {0, 1'000},
       "How often one part may be started again within supervision.restarts-within.",
       "The alarm restarts-often is raised; nothing else happens.", none));
 }
@@ -349,7 +349,7 @@ void add_extensions(keys& to) {
       "How long a listener may take for one alarm or dead letter.",
       "It counts as not told, with the alarm sink-behind, and the next one follows.", none));
   to.push_back(count<g, &m::waiting_max>(
-      "extensions.waiting-max", "messages", 1, 1'000'000,
+      "extensions.waiting-max", "messages", {1, 1'000'000},
       "How many alarms or dead letters may wait to be told to one listener.",
       "A further one counts as not told, with the alarm sink-behind.", none));
 }

@@ -7,13 +7,16 @@ import base64
 import contextlib
 import http.client
 import json
+import os
 import pathlib
 import socket
 import struct
 from typing import Any, Iterator
 
 from nodes import Api, Served, a_node, must, parse_bin, say, until
+from programs import run
 
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "http.md"
 PASSWORD = "a password: of anna's"
 BODY_BYTES_MAX = 4 << 20
 
@@ -161,6 +164,14 @@ def news_come_over_a_websocket(s: Served) -> None:
         must("and what cannot says why", frame["failed"]["nothing"]["code"] == "not_found", frame)
 
 
+def the_manual_is_followed(s: Served) -> None:
+    commands = MANUAL.read_text().split("```sh\n")[1].partition("```")[0]
+    commands = commands.replace("127.0.0.1:7413", s.api.address).replace("orders", "manual")
+    said = run("bash", "-e", "-c", commands, env=os.environ | {"no_proxy": "*"})
+    must("its message has a receipt", '"receipts":["manual/' in said, said)
+    must("its table has a head", "\ntopic,id" in said, said)
+
+
 def metrics_count_by_pattern(s: Served) -> None:
     def page() -> str:
         return s.api.unchecked("GET", "/metrics").body.decode()
@@ -174,7 +185,7 @@ def main(binaries: pathlib.Path) -> None:
         s.waybill.call("topic", "create", "orders")
         for case in (a_foreign_page_gets_nothing, a_wrong_request_says_what_is_wrong, a_large_body_is_judged_before_it_is_sent,
                      news_come_as_events, news_come_over_a_websocket, users_have_their_grants, a_browser_logs_in_and_out,
-                     metrics_count_by_pattern):
+                     the_manual_is_followed, metrics_count_by_pattern):
             case(s)
             say(case.__name__.replace("_", " "))
         watcher = open_until_the_end.enter_context(raw(s.api, "GET /v1/live?watch=alarms HTTP/1.1"))

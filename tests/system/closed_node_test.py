@@ -28,10 +28,10 @@ allow-single = true
 log-level = trace
 [storage]
 disk-free-min = 0
-[net]
-listen = "*:7411"
 [http]
 listen = "*:7413"
+[net]
+listen = "*:7411"
 """
 
 
