@@ -1,28 +1,27 @@
 # What needs neither a node nor the argument parser: tested by itself.
 add_library(waybill_cli_parts STATIC
-  batch_cutter.cpp console.cpp letter_id.cpp duration.cpp last_line.cpp line_reader.cpp
-  outcomes.cpp output.cpp presence.cpp receipts_file.cpp shell_command.cpp signals.cpp table.cpp text.cpp
-  watched_pipe.cpp when.cpp
+  batch_cutter.cpp console.cpp last_line.cpp line_reader.cpp
+  outcomes.cpp output.cpp presence.cpp receipts_file.cpp shell_command.cpp signals.cpp table.cpp
+  watched_pipe.cpp
   export_file.cpp
   batch_numbers.cpp csv.cpp message_reader.cpp
   bench/arrivals.cpp bench/body.cpp bench/cost.cpp bench/disk_floor.cpp bench/histogram.cpp
   bench/plan.cpp bench/row.cpp
   cluster/child_process.cpp cluster/control.cpp cluster/directory.cpp cluster/member.cpp
   cluster/plan.cpp cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp)
-target_link_libraries(waybill_cli_parts PUBLIC waybill_limits nlohmann_json::nlohmann_json PRIVATE waybill_tls)
+target_link_libraries(waybill_cli_parts PUBLIC waybill_admin PRIVATE waybill_tls)
 
 find_package(CURL REQUIRED)
 
 # All commands: the program's, and what the manual is written from.
 add_library(waybill_commands STATIC
-  alarms.cpp all_commands.cpp audit.cpp backlog.cpp command.cpp ends.cpp consume.cpp consume_exec.cpp dlq.cpp group.cpp group_seek.cpp letter_moves.cpp line_sender.cpp
+  alarms.cpp all_commands.cpp audit.cpp backlog.cpp command.cpp consume.cpp consume_exec.cpp dlq.cpp group.cpp group_seek.cpp letter_moves.cpp line_sender.cpp
   advice.cpp help.cpp known_names.cpp
   browse.cpp browse_text.cpp export.cpp import.cpp
   input_options.cpp
   lost.cpp
-  message_text.cpp node.cpp node_alarms.cpp other_input.cpp partition.cpp partition_moves.cpp placement.cpp publish.cpp rebalance.cpp
+  node.cpp node_alarms.cpp other_input.cpp partition.cpp partition_moves.cpp publish.cpp rebalance.cpp
   topic.cpp topic_purge.cpp trace.cpp trace_text.cpp verify.cpp why_text.cpp
-  message_record.cpp
   access.cpp certs.cpp certs_folder.cpp login.cpp user.cpp user_views.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp

@@ -3,7 +3,6 @@
 
 #include "apps/waybill/help.hpp"
 #include "apps/waybill/text.hpp"
-#include "config/nearest.hpp"
 
 #include <algorithm>
 
@@ -73,10 +72,6 @@ std::string typed_for(const CLI::App& command, std::initializer_list<const char*
 }
 
 } // namespace
-
-std::string nearest_name(const std::string& word, const std::vector<std::string>& names) {
-  return std::string{nearest(word, {names.begin(), names.end()})};
-}
 
 std::string usage_text(const CLI::App& app, const std::string& what) {
   return sentence(what) + " See `" + full_name(chosen_command(app)) + " --help`.";

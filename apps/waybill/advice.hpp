@@ -15,8 +15,5 @@ namespace waybill::cli {
 /// `Did you mean orders?`, for a topic or a group that does not exist. Empty: the error is about
 /// something else, or no name is similar. Asks the node briefly, and never throws.
 [[nodiscard]] std::string what_was_meant(context& c, const CLI::App& app, ec code);
-/// The name most like `word`; empty: none is similar.
-[[nodiscard]] std::string nearest_name(const std::string& word,
-                                       const std::vector<std::string>& names);
 
 } // namespace waybill::cli

@@ -5,6 +5,7 @@
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/cluster.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -43,12 +44,6 @@ constexpr std::size_t detail_max = 1'000;
 struct alarms_settings {
   bool follow = false;
 };
-
-json alarm_json(const alarm_info& a, const std::string& node) {
-  return {{"alarm", a.name},    {"subject", a.subject},       {"level", a.level},
-          {"raised", a.raised}, {"since", iso_time(a.since)}, {"at", iso_time(a.at)},
-          {"detail", a.detail}, {"advice", a.advice},         {"node", node}};
-}
 
 /// `node`: empty if there is only one node. `advice`: the advice shown last, which is not repeated.
 std::string alarm_text(const alarm_info& a, const std::string& node, std::string& advice) {

@@ -3,6 +3,7 @@
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/cluster.hpp"
 
 #include <algorithm>
 
@@ -13,25 +14,13 @@ namespace {
 constexpr std::size_t amqp_name_characters_max = 255; ///< AMQP has no longer name
 constexpr std::size_t amqp_arguments_characters_max = 1'000;
 
-/// JSON replaces bytes that are not UTF-8, so such a name stands there a second time.
-json object_named(const std::string& name) {
-  json one{{"name", name}};
-  if (!is_utf8(name))
-    one["name_base64"] = base64(name);
-  return one;
-}
-
 status list_exchanges(context& c) {
   auto all = c.connect().describe_amqp().exchanges;
   std::ranges::sort(all, {}, &amqp_exchange_info::name);
   table t{{{"EXCHANGE"}, {"TYPE"}, {"BINDINGS", align::right}, {"UNROUTABLE", align::right}}};
   std::string lines;
   for (const auto& each : all) {
-    auto one = object_named(each.name);
-    one["type"] = each.type;
-    one["bindings"] = each.bindings;
-    one["unroutable"] = each.unroutable;
-    lines += json_line(one);
+    lines += json_line(exchange_json(each));
     t.add({each.name.empty() ? "(default)" : printable(each.name, amqp_name_characters_max),
            printable(each.type, amqp_name_characters_max), grouped(each.bindings),
            grouped(each.unroutable)});
@@ -60,13 +49,7 @@ status list_queues(context& c) {
            {"DECLARED AS"}}};
   std::string lines;
   for (const auto& each : all) {
-    auto one = object_named(each.name);
-    one["topic"] = each.topic;
-    one["bindings"] = each.bindings;
-    one["exclusive"] = each.exclusive;
-    one["auto_delete"] = each.auto_delete;
-    one["arguments"] = each.arguments;
-    lines += json_line(one);
+    lines += json_line(queue_json(each));
     t.add({printable(each.name, amqp_name_characters_max),
            printable(each.topic, amqp_name_characters_max), grouped(each.bindings),
            declared_as(each)});

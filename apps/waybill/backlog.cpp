@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <array>
-#include <tuple>
 
 namespace waybill::cli {
 
@@ -37,25 +36,6 @@ std::vector<group_backlog> backlog_of(client& depot, const topic_info& topic) {
 }
 
 } // namespace
-
-json backlog_json(const group_backlog& group) {
-  return {{"group", group.group},
-          {"ready", group.waiting},
-          {"oldest", group.oldest == wall_time{} ? json(nullptr) : json(iso_time(group.oldest))},
-          {"leased", group.with_consumers},
-          {"delayed", group.delayed},
-          {"dead", group.dead},
-          {"consumers", group.consumers}};
-}
-
-void sort_backlog(std::vector<backlog_line>& lines) {
-  const auto rank = [](const backlog_line& line) {
-    const auto& g = line.group;
-    return std::tuple{g.oldest == wall_time{} ? wall_time::max() : g.oldest, ~g.waiting,
-                      std::string_view{line.topic}, std::string_view{g.group}};
-  };
-  std::ranges::sort(lines, {}, rank);
-}
 
 std::string age_text(wall_time since, wall_time now) {
   if (since == wall_time{})
@@ -91,9 +71,7 @@ status list_backlog(context& c) {
   std::string lines;
   for (const auto& each : all) {
     const auto& g = each.group;
-    json object = {{"topic", each.topic}};
-    object.update(backlog_json(g));
-    lines += json_line(object);
+    lines += json_line(backlog_json(each));
     t.add({each.topic, g.group, grouped(g.waiting), age_text(g.oldest), grouped(g.with_consumers),
            grouped(g.dead)});
   }

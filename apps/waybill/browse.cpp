@@ -1,11 +1,11 @@
 // `waybill browse`: a look at messages that takes nothing and leaves nothing behind.
 #include "apps/waybill/browse_text.hpp"
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/letter_id.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/letter_id.hpp"
+#include "net/admin/seeking.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -142,9 +142,7 @@ private:
       return m.body + "\n";
     if (s_.format == "text")
       return short_text(s_.what, m, body_room_);
-    auto object = message_json(s_.what, m);
-    object["settled"] = m.settled;
-    return json_line(object);
+    return json_line(browsed_json(s_.what, m));
   }
 
   /// @returns whether somebody still reads
@@ -168,32 +166,12 @@ private:
 
 // ---- One message --------------------------------------------------------------------------------
 
-/// Why the log does not have the message, and where the message may still be.
-failure not_there(client& depot, const message_place& at, const browsed_page& page) {
-  const auto id = message_id(at.topic, at.id.partition, at.id.offset);
-  if (at.id.offset >= page.end)
-    return {ec::not_found, "There is no message " + id + " yet: the partition's next offset is " +
-                               std::to_string(page.end.value) + "."};
-  const bool maybe_unread = !page.gone.empty() && page.gone.front().maybe_unread;
-  std::string text = gap_text(at.topic, {at.id.partition, just(at.id.offset), maybe_unread});
-  for (const auto& each : depot.trace(at.topic, at.id.partition, at.id.offset).groups)
-    if (each.now == "dead-letter")
-      text += " Group " + each.group + " has it as a dead letter: `waybill dlq show " + at.topic +
-              " --group " + each.group + " " + id + "`.";
-  return {ec::not_found, text};
-}
-
 status show_one(context& c, const browse_settings& s, const message_place& at) {
   client depot = c.connect();
-  const auto page = depot.browse_page(
-      at.topic, at.id.partition,
-      {.offset = at.id.offset, .messages_max = 1, .bytes_max = 1, .with_groups = true});
-  if (page.messages.empty() || page.messages.front().offset != at.id.offset)
-    throw client_error{not_there(depot, at, page)};
+  const auto page = look_at(depot, at);
   const auto& found = page.messages.front();
   if (c.json_wanted || s.format == "json") {
-    auto object = message_json(at.topic, found);
-    object["settled"] = found.settled;
+    auto object = browsed_json(at.topic, found);
     object["groups"] = json::array();
     for (const auto& each : page.groups)
       object["groups"].push_back({{"group", each.group}, {"now", each.now}});

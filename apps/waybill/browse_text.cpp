@@ -19,8 +19,6 @@ std::string shown_row(std::string title, const std::string& value) {
   return title + value + "\n";
 }
 
-std::uint64_t size_of(const offset_range& r) { return r.end.value - r.first.value; }
-
 } // namespace
 
 std::string short_text(const std::string& topic, const browsed_message& m, std::size_t body_max) {
@@ -60,23 +58,13 @@ std::string whole_text(const std::string& topic, const browsed_message& m,
   return text;
 }
 
-std::string gap_text(const std::string& topic, const browse_gap& gap) {
-  const bool is_one = size_of(gap.messages) == 1;
-  std::string text =
-      topic + "/" + std::to_string(gap.partition) + ": " + grouped(gap.messages.first.value);
-  text += is_one ? " is gone: " : " to " + grouped(gap.messages.end.value - 1) + " are gone: ";
-  if (gap.maybe_unread)
-    return text + "settled by every group, or taken by the topic's retention.";
-  return text + "every group had settled " + (is_one ? "it." : "them.");
-}
-
 void gap_list::add(const browse_gap& gap) {
   if (first_.size() < told_max) {
     first_.push_back(gap);
     return;
   }
   ++others_;
-  other_messages_ += size_of(gap.messages);
+  other_messages_ += gap.messages.end.value - gap.messages.first.value;
 }
 
 std::vector<std::string> gap_list::sentences(const std::string& topic) const {

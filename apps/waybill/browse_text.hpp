@@ -2,7 +2,8 @@
 // gone.
 #pragma once
 
-#include "net/client/client.hpp"
+#include "apps/waybill/text.hpp"
+#include "net/admin/browsing.hpp"
 
 #include <string>
 #include <vector>
@@ -16,8 +17,6 @@ namespace waybill::cli {
 /// Everything known of the message, and its whole body.
 [[nodiscard]] std::string whole_text(const std::string& topic, const browsed_message& m,
                                      const std::vector<group_standing>& groups);
-/// `orders/2: 0 to 12,004 are gone: every group had settled them.`
-[[nodiscard]] std::string gap_text(const std::string& topic, const browse_gap& gap);
 
 /// Gathers the gaps: a log may lack many stretches, and nobody reads so many lines.
 class gap_list {

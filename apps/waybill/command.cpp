@@ -96,10 +96,6 @@ void answer(const context& c, const json& object, const std::string& text) {
   print(c.json_wanted ? json_line(object) : text);
 }
 
-json position_json(const log_position& at) {
-  return {{"index", at.index.value}, {"epoch", at.written.value}, {"hash", to_string(at.hash)}};
-}
-
 CLI::Option* add_duration(CLI::App& app, const std::string& names,
                           std::optional<milliseconds>& target, const std::string& description) {
   const auto read = [&target, names](const std::string& text) {

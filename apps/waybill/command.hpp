@@ -3,10 +3,9 @@
 
 #include "apps/waybill/access.hpp"
 #include "apps/waybill/console.hpp"
-#include "apps/waybill/duration.hpp"
-#include "apps/waybill/json.hpp"
 #include "apps/waybill/presence.hpp"
-#include "apps/waybill/when.hpp"
+#include "apps/waybill/text.hpp"
+#include "net/admin/operation.hpp"
 #include "net/client/client.hpp"
 
 #include <CLI/CLI.hpp>
@@ -19,11 +18,6 @@ namespace waybill::cli {
 
 /// 0 only if everything that was asked for was done.
 enum class status : int { done = 0, failed = 1, usage = 2, given_up = 3, alarmed = 4 };
-
-/// Wrong usage that the parser cannot see.
-struct usage_error : std::runtime_error {
-  using runtime_error::runtime_error;
-};
 
 struct context {
   std::string servers; ///< as named; after `connect`, the servers that were used
@@ -51,7 +45,6 @@ private:
 void report_error(context& c, std::string_view code, const std::string& detail, bool retry);
 /// Prints the object with `--json`, the text for people without.
 void answer(const context& c, const json& object, const std::string& text);
-[[nodiscard]] json position_json(const log_position& at);
 
 /// Checks of an option's value that say in words what is wanted, and what was given.
 [[nodiscard]] CLI::Validator whole_number(std::uint64_t low, std::uint64_t high);
@@ -77,10 +70,6 @@ CLI::Option* add_when(CLI::App& app, const std::string& names, std::optional<whe
 CLI::Option* add_compress(CLI::App& app, int& level);
 /// Sets the compression that `--compress` asked for.
 void compress(producer_options& options, int level);
-/// @throws client_error `unknown_group`: the topic has no group of that name; `partition_offline`:
-///   a partition that does not answer may know the group
-[[nodiscard]] group_info find_group(client& depot, const std::string& topic,
-                                    const std::string& group);
 /// `--from WHERE`, for commands that may make a group.
 void add_from(CLI::App& app, std::string& from);
 /// Call before using a group that may be new. A new group is announced, since a mistyped name makes
@@ -89,11 +78,6 @@ void add_from(CLI::App& app, std::string& from);
 /// @returns whether the group is new
 bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
                  const std::string& from);
-/// `earliest`, `latest`, an offset, or a time. A span means so long ago. @throws usage_error
-[[nodiscard]] seek_to place_in_log(const std::string& text);
-/// Checks the text `typed` for an offset.
-/// @throws usage_error if the topic lacks the offset and it is most likely a date, as `20270131`
-void check_offset(const topic_info& topic, const std::string& typed);
 /// Asks on the terminal. @throws usage_error when there is no terminal
 [[nodiscard]] bool confirmed_by_user(const std::string& question);
 

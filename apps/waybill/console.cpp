@@ -1,9 +1,9 @@
 // Writes notes and the progress line to standard error.
 #include "apps/waybill/console.hpp"
 
-#include "apps/waybill/json.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/json.hpp"
 
 #include <chrono>
 #include <unistd.h>

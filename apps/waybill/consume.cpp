@@ -1,10 +1,10 @@
 // `waybill consume`: bodies to standard output, each acknowledged only after it was written out.
 #include "apps/waybill/consume.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
 #include "apps/waybill/watched_pipe.hpp"
+#include "net/admin/message_json.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -5,6 +5,7 @@
 #include "apps/waybill/text.hpp"
 #include "apps/waybill/work/sql_work.hpp"
 #include "apps/waybill/work/work.hpp"
+#include "net/admin/groups.hpp"
 
 #include <atomic>
 #include <limits>

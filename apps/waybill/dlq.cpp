@@ -3,40 +3,27 @@
 
 #include "apps/waybill/backlog.hpp"
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/groups.hpp"
 
-#include <algorithm>
 #include <limits>
 
 namespace waybill::cli {
 
 namespace {
 
-using dlq::chosen_ids;
-using dlq::move_letters;
-using dlq::moved_page;
-using dlq::must_exist;
-using dlq::settings;
+struct settings : letter_wish {
+  bool yes = false;
+  std::uint64_t limit = std::numeric_limits<std::uint64_t>::max();
+};
 
-json letter_json(const settings& s, const dead_letter_info& d) {
-  json object{{"id", message_id(s.topic, d.partition, d.offset)},
-              {"why", d.why},
-              {"attempts", d.attempts},
-              {"reason", d.reason},
-              {"consumer", d.consumer},
-              {"published", iso_time(d.published)},
-              {"first_delivered", iso_time(d.first_delivered)},
-              {"died", iso_time(d.died)},
-              {"bytes", d.bytes}};
-  put_bytes(object, "key", d.key);
-  if (!d.transfer.empty())
-    object["transfer"] = {{"state", d.transfer}, {"to", d.transfer_to}, {"why", d.transfer_why}};
-  return object;
+/// A missing group would just show no dead letters, so a mistyped name is made an error.
+void must_exist(client& depot, const settings& s) {
+  [[maybe_unused]] const auto group = find_group(depot, s.topic, s.group);
 }
 
 /// Says that the dead letter is in a transfer, and where to.
@@ -103,7 +90,7 @@ status list(context& c, const settings& s) {
     }
     ++count;
     if (c.json_wanted)
-      print(json_line(letter_json(s, d)));
+      print(json_line(letter_json(s.topic, d)));
     else
       letters.push_back(without_body(d));
     return !stop_signal::requested();
@@ -133,10 +120,7 @@ std::string letter_text(const settings& s, const dead_letter_info& d) {
 }
 
 void show_one(const context& c, const settings& s, const dead_letter_info& d) {
-  json object = letter_json(s, d);
-  object["headers"] = headers_json(d.headers);
-  put_bytes(object, "body", d.body);
-  answer(c, object, letter_text(s, d));
+  answer(c, whole_letter_json(s.topic, d), letter_text(s, d));
 }
 
 status show_chosen(context& c, client& depot, const settings& s) {
@@ -156,7 +140,7 @@ status show_chosen(context& c, client& depot, const settings& s) {
 }
 
 void check_choice(const settings& s) {
-  if (s.all + !s.ids.empty() + s.choice.is_set() != 1)
+  if (!s.chooses_once())
     throw usage_error{"Name the dead letters, or choose them by --why, --reason, --since or --key, "
                       "or say --all."};
 }
@@ -170,65 +154,15 @@ status show(context& c, const settings& s) {
   std::size_t missing = 0;
   const auto chosen = chosen_ids(s);
   for (const auto& id : chosen) {
-    bool found = false;
-    depot.list_dead_letters(s.topic, s.group, id.partition, id.offset, true,
-                            [&](const dead_letter_info& d) {
-                              found = d.offset == id.offset;
-                              if (found)
-                                show_one(c, s, d);
-                              return false;
-                            });
-    if (!found) {
-      if (missing++ == 0)
-        must_exist(depot, s);
-      report_error(c, "not_found",
-                   message_id(s.topic, id.partition, id.offset) + " is no dead letter of group " +
-                       s.group + " (any more).",
-                   false);
+    if (const auto found = find_letter(depot, s, id, with_bodies::yes)) {
+      show_one(c, s, *found);
+      continue;
     }
+    if (missing++ == 0)
+      must_exist(depot, s);
+    report_error(c, "not_found", no_letter_text(s, id), false);
   }
   return missing == 0 ? status::done : status::failed;
-}
-
-std::vector<std::pair<message_offset, std::string>> to_group(const settings& s,
-                                                             const redriven& done) {
-  std::vector<std::pair<message_offset, std::string>> moved;
-  for (const auto& [old_offset, new_offset] : done.moved)
-    moved.emplace_back(old_offset,
-                       new_offset ? message_id(s.topic, done.partition, *new_offset) : "");
-  return moved;
-}
-
-moved_page redrive_page(client& depot, const settings& s, std::uint32_t partition,
-                        std::span<const message_offset> page) {
-  if (!s.to) {
-    auto done = depot.redrive_dead_letters(s.topic, s.group, partition, page);
-    return {to_group(s, done), std::move(done.left)};
-  }
-  auto done =
-      depot.transfer_dead_letters(s.topic, s.group, partition, page, s.to->topic, s.to->partition);
-  moved_page result{{}, std::move(done.left)};
-  for (const auto& each : done.moved)
-    result.moved.emplace_back(each.from, message_id(s.to->topic, each.to_partition, each.to));
-  return result;
-}
-
-/// Dead letters that are in doubt together form one batch, and are sent on as one.
-moved_page redrive_again(client& depot, const settings& s, std::uint32_t partition,
-                         std::span<const message_offset> page) {
-  auto all = depot.release_dead_letters(s.topic, s.group, partition, page);
-  all.insert(all.end(), page.begin(), page.end());
-  std::ranges::sort(all);
-  all.erase(std::unique(all.begin(), all.end()), all.end());
-  return redrive_page(depot, s, partition, all);
-}
-
-moved_page give_up(client& depot, const settings& s, std::uint32_t partition,
-                   std::span<const message_offset> page) {
-  moved_page result;
-  for (const auto each : depot.release_dead_letters(s.topic, s.group, partition, page))
-    result.moved.emplace_back(each, "");
-  return result;
 }
 
 status redrive(context& c, const settings& s) {
@@ -238,12 +172,8 @@ status redrive(context& c, const settings& s) {
   client depot = c.connect();
   tell_since(c, s.choice);
   must_exist(depot, s);
-  const auto how = s.give_up ? give_up : s.again ? redrive_again : redrive_page;
   return move_letters(
-      c, depot, s,
-      [&s, how](client& to, std::uint32_t partition, std::span<const message_offset> page) {
-        return how(to, s, partition, page);
-      },
+      c, depot, s, s.give_up ? letter_action::release : letter_action::redrive,
       s.give_up ? "given up"
                 : "sent " + (s.to ? "to topic " + s.to->topic : std::string{"back to the group"}));
 }
@@ -260,13 +190,7 @@ status purge(context& c, const settings& s) {
       !confirmed_by_user(what + " of group " + s.group + " of topic " + s.topic +
                          " will be gone for good."))
     throw client_error{{ec::not_allowed, "Nothing was purged."}};
-  return move_letters(
-      c, depot, s,
-      [&s](client& from, std::uint32_t partition, std::span<const message_offset> page) {
-        auto done = from.purge_dead_letters(s.topic, s.group, partition, page);
-        return moved_page{to_group(s, done), std::move(done.left)};
-      },
-      "purged");
+  return move_letters(c, depot, s, letter_action::purge, "purged");
 }
 
 void add_choice(CLI::App& command, letter_choice& choice) {
@@ -275,6 +199,11 @@ void add_choice(CLI::App& command, letter_choice& choice) {
       ->check(CLI::IsMember(std::vector<std::string>{letter_whys.begin(), letter_whys.end()}));
   command.add_option("--reason", choice.reason, "Those whose reason has this text in it")
       ->type_name("TEXT");
+  command
+      .add_option("--shape", choice.shapes,
+                  "Those whose reason is this, with ‹id› for each number or id; may be repeated")
+      ->type_name("SHAPE")
+      ->allow_extra_args(false);
   add_when(command, "--since", choice.since,
            "Those that died then or later, or so long ago at most");
   command.add_option("-k,--key", choice.key, "Those whose message has this key");

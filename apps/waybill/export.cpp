@@ -2,10 +2,10 @@
 #include "apps/waybill/browse_text.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/export_file.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/message_json.hpp"
 
 #include <atomic>
 #include <cerrno>

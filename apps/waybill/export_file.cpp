@@ -1,7 +1,8 @@
 // Finds how far an earlier export has come, and cuts its torn last line.
 #include "apps/waybill/export_file.hpp"
 
-#include "apps/waybill/letter_id.hpp"
+#include "apps/waybill/text.hpp"
+#include "net/admin/letter_id.hpp"
 
 #include <cerrno>
 #include <chrono>

@@ -39,16 +39,6 @@ sums sum_of(const group_info& group) {
   return all;
 }
 
-json policy_json(const policy_change& p) {
-  return {{"lease_ms", p.lease.value_or(milliseconds{0}).count()},
-          {"attempts", p.attempts_max.value_or(0)},
-          {"delay_ms", p.delay.value_or(milliseconds{0}).count()},
-          {"factor", p.factor.value_or(0)},
-          {"max_delay_ms", p.delay_max.value_or(milliseconds{0}).count()},
-          {"jitter", p.jitter.value_or(0)},
-          {"ordered", p.ordered.value_or(false)}};
-}
-
 std::string policy_text(const policy_change& p) {
   return "lease " + to_string(p.lease.value_or(milliseconds{0})) + ", " +
          counted(p.attempts_max.value_or(0), "attempt") + ", delay " +
@@ -56,31 +46,6 @@ std::string policy_text(const policy_change& p) {
          fixed(p.factor.value_or(0), 2) + ", max-delay " +
          to_string(p.delay_max.value_or(milliseconds{0})) + ", jitter " +
          fixed(p.jitter.value_or(0), 2) + (p.ordered.value_or(false) ? ", ordered by key" : "");
-}
-
-json group_json(const std::string& topic, const group_info& group) {
-  json partitions = json::array();
-  for (const auto& p : group.partitions)
-    partitions.push_back(
-        {{"partition", p.partition},
-         {"start", p.start.value},
-         {"floor", p.floor.value},
-         {"ready", p.ready},
-         {"leased", p.leased},
-         {"delayed", p.delayed},
-         {"acked", p.acked},
-         {"dead", p.dead},
-         {"consumers", p.consumers},
-         {"settled_ranges", p.settled_ranges},
-         {"behind", p.behind},
-         {"dropped_unread", p.dropped_unread},
-         {"dropped_seen", p.dropped_seen},
-         {"skipped", p.skipped},
-         {"skipped_until", p.skipped > 0 ? json(iso_time(p.skipped_until)) : json(nullptr)}});
-  return {{"topic", topic},
-          {"group", group.name},
-          {"policy", policy_json(group.policy)},
-          {"partitions", std::move(partitions)}};
 }
 
 status list(context& c, const group_settings& s) {
@@ -157,14 +122,11 @@ status why(context& c, const group_settings& s) {
   return status::done;
 }
 
-/// Reports the count from before the call: messages dropped meanwhile are news.
 status seen(context& c, const group_settings& s) {
   client depot = c.connect();
-  std::uint64_t dropped = 0;
-  for (const auto& p : find_group(depot, s.topic, s.group).partitions)
-    dropped += p.dropped_unread - std::min(p.dropped_unread, p.dropped_seen);
-  depot.saw_dropped(s.topic, s.group);
-  answer(c, {{"topic", s.topic}, {"group", s.group}, {"dropped_unread", dropped}},
+  const auto seen = see_dropped(depot, s.topic, s.group);
+  const std::uint64_t dropped = seen["dropped_unread"];
+  answer(c, seen,
          paragraph(dropped == 0
                        ? "Nothing was dropped unread of group " + s.group + " of topic " + s.topic +
                              " that was not known."
@@ -202,8 +164,7 @@ status remove(context& c, const group_settings& s) {
                                    counted(all.consumers, "consumer") + " at work, and its " +
                                    counted(all.dead, "dead letter") + " will be gone for good."))
     throw client_error{{ec::not_allowed, "Group " + s.group + " was not deleted."}};
-  depot.delete_group(s.topic, s.group);
-  answer(c, {{"topic", s.topic}, {"group", s.group}, {"deleted", true}},
+  answer(c, delete_group(depot, s.topic, s.group),
          "Group " + s.group + " of topic " + s.topic + " is deleted.\n");
   return status::done;
 }
@@ -214,21 +175,6 @@ void add_names(CLI::App& command, group_settings& s) {
 }
 
 } // namespace
-
-group_info find_group(client& depot, const std::string& topic, const std::string& group) {
-  auto groups = depot.list_groups(topic);
-  const auto found = std::ranges::find(groups, group, &group_info::name);
-  if (found != groups.end())
-    return std::move(*found);
-  for (const auto& p : depot.describe_topic(topic).partitions)
-    if (p.state != "leading")
-      throw client_error{{ec::partition_offline,
-                          "Whether topic " + topic + " has a group `" + group +
-                              "` cannot be told: " + partition_text(topic, p.number) + " is " +
-                              p.state + (p.detail.empty() ? "." : ": " + p.detail)}};
-  throw client_error{{ec::unknown_group, "Topic " + topic + " has no group `" + group +
-                                             "`; `waybill group list " + topic + "` shows all."}};
-}
 
 void add_group_commands(CLI::App& app, context& c) {
   auto* group = app.add_subcommand(

@@ -3,9 +3,9 @@
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/line_reader.hpp"
 #include "apps/waybill/line_sender.hpp"
-#include "apps/waybill/message_record.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/message_record.hpp"
 
 #include <atomic>
 #include <cerrno>

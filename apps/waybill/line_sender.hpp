@@ -6,7 +6,7 @@
 #include "apps/waybill/batch_numbers.hpp"
 #include "apps/waybill/other_input.hpp"
 #include "apps/waybill/outcomes.hpp"
-#include "apps/waybill/when.hpp"
+#include "apps/waybill/text.hpp"
 #include "net/client/client.hpp"
 
 #include <chrono>

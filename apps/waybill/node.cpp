@@ -1,22 +1,15 @@
 // `waybill node`: list, drain.
-#include "actors/rules/replication/spread.hpp"
 #include "apps/waybill/backlog.hpp"
 #include "apps/waybill/output.hpp"
-#include "apps/waybill/placement.hpp"
+#include "apps/waybill/partition_moves.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
-
-#include <algorithm>
+#include "net/admin/cluster.hpp"
+#include "net/admin/placement.hpp"
 
 namespace waybill::cli {
 
 namespace {
-
-struct node_settings {
-  std::string node;
-  bool fewer = false;
-  std::optional<milliseconds> within;
-};
 
 status list_nodes(context& c) {
   client depot = c.connect();
@@ -39,52 +32,11 @@ status list_nodes(context& c) {
   return status::done;
 }
 
-/// Nothing is moved unless everything can be moved.
-void check(const std::string& topic, const partition_info& before, const replica_nodes& after,
-           const node_settings& s) {
-  if (after.size() == before.replicas.size())
-    return;
-  const auto least = std::max(before.min_in_sync, 1u);
-  const auto why = partition_text(topic, before.number) +
-                   " has a replica on every live node already, so that none can take the place of "
-                   "the one on node " +
-                   s.node + ": start another node first";
-  if (after.size() < least)
-    throw client_error{{ec::limit_reached, why + "; with " + counted(after.size(), "replica") +
-                                               " nothing of it would be confirmed (it takes " +
-                                               std::to_string(least) + ")"}};
-  if (!s.fewer)
-    throw client_error{{ec::limit_reached, why + ", or have it do with one replica fewer "
-                                                 "(--fewer-replicas)"}};
-}
-
-/// The partitions that must go elsewhere, with their targets. Moves under way are included.
-std::vector<partition_move> moves_off(client& depot, const node_settings& s) {
-  const auto nodes = depot.list_nodes();
-  const auto placed = placed_partitions(depot.list_topics());
-  const auto after = spread_without(s.node, roomy(nodes), placed.replicas());
-  bool is_known = std::ranges::find(nodes, s.node, &node_info::name) != nodes.end();
-  std::vector<partition_move> moves;
-  for (std::size_t i = 0; i < after.size(); ++i) {
-    const auto& [topic, before] = placed.partitions[i];
-    if (!contains(before.replicas, s.node) && !contains(before.in_sync, s.node) &&
-        before.leader != s.node)
-      continue;
-    is_known = true;
-    check(topic, before, after[i], s);
-    moves.push_back({topic, before.number, after[i]});
-  }
-  if (!is_known)
-    throw client_error{{ec::not_found, "The cluster has no node \"" + s.node +
-                                           "\"; `waybill node list` shows its nodes."}};
-  return moves;
-}
-
-status drain(context& c, const node_settings& s) {
+status drain(context& c, const drain_wish& s) {
   client depot = c.connect();
-  const auto moved = carry_out_all(
-      c, depot, [&] { return moves_off(depot, s); }, s.within);
-  answer(c, {{"node", s.node}, {"partitions", moved}},
+  const auto done = drain_node(depot, s, shown_moves{c}.hooks());
+  const std::uint64_t moved = done["partitions"];
+  answer(c, done,
          "Node " + s.node + " has no replicas any more (" + counted(moved, "partition") +
              " went elsewhere): stop it for good.\n");
   return status::done;
@@ -95,10 +47,10 @@ void add_standing(CLI::App& command, context& c, node_standing how) {
   command.add_option("NODE", *node, "The node's name")->required()->check(name_of_something());
   command.callback([node, &c, how] {
     c.run = [node, &c, how] {
-      c.connect().set_node_standing(*node, how);
-      const bool is_banned = how == node_standing::banned;
-      answer(c, {{"node", *node}, {"banned", is_banned}},
-             "Node " + *node + (is_banned ? " is banned.\n" : " is not banned.\n"));
+      client depot = c.connect();
+      answer(c, set_standing(depot, *node, how),
+             "Node " + *node +
+                 (how == node_standing::banned ? " is banned.\n" : " is not banned.\n"));
       return status::done;
     };
   });
@@ -110,7 +62,7 @@ void add_node_commands(CLI::App& app, context& c) {
   auto& all = *app.add_subcommand("node", "The nodes of a cluster; empty one before it goes");
   all.require_subcommand(1);
   all.footer("Example: waybill node list");
-  auto s = std::make_shared<node_settings>();
+  auto s = std::make_shared<drain_wish>();
 
   auto* every =
       all.add_subcommand("list", "Nodes: address, rack, how long they run, what they have");

@@ -4,8 +4,9 @@
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/cluster.hpp"
+#include "net/admin/topics.hpp"
 
-#include <algorithm>
 #include <iostream>
 #include <unistd.h>
 
@@ -21,20 +22,6 @@ struct partition_settings {
   std::optional<milliseconds> within;
   bool yes = false;
 };
-
-json partition_json(const std::string& topic, const partition_info& p) {
-  return {{"topic", topic},
-          {"partition", p.number},
-          {"state", p.state},
-          {"waiting", p.waiting},
-          {"leader", p.leader},
-          {"epoch", p.epoch},
-          {"replicas", p.replicas},
-          {"in_sync", p.in_sync},
-          {"min_in_sync", p.min_in_sync},
-          {"commit", position_json(p.commit)},
-          {"detail", p.detail}};
-}
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
 
@@ -53,15 +40,6 @@ status list(context& c, const partition_settings& s) {
     }
   print(c.json_wanted ? lines : t.empty() ? "No partitions.\n" : t.text());
   return status::done;
-}
-
-partition_info find_partition(client& depot, const partition_settings& s) {
-  auto topic = depot.describe_topic(s.topic);
-  if (*s.number >= topic.partitions.size())
-    throw client_error{{ec::unknown_partition, "topic \"" + s.topic + "\" has partitions 0 to " +
-                                                   std::to_string(topic.partitions.size() - 1) +
-                                                   ", not " + std::to_string(*s.number)}};
-  return topic.partitions[*s.number];
 }
 
 std::string partition_words(const std::string& topic, const partition_info& p) {
@@ -86,8 +64,8 @@ std::string partition_words(const std::string& topic, const partition_info& p) {
 
 status describe(context& c, const partition_settings& s) {
   client depot = c.connect();
-  const auto chosen =
-      s.number ? std::vector{find_partition(depot, s)} : depot.describe_topic(s.topic).partitions;
+  const auto chosen = s.number ? std::vector{find_partition(depot, s.topic, *s.number)}
+                               : depot.describe_topic(s.topic).partitions;
   std::string text;
   for (const auto& p : chosen)
     text += c.json_wanted ? json_line(partition_json(s.topic, p))
@@ -98,9 +76,9 @@ status describe(context& c, const partition_settings& s) {
 
 status move(context& c, const partition_settings& s) {
   client depot = c.connect();
-  static_cast<void>(find_partition(depot, s));
-  carry_out(c, depot, {{s.topic, *s.number, s.nodes}}, s.within);
-  const auto now = find_partition(depot, s);
+  static_cast<void>(find_partition(depot, s.topic, *s.number));
+  carry_out(depot, {{s.topic, *s.number, s.nodes}}, s.within, shown_moves{c}.hooks());
+  const auto now = find_partition(depot, s.topic, *s.number);
   answer(c, partition_json(s.topic, now),
          partition_text(s.topic, *s.number) + " is on " + joined(now.replicas, ", ") +
              ", led by node " + now.leader + ".\n");
@@ -139,52 +117,14 @@ bool is_typed_out(const std::string& warning, const std::string& name) {
   return std::getline(std::cin, reply) && reply == name;
 }
 
-/// Warns of the cost of making this node's replica the leader.
-std::string force_warning(const std::string& name, const std::string& node,
-                          const partition_info& now) {
-  const auto replica = "The replica of " + name + " on node " + node;
-  auto others = now.in_sync;
-  const bool is_in_sync = std::erase(others, node) > 0;
-  const auto would = joined(others, ", ") + " would have " + (is_in_sync ? "it" : "them") +
-                     ", up to entry " + grouped(now.commit.index.value) + " at least.";
-  const auto who = std::string{others.size() == 1 ? "node " : "nodes "};
-  if (is_in_sync)
-    return replica +
-           " is in sync, but nobody can tell whether its disk has lost the end of its "
-           "log. Made the leader, it loses that end for good, if so; " +
-           who + would;
-  return replica +
-         " is not in sync. Made the leader, it loses every message that was confirmed "
-         "without it, for good; " +
-         who + would;
-}
-
 status force_leader(context& c, const partition_settings& s) {
   client depot = c.connect();
   const auto name = partition_text(s.topic, *s.number);
-  const auto now = find_partition(depot, s);
-  if (now.state == "leading")
-    throw client_error{{ec::not_allowed,
-                        name + " is led by node " + now.leader + ": nothing is gained by force."}};
-  std::string living; // waiting for a living node may be enough
-  for (const auto& each : live_nodes(depot.list_nodes()))
-    if (each != s.node && std::ranges::find(now.in_sync, each) != now.in_sync.end())
-      living = " Node " + each + " lives: wait for it, unless its copy is damaged.";
-  const auto warning = force_warning(name, s.node, now) + living;
+  const auto warning = warning_of_force(depot, s.topic, *s.number, s.node);
   if (!s.yes && !is_typed_out(warning, name))
     throw client_error{{ec::not_allowed, "Nothing was changed."}};
   const auto forced = depot.force_leader(s.topic, *s.number, s.node);
-  const auto gone_to = forced.has_committed ? forced.last_index : forced.committed.index.value;
-  answer(c,
-         {{"topic", s.topic},
-          {"partition", *s.number},
-          {"leader", s.node},
-          {"epoch", forced.epoch},
-          {"last_index", forced.last_index},
-          {"next_offset", forced.next_offset},
-          {"committed", position_json(forced.committed)},
-          {"has_committed", forced.has_committed},
-          {"known_gone", gone_to - std::min(gone_to, forced.last_index)}},
+  answer(c, forced_json(s.topic, *s.number, s.node, forced),
          "Node " + s.node + " leads " + name + " in epoch " + std::to_string(forced.epoch) + ". " +
              loss_text(forced));
   return status::done;

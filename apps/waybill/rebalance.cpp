@@ -1,7 +1,7 @@
 // `waybill rebalance`: replicas and leaders evenly over the nodes.
-#include "actors/rules/replication/spread.hpp"
-#include "apps/waybill/placement.hpp"
+#include "apps/waybill/partition_moves.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/placement.hpp"
 
 namespace waybill::cli {
 
@@ -12,33 +12,12 @@ struct rebalance_settings {
   bool dry = false;
 };
 
-/// Includes partitions where only the leader is wrong, or where a replica is on its way.
-std::vector<partition_move> planned_moves(client& depot) {
-  const auto nodes = depot.list_nodes();
-  const auto placed = placed_partitions(depot.list_topics());
-  const auto live = live_nodes(nodes);
-  const auto after =
-      spread_evenly(roomy(nodes), spread_to(placed.wanted, roomy(nodes), placed.replicas()));
-  std::vector<partition_move> moves;
-  for (std::size_t i = 0; i < after.size(); ++i) {
-    const auto& [topic, before] = placed.partitions[i];
-    partition_move move{topic, before.number, after[i]};
-    if (move.nodes != before.replicas || !missing(move, before, live).empty())
-      moves.push_back(std::move(move));
-  }
-  return moves;
-}
-
 status show_plan(context& c, client& depot) {
-  json moves = json::array();
+  const auto moves = planned_moves(depot);
   std::string text;
-  for (const auto& each : planned_moves(depot)) {
-    moves.push_back(
-        {{"topic", each.topic}, {"partition", each.partition}, {"replicas", each.nodes}});
+  for (const auto& each : moves)
     text += partition_text(each.topic, each.partition) + " to " + joined(each.nodes, ", ") + "\n";
-  }
-  const bool is_even = moves.empty();
-  answer(c, {{"moves", std::move(moves)}}, is_even ? "Everything is where it should be.\n" : text);
+  answer(c, plan_json(moves), moves.empty() ? "Everything is where it should be.\n" : text);
   return status::done;
 }
 
@@ -46,9 +25,9 @@ status rebalance(context& c, const rebalance_settings& s) {
   client depot = c.connect();
   if (s.dry)
     return show_plan(c, depot);
-  const auto moved = carry_out_all(
-      c, depot, [&] { return planned_moves(depot); }, s.within);
-  answer(c, {{"partitions", moved}},
+  const auto done = admin::rebalance(depot, s.within, shown_moves{c}.hooks());
+  const std::uint64_t moved = done["partitions"];
+  answer(c, done,
          moved == 0 ? "Everything is where it should be.\n"
                     : counted(moved, "partition") + " moved; leaders and replicas are even.\n");
   return status::done;

@@ -2,8 +2,8 @@
 #include "apps/waybill/shell_command.hpp"
 
 #include "apps/waybill/cluster/descriptor.hpp"
-#include "apps/waybill/duration.hpp"
 #include "apps/waybill/output.hpp"
+#include "apps/waybill/text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -6,6 +6,7 @@
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/topics.hpp"
 
 #include <algorithm>
 
@@ -22,13 +23,6 @@ struct topic_settings {
   std::string durability = "replicated";
   bool yes = false;
 };
-
-std::uint64_t held(const topic_info& topic) {
-  std::uint64_t sum = 0;
-  for (const auto& p : topic.partitions)
-    sum += p.held_messages;
-  return sum;
-}
 
 /// The replicas of the partition that has the fewest; 0: nobody can tell now.
 std::size_t least_replicas(const topic_info& topic) {
@@ -87,50 +81,14 @@ std::string retention_text(const retention_change& r) {
   return text;
 }
 
-json retention_json(const retention_change& r) {
-  return {{"keep_ms", r.keep->count()}, {"age_ms", r.age->count()}, {"bytes", *r.bytes}};
-}
-
-json topic_json(const topic_info& topic) {
-  json partitions = json::array(), backlog = json::array();
-  for (const auto& each : topic.backlog)
-    backlog.push_back(backlog_json(each));
-  for (const auto& p : topic.partitions)
-    partitions.push_back({{"partition", p.number},
-                          {"state", p.state},
-                          {"waiting", p.waiting},
-                          {"detail", p.detail},
-                          {"leader", p.leader},
-                          {"epoch", p.epoch},
-                          {"first_offset", p.first_offset.value},
-                          {"next_offset", p.next_offset.value},
-                          {"held_messages", p.held_messages},
-                          {"groups", p.groups},
-                          {"in_sync", p.in_sync},
-                          {"replicas", p.replicas},
-                          {"min_in_sync", p.min_in_sync},
-                          {"longest_wait_ms", p.longest_wait.count()},
-                          {"commit", position_json(p.commit)}});
-  return {{"topic", topic.name},
-          {"id", topic.id},
-          {"id_text", std::to_string(topic.id)}, // beyond 2^53 many programs round the number
-          {"created", iso_time(topic.created)},
-          {"held_messages", held(topic)},
-          {"retention", retention_json(topic.retention)},
-          {"durability", topic.local ? "local" : "replicated"},
-          {"replicas", topic.replicas},
-          {"partitions", std::move(partitions)},
-          {"backlog", std::move(backlog)}};
-}
-
 status create(context& c, const topic_settings& s) {
   auto kept = s.kept;
   kept.local = s.durability == "local";
   client depot = c.connect();
   depot.create_topic(s.name, s.partitions, retention_of(s), kept);
   const auto made = depot.describe_topic(s.name);
-  const auto replicas = made.partitions.empty() ? 1 : made.partitions.front().replicas.size();
-  answer(c, {{"topic", s.name}, {"partitions", s.partitions}, {"replicas", replicas}},
+  const auto replicas = first_replicas(made);
+  answer(c, created_json(made),
          "Topic " + s.name + " is there, with " + counted(s.partitions, "partition") +
              (replicas > 1 ? ", each on " + counted(replicas, "node") : "") + ".\n" +
              retention_text(made.retention));
@@ -139,11 +97,8 @@ status create(context& c, const topic_settings& s) {
 
 /// Tells of messages that wait for a time which retention by age does not wait for; empty: none.
 std::string taken_early(const topic_info& topic) {
-  milliseconds longest{};
-  for (const auto& p : topic.partitions)
-    longest = std::max(longest, p.longest_wait);
-  const auto age = topic.retention.age.value_or(milliseconds{0});
-  if (age <= milliseconds{0} || longest < age)
+  const auto longest = longest_wait(topic);
+  if (!takes_early(topic))
     return {};
   return paragraph("Some wait for a later time, and go before it: one of them is due " +
                    to_string(longest > std::chrono::hours{2}
@@ -163,21 +118,13 @@ std::string placed_text(const topic_info& topic) {
 }
 
 status set(context& c, const topic_settings& s) {
-  const bool keeps_others = s.keep || s.retain_age || s.retain_bytes;
-  if (!keeps_others && s.kept.replicas == 0)
+  const topic_change change{retention_of(s), s.kept};
+  if (change.is_empty())
     throw usage_error{"nothing to set: give --replicas, --keep, --retain-age or --retain-bytes"};
   client depot = c.connect();
-  if (s.kept.replicas > 0)
-    depot.set_replicas(s.name, s.kept.replicas, s.kept.allow_single_replica);
-  if (keeps_others)
-    depot.set_topic(s.name, retention_of(s));
-  const auto now = depot.describe_topic(s.name);
+  const auto now = change_topic(depot, s.name, change);
   const auto text = retention_text(now.retention) + taken_early(now);
-  answer(c,
-         {{"topic", s.name},
-          {"retention", retention_json(now.retention)},
-          {"replicas", now.replicas},
-          {"taken_before_their_time", !taken_early(now).empty()}},
+  answer(c, changed_json(now),
          "Topic " + s.name + " is set.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
              (text.empty() ? "Messages stay until every group has settled them.\n" : text));
   return status::done;
@@ -198,9 +145,9 @@ status list(context& c) {
     std::uint32_t groups = 0;
     for (const auto& p : topic.partitions)
       groups = std::max(groups, p.groups);
-    t.add({topic.name, grouped(topic.partitions.size()), grouped(held(topic)), ready_text(topic),
-           grouped(groups), replicas_text(topic) + (topic.local ? ", local" : ""),
-           serving_text(topic)});
+    t.add({topic.name, grouped(topic.partitions.size()), grouped(held_messages(topic)),
+           ready_text(topic), grouped(groups),
+           replicas_text(topic) + (topic.local ? ", local" : ""), serving_text(topic)});
   }
   print(c.json_wanted ? lines : t.empty() ? "No topics.\n" : t.text());
   return status::done;
@@ -232,7 +179,7 @@ status describe(context& c, const topic_settings& s) {
   }
   answer(c, topic_json(topic),
          paragraph("Topic " + topic.name + ", created " + iso_time(topic.created) + ", has " +
-                   counted(held(topic), "message") + " on the disk.") +
+                   counted(held_messages(topic), "message") + " on the disk.") +
              (least_replicas(topic) < topic.replicas
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
@@ -245,12 +192,11 @@ status remove(context& c, const topic_settings& s) {
   client depot = c.connect();
   if (!s.yes) {
     const auto topic = depot.describe_topic(s.name);
-    if (!confirmed_by_user("Topic " + s.name + " and its " + counted(held(topic), "message") +
-                           " will be gone for good."))
+    if (!confirmed_by_user("Topic " + s.name + " and its " +
+                           counted(held_messages(topic), "message") + " will be gone for good."))
       throw client_error{{ec::not_allowed, "Topic " + s.name + " was not deleted."}};
   }
-  depot.delete_topic(s.name);
-  answer(c, {{"topic", s.name}, {"deleted", true}}, "Topic " + s.name + " is deleted.\n");
+  answer(c, delete_topic(depot, s.name), "Topic " + s.name + " is deleted.\n");
   return status::done;
 }
 

@@ -4,56 +4,15 @@
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
-
-#include <algorithm>
+#include "net/admin/purging.hpp"
 
 namespace waybill::cli {
 
 namespace {
 
-struct purge_settings {
-  std::string topic, group;
-  bool dry_run = false, yes = false;
+struct purge_settings : purge_wish {
+  bool yes = false;
 };
-
-/// All partitions together, by group.
-struct purge_sums {
-  std::vector<purged::part> groups;
-  std::uint64_t messages = 0, skipped = 0;
-
-  void add(const purged& partition) {
-    for (const auto& each : partition.groups) {
-      auto found = std::ranges::find(groups, each.group, &purged::part::group);
-      if (found == groups.end())
-        found = groups.insert(groups.end(), {each.group});
-      found->messages += each.messages;
-      found->skipped += each.skipped;
-      found->in_hand += each.in_hand;
-      messages += each.messages;
-      skipped += each.skipped;
-    }
-  }
-};
-
-/// @param up_to the result of a look: later messages stay. None: this call is that look
-std::vector<purged> purge_all(client& depot, const purge_settings& s, std::uint32_t partitions,
-                              const std::vector<purged>* up_to) {
-  std::vector<purged> all;
-  for (std::uint32_t number = 0; number < partitions; ++number) {
-    purge_choice what{s.group, {}, up_to == nullptr};
-    if (up_to)
-      what.before = (*up_to)[number].before;
-    all.push_back(depot.purge_topic(s.topic, number, what));
-  }
-  return all;
-}
-
-purge_sums sums_of(const std::vector<purged>& partitions) {
-  purge_sums all;
-  for (const auto& each : partitions)
-    all.add(each);
-  return all;
-}
 
 std::string purged_text(const purge_settings& s, const purge_sums& all, const topic_info& topic) {
   table t{{{"GROUP"}, {s.dry_run ? "WOULD GO" : "PURGED", align::right}, {"LEASED", align::right}}};
@@ -69,19 +28,6 @@ std::string purged_text(const purge_settings& s, const purge_sums& all, const to
     text += "The topic keeps what is settled for " + to_string(keep) +
             ": until then it stays on the disk.\n";
   return text;
-}
-
-json purged_json(const purge_settings& s, const purge_sums& all) {
-  json groups = json::array();
-  for (const auto& each : all.groups)
-    groups.push_back({{"group", each.group.empty() ? json(nullptr) : json(each.group)},
-                      {"purged", each.messages},
-                      {"skipped_before", each.skipped},
-                      {"leased", each.in_hand}});
-  return {{"topic", s.topic},
-          {"dry_run", s.dry_run},
-          {"purged", all.messages},
-          {"groups", std::move(groups)}};
 }
 
 /// The question for the user; empty: there is nothing to ask about.
@@ -100,15 +46,11 @@ std::string purge_question(const purge_settings& s, const purge_sums& all) {
 status purge(context& c, const purge_settings& s) {
   client depot = c.connect();
   const auto topic = depot.describe_topic(s.topic);
-  const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
-  auto looked = purge_all(depot, s, partitions, nullptr);
-  auto all = sums_of(looked);
-  if (!s.dry_run) {
-    if (const auto question = purge_question(s, all);
+  const auto all = purge_topic(depot, s, topic, [&s](const purge_sums& would_go) {
+    if (const auto question = purge_question(s, would_go);
         !s.yes && !question.empty() && !confirmed_by_user(question))
       throw client_error{{ec::not_allowed, "Nothing was purged."}};
-    all = sums_of(purge_all(depot, s, partitions, &looked));
-  }
+  });
   answer(c, purged_json(s, all), purged_text(s, all, topic));
   return status::done;
 }

@@ -1,9 +1,9 @@
 // `waybill trace`: what happened to a message?
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/letter_id.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/text.hpp"
 #include "apps/waybill/trace_text.hpp"
+#include "net/admin/letter_id.hpp"
 
 namespace waybill::cli {
 
@@ -38,55 +38,27 @@ void show(const context& c, client& depot, const message_place& of) {
                       : trace_text(of.topic, of.id.partition, story));
 }
 
-/// A node searches for some seconds at a time. The search is continued until enough messages are
-/// found.
-key_search find_newest(context& c, client& depot, const trace_settings& s,
-                       std::uint32_t partition) {
-  auto found = depot.find_messages(s.what, partition, *s.key, s.most);
-  while (found.reached != log_index{} && found.newest.size() < s.most) {
-    if (c.err.shows_progress())
-      c.err.show("looking at what came before " + iso_time(found.told_from) + " in " +
-                 partition_text(s.what, partition));
-    const auto missing = s.most - static_cast<std::uint32_t>(found.newest.size());
-    auto older = depot.find_messages(s.what, partition, *s.key, missing, found.reached);
-    found.newest.insert(found.newest.end(), older.newest.begin(), older.newest.end());
-    found.others += older.others;
-    found.reached = older.reached;
-    found.told_from = older.told_from;
-  }
-  c.err.clear();
-  return found;
-}
-
-/// @returns whether any message was found
-bool trace_key_in(context& c, client& depot, const trace_settings& s, std::uint32_t partition) {
-  const auto found = find_newest(c, depot, s, partition);
-  for (const auto offset : found.newest) {
-    show(c, depot, {s.what, {partition, offset}});
-    if (!c.json_wanted)
-      print("\n");
-  }
-  if (found.others > 0)
-    c.err.note("There are " + counted(found.others, "older one") +
-               " besides: --max shows more of them.");
-  if (found.reached != log_index{})
-    c.err.note("What came before " + iso_time(found.told_from) + " in " +
-               partition_text(s.what, partition) + " was not looked at: --max does that.");
-  return !found.newest.empty();
-}
-
 status trace_key(context& c, client& depot, const trace_settings& s) {
-  const auto partitions =
-      static_cast<std::uint32_t>(depot.describe_topic(s.what).partitions.size());
-  const auto usual = partition_of_key(*s.key, partitions);
-  if (trace_key_in(c, depot, s, usual))
+  const auto looking = [&](std::uint32_t partition, wall_time before) {
+    if (c.err.shows_progress())
+      c.err.show("looking at what came before " + iso_time(before) + " in " +
+                 partition_text(s.what, partition));
+    return true;
+  };
+  const auto tell = [&](std::uint32_t partition, const key_search& found) {
+    c.err.clear();
+    for (const auto offset : found.newest) {
+      show(c, depot, {s.what, {partition, offset}});
+      if (!c.json_wanted)
+        print("\n");
+    }
+    for (const auto& each : left_out(partition_text(s.what, partition), found, "--max"))
+      c.err.note(each);
+  };
+  if (find_key(depot, {s.what, *s.key, s.most}, looking, tell))
     return status::done;
-  bool is_found = false;
-  for (std::uint32_t each = 0; each < partitions; ++each)
-    is_found = (each != usual && trace_key_in(c, depot, s, each)) || is_found;
-  if (!is_found)
-    c.err.note("The log of " + printable(s.what, 200) + " has no message with this key any more.");
-  return is_found ? status::done : status::failed;
+  c.err.note("The log of " + printable(s.what, 200) + " has no message with this key any more.");
+  return status::failed;
 }
 
 status trace(context& c, const trace_settings& s) {

@@ -3,7 +3,6 @@
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/text.hpp"
 #include "apps/waybill/user_views.hpp"
-#include "config/amounts.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -38,11 +37,10 @@ void close_output_to_others() {
 
 /// The token stands alone on standard output, so that it can go into a file.
 void tell_changed(context& c, const updated_user& made, const std::string& url_tail) {
-  auto object = user_json(made.user);
+  auto object = user_json(made);
   if (made.token.empty())
     return answer(c, object, grants_sentence(made.user));
   const auto url = url_tail.empty() ? "" : "waybill://" + made.token + url_tail;
-  object["token"] = made.token;
   if (!url.empty())
     object["url"] = url;
   close_output_to_others();
@@ -94,8 +92,7 @@ status remove_user(context& c, const user_settings& s) {
   if (!s.yes && !confirmed_by_user("User " + s.name + " will be gone with its tokens, and " +
                                    counted(open, "connection") + " will end."))
     throw client_error{{ec::not_allowed, "Nothing was removed."}};
-  depot.remove_user(s.name);
-  answer(c, {{"user", s.name}, {"removed", true}, {"connections", open}},
+  answer(c, admin::remove_user(depot, s.name, open),
          "User " + s.name + " is removed; it had " + counted(open, "connection") + ".\n");
   return status::done;
 }
@@ -130,14 +127,11 @@ void add_grant(CLI::App& command, const std::string& option, const std::string& 
 void take_limit(user_update& to, const std::string& text) {
   const auto equals = std::min(text.find('='), text.size());
   const auto name = text.substr(0, equals), value = text.substr(std::min(equals + 1, text.size()));
-  const auto read = name.ends_with("bytes") ? parse_size(value) : parse_count(value);
-  if (std::ranges::find(user_limit_names, name) == user_limit_names.end() ||
-      (value != "default" && read.how != amount_is::fine))
+  if (!set_limit(to, name, value))
     throw CLI::ValidationError{"--limit",
                                "wants connections=N, partitions=N, publish-bytes=SIZE or "
                                "deliver-bytes=SIZE, not `" +
                                    printable(text, 80) + "`"};
-  to.limits[name] = value == "default" ? std::nullopt : std::optional{read.value};
 }
 
 void add_token_options(CLI::App& command, user_settings& s) {

@@ -1,21 +1,16 @@
 // `waybill user list`, `show` and `may`.
 #include "apps/waybill/user_views.hpp"
 
-#include "actors/rules/access/grants.hpp"
-#include "apps/waybill/advice.hpp"
 #include "apps/waybill/node_alarms.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
 
-#include <algorithm>
-
 namespace waybill::cli {
 
 namespace {
 
-json time_or_null(wall_time at) { return at == wall_time{} ? json(nullptr) : json(iso_time(at)); }
 /// To the minute.
 std::string time_or(wall_time at, const char* never) {
   return at == wall_time{} ? never : iso_time(at).substr(0, 16) + "Z";
@@ -62,8 +57,7 @@ std::string tokens_text(const user_info& who) {
 status show_user(context& c, const std::string& name) {
   client depot = c.connect();
   const auto who = user_called(depot.list_users(), name);
-  auto object = user_json(who);
-  object["visits"] = json::array();
+  const auto visits = visits_of(c, depot, who);
   table t{{{"NODE"},
            {"FROM"},
            {"CLIENT"},
@@ -72,23 +66,14 @@ status show_user(context& c, const std::string& name) {
            {"OPEN", align::right},
            {"LAST"},
            {"TOPICS"}}};
-  for (const auto& [node, v] : visits_of(c, depot, who)) {
-    const auto from = v.address.empty() ? "socket" : v.address;
-    object["visits"].push_back({{"node", node},
-                                {"from", from},
-                                {"client", v.client},
-                                {"by", v.by},
-                                {"tls", v.has_tls},
-                                {"open", v.open},
-                                {"last", iso_time(v.last)},
-                                {"topics", v.topics}});
-    t.add({node, from, printable(v.client, 40), v.by, v.has_tls ? "yes" : "no", grouped(v.open),
-           time_or(v.last, "?"), joined(v.topics, ", ")});
+  for (const auto& [node, v] : visits) {
+    t.add({node, origin_of(v), printable(v.client, 40), v.by, v.has_tls ? "yes" : "no",
+           grouped(v.open), time_or(v.last, "?"), joined(v.topics, ", ")});
   }
   auto text = grants_sentence(who) + "Logs in by: " + logins_text(who) + "\n";
   for (const auto& [limit, value] : who.limits)
     text += "Limit " + limit + ": " + (value == 0 ? "none" : grouped(value)) + "\n";
-  answer(c, object,
+  answer(c, user_json(who, visits),
          text + tokens_text(who) +
              (t.empty() ? "\nNobody has come as this user since the nodes began.\n"
                         : "\n" + t.text()));
@@ -100,61 +85,23 @@ struct may_question {
 };
 
 status may(context& c, const may_question& q) {
-  const auto wanted = parse_grant(q.what.empty() ? q.verb : q.verb + " " + q.what);
-  if (!wanted)
-    throw usage_error{wanted.error().detail};
-  using enum need::kind;
-  constexpr std::array by_verb{publish, consume, look, manage, administer};
-  const need asked{by_verb[static_cast<std::size_t>(wanted->what)], wanted->topic, wanted->group};
+  const auto wanted = wanted_grant(q.verb, q.what);
   const auto who = user_called(c.connect().list_users(), q.name);
-  std::vector<std::string> fitting, alike;
-  for (const auto& each : who.grants)
-    if (const auto given = parse_grant(each); given && allows({&*given, 1}, asked))
-      fitting.push_back(each);
-    else if (given && given->what == wanted->what)
-      alike.push_back(each.substr(each.find(' ') + 1));
+  const auto [fitting, alike] = grants_for(who, wanted);
   const auto text = !fitting.empty() ? "yes: it has the grant " + fitting.front()
                     : alike.empty()  ? "no: it has no grant to " + q.verb
                                      : "no: it may " + q.verb + " " + joined(alike, ", ");
-  answer(c, {{"user", q.name}, {"may", !fitting.empty()}, {"by", fitting}}, text + "\n");
+  answer(c, may_json(who, fitting), text + "\n");
   return fitting.empty() ? status::failed : status::done;
 }
 
 } // namespace
-
-json user_json(const user_info& who) {
-  json tokens = json::array();
-  for (const auto& each : who.tokens)
-    tokens.push_back({{"id", each.id},
-                      {"name", each.name},
-                      {"made", iso_time(each.made)},
-                      {"ends", time_or_null(each.ends)},
-                      {"seen", time_or_null(each.seen)},
-                      {"from", each.from}});
-  return {{"user", who.name},
-          {"grants", who.grants},
-          {"local", who.is_local},
-          {"password", who.has_password},
-          {"certificates", who.certificates},
-          {"tokens", std::move(tokens)},
-          {"limits", who.limits}};
-}
 
 std::string grants_sentence(const user_info& who) {
   return wrapped(who.name + " may " +
                      (who.grants.empty() ? "nothing yet" : joined(who.grants, ", ")) + ".",
                  0, 2) +
          "\n";
-}
-
-user_info user_called(const user_list& all, const std::string& name) {
-  std::vector<std::string> names;
-  for (const auto& each : all.users)
-    if (names.emplace_back(each.name) == name)
-      return each;
-  const auto near = nearest_name(name, names);
-  throw client_error{{ec::not_found, "There is no user " + name + " that you may see" +
-                                         (near.empty() ? "." : "; did you mean " + near + "?")}};
 }
 
 std::vector<node_visit> visits_of(context& c, client& depot, const user_info& who) {

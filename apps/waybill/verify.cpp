@@ -4,13 +4,12 @@
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/verifying.hpp"
 
-#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
-#include <set>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -53,13 +52,6 @@ struct verify_settings {
   bool quiet = false;
 };
 
-struct answered {
-  std::string verdict;
-  std::string detail;
-  bool good = false;
-  std::vector<replica_verdict> replicas{};
-};
-
 /// `on 2 of 3 replicas (node 3: unreachable)`; empty if there is only one copy.
 std::string replicas_text(const std::vector<replica_verdict>& replicas) {
   if (replicas.size() < 2)
@@ -74,53 +66,6 @@ std::string replicas_text(const std::vector<replica_verdict>& replicas) {
   }
   return "on " + std::to_string(have) + " of " + std::to_string(replicas.size()) + " replicas" +
          (others.empty() ? "" : " (" + others + ")");
-}
-
-json replicas_json(const std::vector<replica_verdict>& replicas) {
-  json all = json::array();
-  for (const auto& each : replicas)
-    all.push_back({{"node", each.node}, {"verdict", each.says}, {"detail", each.detail}});
-  return all;
-}
-
-answered in_words_of(const verification& v) {
-  switch (v.found) {
-  case verdict::in_log:
-    return {"in-log", v.detail, true, v.replicas};
-  case verdict::dropped:
-    return {"dropped", v.detail, true, v.replicas};
-  case verdict::different:
-    return {"different", v.detail, false, v.replicas};
-  case verdict::lost:
-    return {"lost", v.detail, false, v.replicas};
-  case verdict::unknown:
-    break;
-  }
-  return {"unknown", v.detail, false, v.replicas};
-}
-
-/// Partitions that did not answer.
-using silent_partitions = std::set<std::pair<std::string, std::uint32_t>>;
-
-answered ask(client& depot, const std::optional<receipt>& parsed, silent_partitions& silent) {
-  if (!parsed)
-    return {"no-receipt", "It is not TOPIC/PARTITION/OFFSET@EPOCH.INDEX.HASH.", false};
-  if (silent.contains({parsed->topic, parsed->partition}))
-    return {"not-asked", "As for an earlier receipt of its partition.", false};
-  verification v;
-  try {
-    v = depot.verify(*parsed);
-  } catch (const client_error& e) {
-    if (e.code() == ec::unknown_topic || e.code() == ec::unknown_partition)
-      return {"unknown", e.what(), false};
-    if (e.code() != ec::damaged && !retry_can_help(e.code()))
-      throw;
-    if (e.code() == ec::unreachable) // no node is there to ask about any receipt
-      throw;
-    silent.emplace(parsed->topic, parsed->partition);
-    return {"not-asked", std::string{to_string(e.code())} + ": " + e.what(), false};
-  }
-  return in_words_of(v);
 }
 
 class verify_run {
@@ -138,17 +83,14 @@ public:
       verify_waiting(depot);
       print(pending_);
     }
-    std::string sum = counted(good_, "receipt") + " proved, " + grouped(asked_ - good_) + " not";
-    sum +=
-        unasked_ == 0 ? "." : "; of these nobody could be asked about " + grouped(unasked_) + ".";
+    const auto good = verifier_.proved(), asked = verifier_.asked(), unasked = verifier_.unasked();
+    std::string sum = counted(good, "receipt") + " proved, " + grouped(asked - good) + " not";
+    sum += unasked == 0 ? "." : "; of these nobody could be asked about " + grouped(unasked) + ".";
     if (c_.json_wanted)
-      print(json_line({{"receipts", asked_.load()},
-                       {"proved", good_},
-                       {"not_proved", asked_ - good_},
-                       {"not_asked", unasked_}}));
+      print(json_line(verifier_.summary()));
     else
       c_.err.note(sum);
-    return good_ == asked_ ? status::done : status::failed;
+    return good == asked ? status::done : status::failed;
   }
 
 private:
@@ -158,64 +100,22 @@ private:
       verify_waiting(depot);
   }
 
-  /// Old Macs end lines with a carriage return alone.
-  void add_line(client& depot, std::string_view line) {
-    while (!line.empty()) {
-      const auto end = std::min(line.find('\r'), line.size() - 1);
-      const auto bare = bare_line(line.substr(0, end + 1));
-      if (!bare.empty() && bare.front() != '#')
-        add(depot, bare);
-      line.remove_prefix(end + 1);
-    }
-  }
-
-  /// Asks about all receipts at once. Those left unanswered are asked one by one, to learn the
-  /// reason.
   void verify_waiting(client& depot) {
-    const auto texts = std::exchange(waiting_, {});
-    std::vector<std::optional<receipt>> parsed;
-    for (const auto& text : texts)
-      parsed.push_back(parse_receipt(text));
-    const auto known = ask_all(depot, parsed);
-    for (std::size_t i = 0; i < texts.size(); ++i) {
-      if (stop_signal::requested())
-        throw client_error{{ec::stopping, "Stopped by a signal: not every receipt was verified."}};
-      tell(texts[i], known[i] ? in_words_of(*known[i]) : ask(depot, parsed[i], silent_));
-    }
+    verifier_.verify(
+        depot, std::exchange(waiting_, {}),
+        [this](const std::string& text, const receipt_verdict& found) {
+          if (stop_signal::requested())
+            throw client_error{
+                {ec::stopping, "Stopped by a signal: not every receipt was verified."}};
+          tell(text, found);
+        });
   }
 
-  std::vector<std::optional<verification>>
-  ask_all(client& depot, const std::vector<std::optional<receipt>>& parsed) const {
-    std::vector<std::size_t> places;
-    std::vector<receipt> receipts;
-    for (std::size_t i = 0; i < parsed.size(); ++i)
-      if (parsed[i] && !silent_.contains({parsed[i]->topic, parsed[i]->partition})) {
-        places.push_back(i);
-        receipts.push_back(*parsed[i]);
-      }
-    std::vector<std::optional<verification>> known(parsed.size());
-    try {
-      auto found = depot.verify_all(receipts);
-      for (std::size_t i = 0; i < places.size(); ++i)
-        known[places[i]] = std::move(found[i]);
-    } catch (const client_error& e) {
-      if (e.code() == ec::unreachable || !retry_can_help(e.code()))
-        throw;
-    }
-    return known;
-  }
-
-  void tell(const std::string& text, const answered& found) {
-    ++asked_;
-    unasked_ += found.verdict == "not-asked" ? 1 : 0;
-    good_ += found.good ? 1 : 0;
+  void tell(const std::string& text, const receipt_verdict& found) {
     if (s_.quiet && found.good)
       return;
     if (c_.json_wanted)
-      pending_ += json_line({{"receipt", text},
-                             {"verdict", found.verdict},
-                             {"detail", found.detail},
-                             {"replicas", replicas_json(found.replicas)}});
+      pending_ += json_line(verdict_json(text, found));
     else
       pending_ += found.verdict + std::string(12 - found.verdict.size(), ' ') +
                   printable(text, 400) + in_words(found) + "\n";
@@ -223,7 +123,7 @@ private:
       print(std::exchange(pending_, {}));
   }
 
-  static std::string in_words(const answered& found) {
+  static std::string in_words(const receipt_verdict& found) {
     const auto where = replicas_text(found.replicas);
     return (where.empty() ? "" : "  " + where) +
            (found.good || found.detail.empty() ? "" : "  " + printable(found.detail, 400));
@@ -255,7 +155,8 @@ private:
       else if (item.what == line_reader::kind::last_piece)
         add(depot, item.bytes); // the end of a line that is too long is no receipt either
       else if (item.what == line_reader::kind::line)
-        add_line(depot, item.bytes);
+        for (const auto each : receipts_in(item.bytes))
+          add(depot, each);
     }
     if (fd != STDIN_FILENO)
       ::close(fd);
@@ -266,7 +167,7 @@ private:
         std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
     const double fraction =
         file_bytes_ == 0 ? -1 : static_cast<double>(bytes_read_) / static_cast<double>(file_bytes_);
-    return progress_text({asked_, "receipt", took, fraction});
+    return progress_text({verifier_.asked(), "receipt", took, fraction});
   }
 
   context& c_;
@@ -276,9 +177,7 @@ private:
   std::atomic<std::uint64_t> bytes_read_ = 0, file_bytes_ = 0; // read by the progress thread
   std::vector<std::string> waiting_;
   std::string pending_;
-  std::atomic<std::uint64_t> asked_ = 0; // read by the progress thread
-  std::uint64_t good_ = 0, unasked_ = 0;
-  silent_partitions silent_;
+  verifier verifier_;
 };
 
 } // namespace

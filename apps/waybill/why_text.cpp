@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::size_t reasons_max = 4'000;
 
-json time_json(wall_time at) { return at == wall_time{} ? json(nullptr) : json(iso_time(at)); }
-
 /// Partitions with the same cause and the same way out.
 struct same_finding {
   const group_finding* most = nullptr; ///< the finding with most messages
@@ -71,28 +69,6 @@ std::string why_text(const std::string& topic, const std::vector<group_finding>&
     text += (partitions.size() == 1 ? "\n  " : "It has dead letters:\n\n  ") +
             printable((*letters)->command, reasons_max) + "\n";
   return text;
-}
-
-json why_json(const std::string& topic, const std::string& group, const group_finding& f) {
-  json consumers = json::array();
-  for (const auto& each : f.consumers)
-    consumers.push_back({{"consumer", each.name},
-                         {"held", each.held},
-                         {"first", each.held > 0 ? json(each.first.value) : json(nullptr)},
-                         {"since", time_json(each.since)},
-                         {"until", time_json(each.until)},
-                         {"settled", time_json(each.settled)},
-                         {"silent", each.is_silent}});
-  return {{"topic", topic},
-          {"group", group},
-          {"partition", f.partition},
-          {"cause", f.cause},
-          {"says", f.says},
-          {"command", f.command},
-          {"messages", f.messages},
-          {"first", f.first ? json(message_id(topic, f.partition, *f.first)) : json(nullptr)},
-          {"since", time_json(f.since)},
-          {"consumers", std::move(consumers)}};
 }
 
 } // namespace waybill::cli

@@ -1,8 +1,8 @@
 // Why a group is stuck, as `waybill group why` tells it.
 #pragma once
 
-#include "apps/waybill/json.hpp"
-#include "net/client/client.hpp"
+#include "apps/waybill/text.hpp"
+#include "net/admin/groups.hpp"
 
 #include <string>
 #include <vector>
@@ -12,7 +12,5 @@ namespace waybill::cli {
 /// A finding that several partitions share is told once. Fits 80 columns.
 [[nodiscard]] std::string why_text(const std::string& topic,
                                    const std::vector<group_finding>& partitions);
-[[nodiscard]] json why_json(const std::string& topic, const std::string& group,
-                            const group_finding& f);
 
 } // namespace waybill::cli

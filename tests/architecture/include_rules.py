@@ -44,17 +44,19 @@ PARTS = {
     "actors/rules/delivery/": rooms("books/books_marks.hpp"),  # a plain value that includes no other room
     "actors/rules/links/": RULES,
     "actors/rules/": RULES,
-    "actors/access/": STORE | TLS | {"actors/"},
+    "actors/access/": STORE | TLS | {"actors/", "config/limits.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp"},
     "actors/": STORE | {"actors/", "config/limits.hpp", "config/link_limits.hpp"},
     "config/": NOUNS | {"actors/messages.hpp", "actors/extensions.hpp", "actors/extension_board.hpp",
                         "actors/links/system_name.hpp", "actors/rules/delivery/placement.hpp"},
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/"},
+    "net/admin/": NOUNS | {"net/client/client.hpp", "net/client/own_books.hpp", "actors/rules/", "config/"},
+    "net/api/": STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/http/exchange.hpp", "actors/", "config/"},
     "net/amqp/": STORE | SCHEMA | {"net/rpc/", "net/tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
                                    "actors/coordination/cluster_records.hpp", "actors/rules/"},
     "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"net/tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
-    "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "config/"},
+    "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "net/tls/", "config/"},
     "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
                                               "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
                                               "config/"},
@@ -69,7 +71,7 @@ PARTS = {
 
 # Library: the headers that it is known by, and who may include them.
 LIBRARIES = {
-    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http|amqp)/|tests/"),
+    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http|amqp|api)/|tests/"),
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
@@ -83,6 +85,7 @@ LIBRARIES = {
 # Who must not reach a library, over however many headers of ours.
 NEVER_REACH = {
     "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"],
+    "net/admin/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
     "net/ends/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "storage/model/": ["CAF", "LevelDB", "ZooKeeper"],

@@ -2,7 +2,7 @@
 // syncs before it confirms can be faster.
 #pragma once
 
-#include "apps/waybill/json.hpp"
+#include "net/admin/json.hpp"
 #include "storage/model/error.hpp"
 
 #include <chrono>

@@ -6,7 +6,7 @@
 #include "apps/waybill/bench/disk_floor.hpp"
 #include "apps/waybill/bench/histogram.hpp"
 #include "apps/waybill/bench/plan.hpp"
-#include "apps/waybill/json.hpp"
+#include "net/admin/json.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,23 +1,17 @@
 // Runs `waybill cluster adopt`, and waits for the adopted partitions' leaders.
 #include "apps/waybill/cluster/adopt.hpp"
 
-#include "apps/waybill/partition_moves.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/cluster.hpp"
 
 #include <algorithm>
-#include <poll.h>
 
 namespace waybill::cli::cluster {
 
 namespace {
-
-using steady = std::chrono::steady_clock;
-
-constexpr milliseconds look_interval{200};
-constexpr milliseconds leads_within{30'000}; ///< unless --timeout says something else
 
 constexpr const char* adopt_explanation =
     R"(Example:
@@ -41,28 +35,6 @@ struct adopt_settings {
   std::vector<std::string> names;
   bool yes = false;
 };
-
-json to_json(const adopted_partition_info& p) {
-  return {{"partition", p.partition},           {"leader", p.leader}, {"replicas", p.replicas},
-          {"next_offset", p.next_offset.value}, {"copies", p.found},  {"may_lack", p.may_lack}};
-}
-
-json to_json(const adoption_info& told) {
-  json topics = json::array();
-  for (const auto& each : told.topics) {
-    json partitions = json::array();
-    for (const auto& p : each.partitions)
-      partitions.push_back(to_json(p));
-    topics.push_back({{"id", each.id},
-                      {"id_text", std::to_string(each.id)},
-                      {"was", each.was},
-                      {"topic", each.name},
-                      {"hindrance", each.hindrance},
-                      {"was_deleted", each.was_deleted},
-                      {"partitions", std::move(partitions)}});
-  }
-  return {{"topics", std::move(topics)}, {"silent", told.silent}};
-}
 
 std::string title_of(const adopted_topic_info& topic) {
   const auto known_as = topic.was.empty() ? "id " + std::to_string(topic.id) : topic.was;
@@ -110,42 +82,8 @@ std::string to_text(const adoption_info& told) {
   return (shown.empty() ? "" : shown.text()) + text;
 }
 
-bool is_hindered(const adopted_topic_info& topic) { return !topic.hindrance.empty(); }
-
-/// Waits until each partition with a sound copy has a leader.
-/// @returns the partitions that have none
-std::vector<std::string> wait_for_leaders(context& c, client& depot, const adoption_info& told) {
-  const auto end = steady::now() + c.timeout.value_or(leads_within);
-  for (;;) {
-    std::vector<std::string> missing;
-    for (const auto& topic : told.topics) {
-      if (is_hindered(topic) || topic.was_deleted)
-        continue;
-      std::vector<partition_info> now;
-      try {
-        now = depot.describe_topic(topic.name).partitions;
-      } catch (const client_error& e) { // the node has not heard of the topic yet
-        if (e.code() != ec::unknown_topic)
-          throw;
-      }
-      for (const auto& p : topic.partitions)
-        if (p.leader.empty() || p.partition >= now.size() || now[p.partition].state != "leading")
-          missing.push_back(partition_text(topic.name, p.partition));
-    }
-    if (missing.empty() || steady::now() > end || stop_signal::requested())
-      return missing;
-    pollfd asked{stop_signal::descriptor(), POLLIN, 0};
-    ::poll(&asked, 1, static_cast<int>(look_interval.count()));
-  }
-}
-
 status adopt(context& c, adopt_settings s) {
-  for (const auto& each : s.names) {
-    const auto at = each.find('=');
-    if (at == 0 || at == std::string::npos || at + 1 == each.size())
-      throw usage_error{"--as wants TOPIC=NAME, not `" + printable(each, 200) + "`."};
-    s.wish.names.emplace_back(each.substr(0, at), each.substr(at + 1));
-  }
+  s.wish.names = new_names(s.names);
   client depot = c.connect();
   auto plan = s.wish;
   plan.dry_run = true;
@@ -153,7 +91,7 @@ status adopt(context& c, adopt_settings s) {
   do {
     const bool has_work = !std::ranges::all_of(told.topics, is_hindered);
     if (s.wish.dry_run || !has_work) {
-      answer(c, to_json(told), to_text(told));
+      answer(c, adoption_json(told), to_text(told));
       return s.wish.dry_run || told.topics.empty() ? status::done : status::failed;
     }
     if (!s.yes) {
@@ -164,8 +102,9 @@ status adopt(context& c, adopt_settings s) {
     }
     told = depot.adopt_copies(s.wish);
   } while (told.is_other);
-  const auto missing = wait_for_leaders(c, depot, told);
-  auto object = to_json(told);
+  const auto missing = wait_for_leaders(depot, told, c.timeout.value_or(adopted_lead_within),
+                                        stop_signal::requested);
+  auto object = adoption_json(told);
   object["not_leading"] = missing;
   answer(c, object,
          to_text(told) +

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
-#include "apps/waybill/duration.hpp"
-#include "apps/waybill/json.hpp"
+#include "apps/waybill/text.hpp"
+#include "net/admin/json.hpp"
 #include "storage/model/error.hpp"
 
 #include <filesystem>

@@ -1,7 +1,7 @@
 // Locks a cluster's directory, and reads and writes the plan in it.
 #include "apps/waybill/cluster/directory.hpp"
 
-#include "apps/waybill/json.hpp"
+#include "net/admin/json.hpp"
 #include "net/tls/authority.hpp"
 #include "net/tls/private_file.hpp"
 

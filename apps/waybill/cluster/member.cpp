@@ -2,7 +2,6 @@
 #include "apps/waybill/cluster/member.hpp"
 
 #include "apps/waybill/cluster/ports.hpp"
-#include "apps/waybill/duration.hpp"
 #include "apps/waybill/text.hpp"
 
 #include <algorithm>

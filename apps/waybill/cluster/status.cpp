@@ -4,10 +4,10 @@
 #include "apps/waybill/backlog.hpp"
 #include "apps/waybill/node_alarms.hpp"
 #include "apps/waybill/output.hpp"
-#include "apps/waybill/placement.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/placement.hpp"
 
 #include <algorithm>
 #include <map>

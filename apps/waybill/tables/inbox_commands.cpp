@@ -4,6 +4,7 @@
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/tables/parts.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/groups.hpp"
 #include "net/ends/inbox_table.hpp"
 
 #include <set>

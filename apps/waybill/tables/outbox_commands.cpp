@@ -1,12 +1,12 @@
 // `waybill outbox`: makes an outbox, looks into it, and decides about its rows.
 #include "apps/waybill/backlog.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/tables/parts.hpp"
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/message_json.hpp"
 #include "net/ends/open_database.hpp"
 #include "net/ends/outbox_admin.hpp"
 #include "net/ends/tables.hpp"

@@ -2,8 +2,8 @@
 #include "apps/waybill/work/work.hpp"
 
 #include "apps/waybill/last_line.hpp"
-#include "apps/waybill/message_text.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/message_json.hpp"
 
 namespace waybill::cli {
 

@@ -1,10 +1,10 @@
 // What clients know as confirmed and acknowledged, against the broker's books.
-#include "apps/waybill/ends.hpp"
+#include "net/admin/ends.hpp"
 
 #include <catch2/catch.hpp>
 
 using namespace waybill;
-using namespace waybill::cli;
+using namespace waybill::admin;
 
 namespace {
 

@@ -1,8 +1,8 @@
-#include "apps/waybill/letter_choice.hpp"
+#include "net/admin/letter_choice.hpp"
 
 #include <catch2/catch.hpp>
 
-namespace waybill::cli {
+namespace waybill::admin {
 namespace {
 
 using namespace std::chrono_literals;
@@ -46,4 +46,4 @@ TEST_CASE("since a span is so long ago", "[dlq]") {
   CHECK_FALSE(chooses(c));
 }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

@@ -1,12 +1,13 @@
 // Messages as lines of a file, written and read back; and how they are shown.
-#include "apps/waybill/message_record.hpp"
+#include "net/admin/message_record.hpp"
 
 #include "apps/waybill/browse_text.hpp"
-#include "apps/waybill/message_text.hpp"
+#include "net/admin/message_json.hpp"
 
 #include <catch2/catch.hpp>
 
 using namespace waybill;
+using namespace waybill::admin;
 using namespace waybill::cli;
 using namespace std::chrono_literals;
 using namespace std::string_literals;

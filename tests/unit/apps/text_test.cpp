@@ -1,8 +1,8 @@
 // Words and numbers for people and programs: spans, tables, escapes, ids.
-#include "apps/waybill/duration.hpp"
-#include "apps/waybill/letter_id.hpp"
 #include "apps/waybill/table.hpp"
 #include "apps/waybill/text.hpp"
+#include "net/admin/duration.hpp"
+#include "net/admin/letter_id.hpp"
 
 #include <catch2/catch.hpp>
 

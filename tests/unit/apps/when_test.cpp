@@ -1,11 +1,11 @@
-#include "apps/waybill/when.hpp"
+#include "net/admin/when.hpp"
 
 #include <catch2/catch.hpp>
 
 #include <cstdlib>
 #include <ctime>
 
-namespace waybill::cli {
+namespace waybill::admin {
 namespace {
 
 using namespace std::chrono_literals;
@@ -103,4 +103,4 @@ TEST_CASE("messages that would expire before anybody gets them are objected to, 
     }
 }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

@@ -2,14 +2,17 @@
 // time and by key.
 #pragma once
 
-#include "apps/waybill/when.hpp"
+#include "actors/rules/delivery/reason_shape.hpp"
+#include "net/admin/when.hpp"
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 /// The causes of a dead letter, as the contract names them.
 inline constexpr std::array<std::string_view, 5> letter_whys = {
@@ -21,8 +24,9 @@ struct letter_choice {
   std::optional<std::string> reason; ///< a part of the letter's reason
   std::optional<when> since;         ///< the letter died then or later; a span: so long ago
   std::optional<std::string> key;    ///< the letter's key
+  std::vector<std::string> shapes{}; ///< the reason has one of these shapes (`reason_shape`)
 
-  [[nodiscard]] bool is_set() const { return why || reason || since || key; }
+  [[nodiscard]] bool is_set() const { return why || reason || since || key || !shapes.empty(); }
   /// Whether keys must be read. Keys come only with the bodies.
   [[nodiscard]] bool wants_bodies() const { return key.has_value(); }
   /// `letter`: has `why`, `reason`, `died`, `key`.
@@ -30,7 +34,8 @@ struct letter_choice {
   [[nodiscard]] bool matches(const Letter& letter, wall_time now) const {
     return (!why || letter.why == *why) &&
            (!reason || letter.reason.find(*reason) != std::string::npos) &&
-           (!since || letter.died >= since_time(now)) && (!key || letter.key == *key);
+           (!since || letter.died >= since_time(now)) && (!key || letter.key == *key) &&
+           (shapes.empty() || std::ranges::count(shapes, reason_shape(letter.reason)) > 0);
   }
   /// @pre `since` is given
   [[nodiscard]] wall_time since_time(wall_time now) const {
@@ -40,4 +45,4 @@ struct letter_choice {
   }
 };
 
-} // namespace waybill::cli
+} // namespace waybill::admin

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 struct letter_id {
   std::uint32_t partition = 0;
@@ -28,4 +28,4 @@ struct message_place {
 /// `TOPIC/PARTITION/OFFSET`, or a receipt, which begins so.
 [[nodiscard]] std::optional<message_place> parse_place(std::string_view text);
 
-} // namespace waybill::cli
+} // namespace waybill::admin

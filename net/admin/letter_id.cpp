@@ -1,9 +1,9 @@
 // Parses the ids of dead letters and messages.
-#include "apps/waybill/letter_id.hpp"
+#include "net/admin/letter_id.hpp"
 
 #include <charconv>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 namespace {
 
@@ -38,4 +38,4 @@ std::optional<message_place> parse_place(std::string_view text) {
   return message_place{std::string{text.substr(0, slash)}, *id};
 }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

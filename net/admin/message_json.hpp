@@ -1,12 +1,12 @@
 // A message as `consume`, `browse` and `export` write it.
 #pragma once
 
-#include "apps/waybill/json.hpp"
+#include "net/admin/json.hpp"
 #include "net/client/client.hpp"
 
 #include <string>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 /// `{"name": text}`, or `{"name_base64": …}` for bytes that are not UTF-8.
 void put_bytes(json& object, const std::string& name, const std::string& bytes);
@@ -20,4 +20,4 @@ void put_bytes(json& object, const std::string& name, const std::string& bytes);
 /// The same for a message that was not delivered: its attempt is 0.
 [[nodiscard]] json message_json(const std::string& topic, const browsed_message& m);
 
-} // namespace waybill::cli
+} // namespace waybill::admin

@@ -1,11 +1,11 @@
-// JSON for `--json`: fields in the order in which they were written, one object a line.
+// JSON for `--json` and HTTP: fields in the order in which they were written, one object a line.
 #pragma once
 
 #include <nlohmann/json.hpp>
 
 #include <string>
 
-namespace waybill::cli {
+namespace waybill {
 
 using json = nlohmann::ordered_json;
 
@@ -14,4 +14,4 @@ using json = nlohmann::ordered_json;
   return value.dump(-1, ' ', false, json::error_handler_t::replace) + "\n";
 }
 
-} // namespace waybill::cli
+} // namespace waybill

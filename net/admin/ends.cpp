@@ -1,12 +1,12 @@
 // Compares the clients' ledgers with the broker's books.
-#include "apps/waybill/ends.hpp"
+#include "net/admin/ends.hpp"
 
-#include "apps/waybill/text.hpp"
+#include "net/admin/text.hpp"
 
 #include <algorithm>
 #include <map>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 namespace {
 
@@ -101,4 +101,4 @@ std::vector<end_view> compare_ends(const own_sums& ends, const std::string& topi
   return all;
 }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

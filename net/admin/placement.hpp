@@ -2,9 +2,9 @@
 #pragma once
 
 #include "actors/rules/replication/spread.hpp"
-#include "apps/waybill/partition_moves.hpp"
+#include "net/admin/moving.hpp"
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 /// A node, and the replicas that it has.
 struct node_load {
@@ -31,4 +31,23 @@ struct placed {
 /// The nodes that may get replicas now.
 [[nodiscard]] std::vector<roomy_node> roomy(const std::vector<node_info>& nodes);
 
-} // namespace waybill::cli
+/// The moves that make leaders and replicas even. Includes partitions where only the leader is
+/// wrong, or where a replica is on its way.
+[[nodiscard]] std::vector<partition_move> planned_moves(client& depot);
+[[nodiscard]] json plan_json(const std::vector<partition_move>& moves);
+/// Carries out such moves until there are none. Throws as `carry_out`.
+[[nodiscard]] json rebalance(client& depot, std::optional<milliseconds> within,
+                             const moving_hooks& hooks);
+
+struct drain_wish {
+  std::string node;
+  bool fewer = false; ///< where no node can take a replica, do with one fewer
+  std::optional<milliseconds> within{};
+};
+/// The partitions that must go elsewhere, with their targets. Moves under way are included.
+/// @throws client_error: the node is not known, or not everything can be moved
+std::vector<partition_move> moves_off(client& depot, const drain_wish& s);
+/// Carries out such moves until there are none. Throws as `carry_out`.
+[[nodiscard]] json drain_node(client& depot, const drain_wish& s, const moving_hooks& hooks);
+
+} // namespace waybill::admin

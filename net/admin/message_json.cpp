@@ -1,9 +1,9 @@
 // Writes a message as JSON.
-#include "apps/waybill/message_text.hpp"
+#include "net/admin/message_json.hpp"
 
-#include "apps/waybill/text.hpp"
+#include "net/admin/text.hpp"
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 void put_bytes(json& object, const std::string& name, const std::string& bytes) {
   if (is_utf8(bytes))
@@ -66,4 +66,4 @@ json message_json(const std::string& topic, const browsed_message& m) {
   return object;
 }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

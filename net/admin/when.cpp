@@ -1,9 +1,9 @@
 // Parses, words and checks the times that options give.
-#include "apps/waybill/when.hpp"
+#include "net/admin/when.hpp"
 
-#include "apps/waybill/duration.hpp"
+#include "net/admin/duration.hpp"
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 wall_time this_moment() {
   return std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
@@ -62,4 +62,4 @@ std::optional<std::string> objection_to(const std::optional<when>& deliver_at,
          "the time itself.";
 }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

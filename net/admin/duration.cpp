@@ -1,9 +1,9 @@
 // Parses and prints spans of time.
-#include "apps/waybill/duration.hpp"
+#include "net/admin/duration.hpp"
 
 #include "config/amounts.hpp"
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 namespace {
 
@@ -20,4 +20,4 @@ std::optional<milliseconds> parse_duration(std::string_view text) {
 
 std::string to_string(milliseconds span) { return told_span(span); }
 
-} // namespace waybill::cli
+} // namespace waybill::admin

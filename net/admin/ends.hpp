@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 /// One end of one partition.
 struct end_view {
@@ -24,4 +24,4 @@ struct end_view {
 [[nodiscard]] std::vector<end_view> compare_ends(const own_sums& ends, const std::string& topic,
                                                  const partition_books& books);
 
-} // namespace waybill::cli
+} // namespace waybill::admin

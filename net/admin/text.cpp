@@ -1,12 +1,14 @@
 // Formats numbers, sizes and sentences, and makes bytes printable.
-#include "apps/waybill/text.hpp"
+#include "net/admin/text.hpp"
+
+#include "config/nearest.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <ctime>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 std::string grouped(std::uint64_t number) {
   std::string digits = std::to_string(number);
@@ -93,4 +95,8 @@ std::string printable(std::string_view bytes, std::size_t characters_max) {
   return out;
 }
 
-} // namespace waybill::cli
+std::string nearest_name(const std::string& word, const std::vector<std::string>& names) {
+  return std::string{nearest(word, {names.begin(), names.end()})};
+}
+
+} // namespace waybill::admin

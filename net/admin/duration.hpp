@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 using std::chrono::milliseconds;
 
@@ -16,4 +16,4 @@ using std::chrono::milliseconds;
 /// `500ms`, `30s`, `5m`, `24h`.
 [[nodiscard]] std::string to_string(milliseconds span);
 
-} // namespace waybill::cli
+} // namespace waybill::admin

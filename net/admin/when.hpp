@@ -10,7 +10,7 @@
 #include <string_view>
 #include <variant>
 
-namespace waybill::cli {
+namespace waybill::admin {
 
 using waybill::parse_time;
 
@@ -37,4 +37,4 @@ using when = std::variant<wall_time, std::chrono::milliseconds>;
                                                       const std::optional<when>& expires,
                                                       wall_time now);
 
-} // namespace waybill::cli
+} // namespace waybill::admin

@@ -1,0 +1,53 @@
+// Looks at one message, and words gaps.
+#include "net/admin/browsing.hpp"
+
+#include "net/admin/message_json.hpp"
+#include "net/admin/text.hpp"
+
+namespace waybill::admin {
+
+namespace {
+
+/// Why the log does not have the message, and where the message may still be.
+failure not_there(client& depot, const message_place& at, const browsed_page& page) {
+  const auto id = message_id(at.topic, at.id.partition, at.id.offset);
+  if (at.id.offset >= page.end)
+    return {ec::not_found, "There is no message " + id + " yet: the partition's next offset is " +
+                               std::to_string(page.end.value) + "."};
+  const bool maybe_unread = !page.gone.empty() && page.gone.front().maybe_unread;
+  std::string text = gap_text(at.topic, {at.id.partition, just(at.id.offset), maybe_unread});
+  for (const auto& each : depot.trace(at.topic, at.id.partition, at.id.offset).groups)
+    if (each.now == "dead-letter")
+      text += " Group " + each.group + " has it as a dead letter: `waybill dlq show " + at.topic +
+              " --group " + each.group + " " + id + "`.";
+  return {ec::not_found, text};
+}
+
+} // namespace
+
+std::string gap_text(const std::string& topic, const browse_gap& gap) {
+  const bool is_one = gap.messages.end.value - gap.messages.first.value == 1;
+  std::string text =
+      topic + "/" + std::to_string(gap.partition) + ": " + grouped(gap.messages.first.value);
+  text += is_one ? " is gone: " : " to " + grouped(gap.messages.end.value - 1) + " are gone: ";
+  if (gap.maybe_unread)
+    return text + "settled by every group, or taken by the topic's retention.";
+  return text + "every group had settled " + (is_one ? "it." : "them.");
+}
+
+json browsed_json(const std::string& topic, const browsed_message& m) {
+  auto object = message_json(topic, m);
+  object["settled"] = m.settled;
+  return object;
+}
+
+browsed_page look_at(client& depot, const message_place& at) {
+  auto page = depot.browse_page(
+      at.topic, at.id.partition,
+      {.offset = at.id.offset, .messages_max = 1, .bytes_max = 1, .with_groups = true});
+  if (page.messages.empty() || page.messages.front().offset != at.id.offset)
+    throw client_error{not_there(depot, at, page)};
+  return page;
+}
+
+} // namespace waybill::admin

@@ -1,0 +1,164 @@
+// Writes the answers of a cluster's commands as JSON, and prepares those that are final.
+#include "net/admin/cluster.hpp"
+
+#include "net/admin/moving.hpp"
+#include "net/admin/text.hpp"
+#include "net/admin/topics.hpp"
+
+#include <algorithm>
+
+namespace waybill::admin {
+
+namespace {
+
+constexpr milliseconds look_for_leaders_again{200};
+
+/// JSON replaces bytes that are not UTF-8, so such a name stands there a second time.
+json object_named(const std::string& name) {
+  json one{{"name", name}};
+  if (!is_utf8(name))
+    one["name_base64"] = base64(name);
+  return one;
+}
+
+/// Warns of the cost of making this node's replica the leader.
+std::string force_warning(const std::string& name, const std::string& node,
+                          const partition_info& now) {
+  const auto replica = "The replica of " + name + " on node " + node;
+  auto others = now.in_sync;
+  const bool is_in_sync = std::erase(others, node) > 0;
+  const auto would = joined(others, ", ") + " would have " + (is_in_sync ? "it" : "them") +
+                     ", up to entry " + grouped(now.commit.index.value) + " at least.";
+  const auto who = std::string{others.size() == 1 ? "node " : "nodes "};
+  if (is_in_sync)
+    return replica +
+           " is in sync, but nobody can tell whether its disk has lost the end of its "
+           "log. Made the leader, it loses that end for good, if so; " +
+           who + would;
+  return replica +
+         " is not in sync. Made the leader, it loses every message that was confirmed "
+         "without it, for good; " +
+         who + would;
+}
+
+json adopted_json(const adopted_partition_info& p) {
+  return {{"partition", p.partition},           {"leader", p.leader}, {"replicas", p.replicas},
+          {"next_offset", p.next_offset.value}, {"copies", p.found},  {"may_lack", p.may_lack}};
+}
+
+} // namespace
+
+json alarm_json(const alarm_info& a, const std::string& node) {
+  return {{"alarm", a.name},    {"subject", a.subject},       {"level", a.level},
+          {"raised", a.raised}, {"since", iso_time(a.since)}, {"at", iso_time(a.at)},
+          {"detail", a.detail}, {"advice", a.advice},         {"node", node}};
+}
+
+json exchange_json(const amqp_exchange_info& each) {
+  auto one = object_named(each.name);
+  one["type"] = each.type;
+  one["bindings"] = each.bindings;
+  one["unroutable"] = each.unroutable;
+  return one;
+}
+
+json queue_json(const amqp_queue_info& each) {
+  auto one = object_named(each.name);
+  one["topic"] = each.topic;
+  one["bindings"] = each.bindings;
+  one["exclusive"] = each.exclusive;
+  one["auto_delete"] = each.auto_delete;
+  one["arguments"] = each.arguments;
+  return one;
+}
+
+json set_standing(client& depot, const std::string& node, node_standing how) {
+  depot.set_node_standing(node, how);
+  return {{"node", node}, {"banned", how == node_standing::banned}};
+}
+
+std::string warning_of_force(client& depot, const std::string& topic, std::uint32_t number,
+                             const std::string& node) {
+  const auto name = partition_text(topic, number);
+  const auto now = find_partition(depot, topic, number);
+  if (now.state == "leading")
+    throw client_error{{ec::not_allowed,
+                        name + " is led by node " + now.leader + ": nothing is gained by force."}};
+  std::string living; // waiting for a living node may be enough
+  for (const auto& each : live_nodes(depot.list_nodes()))
+    if (each != node && std::ranges::find(now.in_sync, each) != now.in_sync.end())
+      living = " Node " + each + " lives: wait for it, unless its copy is damaged.";
+  return force_warning(name, node, now) + living;
+}
+
+json forced_json(const std::string& topic, std::uint32_t number, const std::string& node,
+                 const forced_info& forced) {
+  const auto gone_to = forced.has_committed ? forced.last_index : forced.committed.index.value;
+  return {{"topic", topic},
+          {"partition", number},
+          {"leader", node},
+          {"epoch", forced.epoch},
+          {"last_index", forced.last_index},
+          {"next_offset", forced.next_offset},
+          {"committed", position_json(forced.committed)},
+          {"has_committed", forced.has_committed},
+          {"known_gone", gone_to - std::min(gone_to, forced.last_index)}};
+}
+
+std::vector<std::pair<std::string, std::string>> new_names(const std::vector<std::string>& texts) {
+  std::vector<std::pair<std::string, std::string>> names;
+  for (const auto& each : texts) {
+    const auto at = each.find('=');
+    if (at == 0 || at == std::string::npos || at + 1 == each.size())
+      throw usage_error{"--as wants TOPIC=NAME, not `" + printable(each, 200) + "`."};
+    names.emplace_back(each.substr(0, at), each.substr(at + 1));
+  }
+  return names;
+}
+
+json adoption_json(const adoption_info& told) {
+  json topics = json::array();
+  for (const auto& each : told.topics) {
+    json partitions = json::array();
+    for (const auto& p : each.partitions)
+      partitions.push_back(adopted_json(p));
+    topics.push_back({{"id", each.id},
+                      {"id_text", std::to_string(each.id)},
+                      {"was", each.was},
+                      {"topic", each.name},
+                      {"hindrance", each.hindrance},
+                      {"was_deleted", each.was_deleted},
+                      {"partitions", std::move(partitions)}});
+  }
+  return {
+      {"topics", std::move(topics)}, {"silent", told.silent}, {"plan", std::to_string(told.plan)}};
+}
+
+bool is_hindered(const adopted_topic_info& topic) { return !topic.hindrance.empty(); }
+
+std::vector<std::string> wait_for_leaders(client& depot, const adoption_info& told,
+                                          milliseconds within, const stop_check& is_stopped) {
+  const auto end = std::chrono::steady_clock::now() + within;
+  for (;;) {
+    std::vector<std::string> missing;
+    for (const auto& topic : told.topics) {
+      if (is_hindered(topic) || topic.was_deleted)
+        continue;
+      std::vector<partition_info> now;
+      try {
+        now = depot.describe_topic(topic.name).partitions;
+      } catch (const client_error& e) { // the node has not heard of the topic yet
+        if (e.code() != ec::unknown_topic)
+          throw;
+      }
+      for (const auto& p : topic.partitions)
+        if (p.leader.empty() || p.partition >= now.size() || now[p.partition].state != "leading")
+          missing.push_back(partition_text(topic.name, p.partition));
+    }
+    if (missing.empty() || std::chrono::steady_clock::now() > end || is_stopped())
+      return missing;
+    pause(look_for_leaders_again, is_stopped);
+  }
+}
+
+} // namespace waybill::admin

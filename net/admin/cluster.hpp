@@ -1,0 +1,32 @@
+// A cluster's alarms, bans, leaders by force, adopted copies, and what AMQP clients have declared.
+#pragma once
+
+#include "net/admin/operation.hpp"
+
+namespace waybill::admin {
+
+[[nodiscard]] json alarm_json(const alarm_info& a, const std::string& node);
+[[nodiscard]] json exchange_json(const amqp_exchange_info& each);
+[[nodiscard]] json queue_json(const amqp_queue_info& each);
+[[nodiscard]] json set_standing(client& depot, const std::string& node, node_standing how);
+
+/// What it may cost to make this node's replica the leader.
+/// @throws client_error `not_allowed`: the partition has a leader
+[[nodiscard]] std::string warning_of_force(client& depot, const std::string& topic,
+                                           std::uint32_t number, const std::string& node);
+[[nodiscard]] json forced_json(const std::string& topic, std::uint32_t number,
+                               const std::string& node, const forced_info& forced);
+
+inline constexpr milliseconds adopted_lead_within{30'000};
+/// Reads `TOPIC=NAME`s. @throws usage_error
+[[nodiscard]] std::vector<std::pair<std::string, std::string>>
+new_names(const std::vector<std::string>& texts);
+[[nodiscard]] bool is_hindered(const adopted_topic_info& topic);
+[[nodiscard]] json adoption_json(const adoption_info& told);
+/// Waits until each partition with a sound copy has a leader.
+/// @returns the partitions that have none
+[[nodiscard]] std::vector<std::string> wait_for_leaders(client& depot, const adoption_info& told,
+                                                        milliseconds within,
+                                                        const stop_check& is_stopped);
+
+} // namespace waybill::admin

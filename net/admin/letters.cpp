@@ -1,0 +1,78 @@
+// Names and finds dead letters, and writes them as JSON.
+#include "net/admin/letters.hpp"
+
+#include "net/admin/message_json.hpp"
+
+#include <charconv>
+
+namespace waybill::admin {
+
+std::optional<redrive_target> parse_redrive_target(std::string_view text) {
+  const auto slash = text.find('/');
+  redrive_target target{std::string{text.substr(0, slash)}, {}};
+  if (!is_valid_name(target.topic))
+    return std::nullopt;
+  if (slash == std::string_view::npos)
+    return target;
+  const auto digits = text.substr(slash + 1);
+  std::uint32_t number = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  if (error != std::errc{} || end != digits.data() + digits.size())
+    return std::nullopt;
+  target.partition = number;
+  return target;
+}
+
+std::vector<letter_id> chosen_ids(const letter_wish& s) {
+  std::vector<letter_id> chosen;
+  for (const auto& text : s.ids) {
+    const auto id = parse_letter_id(text, s.topic);
+    if (!id)
+      throw usage_error{"`" + text + "` is no message of topic " + s.topic +
+                        ": write TOPIC/PARTITION/OFFSET or PARTITION/OFFSET."};
+    chosen.push_back(*id);
+  }
+  return chosen;
+}
+
+std::optional<dead_letter_info> find_letter(client& depot, const letter_wish& s,
+                                            const letter_id& id, with_bodies how) {
+  std::optional<dead_letter_info> found;
+  depot.list_dead_letters(s.topic, s.group, id.partition, id.offset, how == with_bodies::yes,
+                          [&](const dead_letter_info& d) {
+                            if (d.offset == id.offset)
+                              found = d;
+                            return false;
+                          });
+  return found;
+}
+
+std::string no_letter_text(const letter_wish& s, const letter_id& id) {
+  return message_id(s.topic, id.partition, id.offset) + " is no dead letter of group " + s.group +
+         " (any more).";
+}
+
+json letter_json(const std::string& topic, const dead_letter_info& d) {
+  json object{{"id", message_id(topic, d.partition, d.offset)},
+              {"why", d.why},
+              {"attempts", d.attempts},
+              {"reason", d.reason},
+              {"consumer", d.consumer},
+              {"published", iso_time(d.published)},
+              {"first_delivered", iso_time(d.first_delivered)},
+              {"died", iso_time(d.died)},
+              {"bytes", d.bytes}};
+  put_bytes(object, "key", d.key);
+  if (!d.transfer.empty())
+    object["transfer"] = {{"state", d.transfer}, {"to", d.transfer_to}, {"why", d.transfer_why}};
+  return object;
+}
+
+json whole_letter_json(const std::string& topic, const dead_letter_info& d) {
+  auto object = letter_json(topic, d);
+  object["headers"] = headers_json(d.headers);
+  put_bytes(object, "body", d.body);
+  return object;
+}
+
+} // namespace waybill::admin

@@ -1,0 +1,151 @@
+// Works out from the lists of nodes and topics which replicas lie where.
+#include "net/admin/placement.hpp"
+
+#include "net/admin/text.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace waybill::admin {
+
+namespace {
+
+/// Nothing is moved unless everything can be moved.
+void check_drained(const std::string& topic, const partition_info& before,
+                   const replica_nodes& after, const drain_wish& s) {
+  if (after.size() == before.replicas.size())
+    return;
+  const auto least = std::max(before.min_in_sync, 1u);
+  const auto why = partition_text(topic, before.number) +
+                   " has a replica on every live node already, so that none can take the place of "
+                   "the one on node " +
+                   s.node + ": start another node first";
+  if (after.size() < least)
+    throw client_error{{ec::limit_reached, why + "; with " + counted(after.size(), "replica") +
+                                               " nothing of it would be confirmed (it takes " +
+                                               std::to_string(least) + ")"}};
+  if (!s.fewer)
+    throw client_error{{ec::limit_reached, why + ", or have it do with one replica fewer "
+                                                 "(--fewer-replicas)"}};
+}
+
+} // namespace
+
+std::string node_load::state() const {
+  return node.clients.empty() && !node.reachable ? "away" : node.reachable ? "up" : "unreachable";
+}
+
+std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
+                                const std::vector<topic_info>& topics) {
+  std::map<std::string, node_load> all;
+  for (const auto& each : nodes)
+    all[each.name].node = each;
+  for (const auto& topic : topics)
+    for (const auto& p : topic.partitions) {
+      for (const auto& name : p.replicas)
+        ++all[name].replicas;
+      if (!p.leader.empty())
+        ++all[p.leader].leaders;
+    }
+  std::vector<node_load> result;
+  for (auto& [name, each] : all) {
+    each.node.name = name;
+    if (each.replicas > 0 || each.leaders > 0 || each.state() != "away")
+      result.push_back(std::move(each));
+  }
+  return result;
+}
+
+json node_json(const node_load& load) {
+  const auto& n = load.node;
+  return {{"node", n.name},          {"state", load.state()},    {"clients", n.clients},
+          {"nodes", n.actors},       {"rack", n.rack},           {"started", iso_time(n.started)},
+          {"leaders", load.leaders}, {"replicas", load.replicas}};
+}
+
+std::vector<replica_nodes> placed::replicas() const {
+  std::vector<replica_nodes> result;
+  result.reserve(partitions.size());
+  for (const auto& [topic, p] : partitions)
+    result.push_back(p.replicas);
+  return result;
+}
+
+placed placed_partitions(const std::vector<topic_info>& topics) {
+  placed result;
+  for (const auto& topic : topics)
+    for (const auto& p : topic.partitions) {
+      if (p.replicas.empty())
+        throw client_error{{ec::partition_offline, "Nobody can tell now which nodes have " +
+                                                       partition_text(topic.name, p.number) + ": " +
+                                                       p.detail}};
+      result.partitions.emplace_back(topic.name, p);
+      result.wanted.push_back(std::max<std::size_t>(p.replicas.size(), topic.replicas));
+    }
+  return result;
+}
+
+std::vector<roomy_node> roomy(const std::vector<node_info>& nodes) {
+  const auto live = live_nodes(nodes);
+  std::vector<roomy_node> result;
+  for (const auto& each : nodes)
+    if (live.contains(each.name))
+      result.push_back({.name = each.name, .rack = each.rack});
+  return result;
+}
+
+std::vector<partition_move> planned_moves(client& depot) {
+  const auto nodes = depot.list_nodes();
+  const auto placed = placed_partitions(depot.list_topics());
+  const auto live = live_nodes(nodes);
+  const auto after =
+      spread_evenly(roomy(nodes), spread_to(placed.wanted, roomy(nodes), placed.replicas()));
+  std::vector<partition_move> moves;
+  for (std::size_t i = 0; i < after.size(); ++i) {
+    const auto& [topic, before] = placed.partitions[i];
+    partition_move move{topic, before.number, after[i]};
+    if (move.nodes != before.replicas || !missing(move, before, live).empty())
+      moves.push_back(std::move(move));
+  }
+  return moves;
+}
+
+json plan_json(const std::vector<partition_move>& moves) {
+  json all = json::array();
+  for (const auto& each : moves)
+    all.push_back({{"topic", each.topic}, {"partition", each.partition}, {"replicas", each.nodes}});
+  return {{"moves", std::move(all)}};
+}
+
+json rebalance(client& depot, std::optional<milliseconds> within, const moving_hooks& hooks) {
+  const auto plan = [&depot] { return planned_moves(depot); };
+  return {{"partitions", carry_out_all(depot, plan, within, hooks)}};
+}
+
+std::vector<partition_move> moves_off(client& depot, const drain_wish& s) {
+  const auto nodes = depot.list_nodes();
+  const auto placed = placed_partitions(depot.list_topics());
+  const auto after = spread_without(s.node, roomy(nodes), placed.replicas());
+  bool is_known = std::ranges::find(nodes, s.node, &node_info::name) != nodes.end();
+  std::vector<partition_move> moves;
+  for (std::size_t i = 0; i < after.size(); ++i) {
+    const auto& [topic, before] = placed.partitions[i];
+    if (!contains(before.replicas, s.node) && !contains(before.in_sync, s.node) &&
+        before.leader != s.node)
+      continue;
+    is_known = true;
+    check_drained(topic, before, after[i], s);
+    moves.push_back({topic, before.number, after[i]});
+  }
+  if (!is_known)
+    throw client_error{{ec::not_found, "The cluster has no node \"" + s.node +
+                                           "\"; `waybill node list` shows its nodes."}};
+  return moves;
+}
+
+json drain_node(client& depot, const drain_wish& s, const moving_hooks& hooks) {
+  const auto plan = [&] { return moves_off(depot, s); };
+  return {{"node", s.node}, {"partitions", carry_out_all(depot, plan, s.within, hooks)}};
+}
+
+} // namespace waybill::admin

@@ -1,0 +1,39 @@
+// Places in a log as people write them, and sending a group there.
+#pragma once
+
+#include "net/admin/operation.hpp"
+
+namespace waybill::admin {
+
+/// `earliest`, `latest`, an offset, or a time. A span means so long ago. @throws usage_error
+[[nodiscard]] seek_to place_in_log(const std::string& text);
+/// Checks the text `typed` for an offset.
+/// @throws usage_error if the topic lacks the offset and it is most likely a date, as `20270131`
+void check_offset(const topic_info& topic, const std::string& typed);
+
+struct seek_wish {
+  std::string topic, group;
+  std::string target; ///< as for `place_in_log`
+  std::optional<std::uint32_t> partition{};
+  bool dry_run = false, for_good = false;
+};
+/// The effects of a seek in the partitions, real or predicted.
+struct seek_effects {
+  std::vector<std::pair<std::uint32_t, sought>> partitions;
+  std::uint64_t skipped = 0, reopened = 0;
+  wall_time back_until = wall_time::max(); ///< the earliest of all partitions
+};
+
+/// @throws usage_error
+[[nodiscard]] seek_to target_of(const seek_wish& s);
+/// @throws usage_error: an offset is no place of this group
+void check_seek(client& depot, const seek_wish& s, const group_info& group, const seek_to& target);
+[[nodiscard]] seek_effects seek_all(client& depot, const seek_wish& s, const group_info& group,
+                                    const seek_to& target);
+/// How to get back the messages that were or would be skipped; empty: there are none.
+[[nodiscard]] std::string way_back_text(client& depot, const seek_wish& s, const seek_effects& all);
+[[nodiscard]] json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all);
+/// Makes the group, and seeks to its place. @returns a report, to follow the group's name
+std::string make_group(client& depot, const seek_wish& s);
+
+} // namespace waybill::admin

@@ -1,0 +1,52 @@
+// Topics, their partitions and their backlog: as JSON, and the calls that change them.
+#pragma once
+
+#include "net/admin/operation.hpp"
+
+namespace waybill::admin {
+
+/// Messages that the topic's logs still have.
+[[nodiscard]] std::uint64_t held_messages(const topic_info& topic);
+/// How many nodes keep the first partition.
+[[nodiscard]] std::size_t first_replicas(const topic_info& topic);
+/// The highest age that a waiting message will have when it becomes due.
+[[nodiscard]] milliseconds longest_wait(const topic_info& topic);
+/// Whether retention by age takes messages before they are due.
+[[nodiscard]] bool takes_early(const topic_info& topic);
+
+/// @pre all of `r` is present
+[[nodiscard]] json retention_json(const retention_change& r);
+[[nodiscard]] json topic_json(const topic_info& topic);
+[[nodiscard]] json partition_json(const std::string& topic, const partition_info& p);
+/// The answers of `topic create` and `topic set`.
+[[nodiscard]] json created_json(const topic_info& topic);
+[[nodiscard]] json changed_json(const topic_info& topic);
+
+/// A group's backlog, over all partitions.
+struct backlog_line {
+  std::string topic;
+  group_backlog group;
+};
+/// The group whose oldest message has waited longest comes first.
+void sort_backlog(std::vector<backlog_line>& lines);
+[[nodiscard]] json backlog_json(const group_backlog& group);
+/// The same, with the topic.
+[[nodiscard]] json backlog_json(const backlog_line& line);
+
+struct topic_change {
+  retention_change retention;
+  replication_choice kept; ///< `replicas` 0: unchanged
+  [[nodiscard]] bool sets_retention() const {
+    return retention.keep || retention.age || retention.bytes;
+  }
+  [[nodiscard]] bool is_empty() const { return !sets_retention() && kept.replicas == 0; }
+};
+/// @returns the topic afterwards
+[[nodiscard]] topic_info change_topic(client& depot, const std::string& name,
+                                      const topic_change& change);
+[[nodiscard]] json delete_topic(client& depot, const std::string& name);
+/// @throws client_error `unknown_partition`
+[[nodiscard]] partition_info find_partition(client& depot, const std::string& name,
+                                            std::uint32_t number);
+
+} // namespace waybill::admin

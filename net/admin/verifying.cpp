@@ -1,0 +1,121 @@
+// Verifies receipts together, and then singly those that were left unanswered.
+#include "net/admin/verifying.hpp"
+
+#include "storage/model/text_encoding.hpp"
+
+#include <algorithm>
+
+namespace waybill::admin {
+
+namespace {
+
+json replicas_json(const std::vector<replica_verdict>& replicas) {
+  json all = json::array();
+  for (const auto& each : replicas)
+    all.push_back({{"node", each.node}, {"verdict", each.says}, {"detail", each.detail}});
+  return all;
+}
+
+receipt_verdict in_words_of(const verification& v) {
+  switch (v.found) {
+  case verdict::in_log:
+    return {"in-log", v.detail, true, v.replicas};
+  case verdict::dropped:
+    return {"dropped", v.detail, true, v.replicas};
+  case verdict::different:
+    return {"different", v.detail, false, v.replicas};
+  case verdict::lost:
+    return {"lost", v.detail, false, v.replicas};
+  case verdict::unknown:
+    break;
+  }
+  return {"unknown", v.detail, false, v.replicas};
+}
+
+} // namespace
+
+json verdict_json(const std::string& text, const receipt_verdict& found) {
+  return {{"receipt", text},
+          {"verdict", found.verdict},
+          {"detail", found.detail},
+          {"replicas", replicas_json(found.replicas)}};
+}
+
+/// Old Macs end lines with a carriage return alone.
+std::vector<std::string_view> receipts_in(std::string_view lines) {
+  std::vector<std::string_view> all;
+  while (!lines.empty()) {
+    const auto end = std::min(lines.find_first_of("\r\n"), lines.size());
+    const auto bare = bare_line(lines.substr(0, end));
+    if (!bare.empty() && bare.front() != '#')
+      all.push_back(bare);
+    lines.remove_prefix(std::min(end + 1, lines.size()));
+  }
+  return all;
+}
+
+void verifier::verify(client& depot, const std::vector<std::string>& texts, const listener& tell) {
+  std::vector<std::optional<receipt>> parsed;
+  parsed.reserve(texts.size());
+  for (const auto& text : texts)
+    parsed.push_back(parse_receipt(text));
+  const auto known = ask_all(depot, parsed);
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    const auto found = known[i] ? in_words_of(*known[i]) : ask(depot, parsed[i]);
+    ++asked_;
+    unasked_ += found.verdict == "not-asked" ? 1 : 0;
+    good_ += found.good ? 1 : 0;
+    tell(texts[i], found);
+  }
+}
+
+json verifier::summary() const {
+  return {{"receipts", asked()},
+          {"proved", good_},
+          {"not_proved", asked() - good_},
+          {"not_asked", unasked_}};
+}
+
+std::vector<std::optional<verification>>
+verifier::ask_all(client& depot, const std::vector<std::optional<receipt>>& parsed) const {
+  std::vector<std::size_t> places;
+  std::vector<receipt> receipts;
+  for (std::size_t i = 0; i < parsed.size(); ++i)
+    if (parsed[i] && !silent_.contains({parsed[i]->topic, parsed[i]->partition})) {
+      places.push_back(i);
+      receipts.push_back(*parsed[i]);
+    }
+  std::vector<std::optional<verification>> known(parsed.size());
+  try {
+    auto found = depot.verify_all(receipts);
+    for (std::size_t i = 0; i < places.size(); ++i)
+      known[places[i]] = std::move(found[i]);
+  } catch (const client_error& e) {
+    if (e.code() == ec::unreachable || !retry_can_help(e.code()))
+      throw;
+  }
+  return known;
+}
+
+receipt_verdict verifier::ask(client& depot, const std::optional<receipt>& parsed) {
+  if (!parsed)
+    return {"no-receipt", "It is not TOPIC/PARTITION/OFFSET@EPOCH.INDEX.HASH.", false};
+  if (silent_.contains({parsed->topic, parsed->partition}))
+    return {"not-asked", "As for an earlier receipt of its partition.", false};
+  verification v;
+  try {
+    v = depot.verify(*parsed);
+  } catch (const client_error& e) {
+    if (e.code() == ec::unknown_topic || e.code() == ec::unknown_partition)
+      return {"unknown", e.what(), false};
+    if (e.code() != ec::damaged && !retry_can_help(e.code()))
+      throw;
+    if (e.code() == ec::unreachable) // no node is there to ask about any receipt
+      throw;
+    silent_.emplace(parsed->topic, parsed->partition);
+    return {"not-asked", std::string{to_string(e.code())} + ": " + e.what(), false};
+  }
+  return in_words_of(v);
+}
+
+} // namespace waybill::admin
