@@ -1,0 +1,273 @@
+// A page of a topic's messages. Its partitions are put together by time, and `next` has a place in
+// each of them.
+#include "net/api/commands/parts.hpp"
+
+#include "config/amounts.hpp"
+#include "net/admin/browsing.hpp"
+#include "net/admin/duration.hpp"
+#include "net/admin/seeking.hpp"
+#include "net/admin/when.hpp"
+#include "net/api/commands/message_filter.hpp"
+
+#include <deque>
+
+namespace waybill::api::commands {
+
+namespace {
+
+constexpr std::size_t browsed_partitions_max = 256, gaps_told_max = 100;
+constexpr std::uint64_t search_bytes_max = 32u << 20;
+/// Of one look at one partition, and of one look at all of them.
+constexpr std::uint64_t one_look_bytes_max = 1u << 20, all_looks_bytes_max = 8u << 20;
+constexpr message_offset behind_all{UINT64_MAX};
+
+/// The first letter of `after`.
+enum class direction : char { forwards = 'f', backwards = 'b' };
+
+struct browsed_partition {
+  std::uint32_t number = 0;
+  /// Forwards the next offset, backwards the one behind it. None: as `from` says.
+  std::optional<message_offset> begun{}, reached{};
+  std::optional<message_offset> end{};   ///< of the log, at the first look; none: not looked at
+  std::deque<browsed_message> waiting{}; ///< read, and next in turn first
+  bool is_over = false;
+};
+
+class message_page {
+public:
+  explicit message_page(const call& c) : c_{c} {
+    if (key_ || filter_.is_set())
+      expect_contents(c);
+    c.by()->require({need::kind::read, topic_});
+    const auto topic = c.depot().describe_topic(topic_);
+    read_from(topic);
+    choose_partitions(topic);
+    if (const auto after = c.text("after"))
+      go_on_at(*after);
+  }
+
+  json read() {
+    const auto limit = c_.limit(), body_max = body_max_of(c_, 4'096);
+    auto items = json::array();
+    std::size_t looked_at = 0, bytes = 0;
+    for (auto& each : partitions_)
+      if (!each.is_over)
+        look(each);
+    while (items.size() < limit && bytes < page_bytes_max) {
+      auto* first = next_in_turn();
+      if (!first || (filter_.is_set() && looked_at > 0 && is_late()))
+        break;
+      auto m = std::move(first->waiting.front());
+      first->waiting.pop_front();
+      ++looked_at;
+      if (!filter_.matches(m))
+        continue;
+      bytes += size_of(m) - m.body.size() + std::min(m.body.size(), body_max);
+      items.push_back(shown_message(c_, topic_, std::move(m), body_max));
+    }
+    const bool has_more = std::ranges::any_of(
+        partitions_, [](const auto& each) { return !each.is_over || !each.waiting.empty(); });
+    const auto further = link(way_, [this](const auto& each) { return place_in(each); });
+    json newer;
+    if (way_ == direction::forwards && !has_more)
+      newer = further;
+    else if (way_ == direction::backwards && !c_.text("after"))
+      newer = link(direction::forwards, [](const auto& each) { return each.end; });
+    return {{"items", std::move(items)}, {"next", has_more ? json(further) : json()},
+            {"newer", std::move(newer)}, {"looked_at", looked_at},
+            {"gaps", passed_gaps()},     {"missing", std::move(missing_)}};
+  }
+
+private:
+  static std::size_t size_of(const browsed_message& m) {
+    auto bytes = m.key.size() + m.body.size();
+    for (const auto& [name, value] : m.headers)
+      bytes += name.size() + value.size();
+    return bytes;
+  }
+
+  void read_from(const topic_info& topic) {
+    const auto from = c_.text("from").value_or("newest");
+    if (from == "newest") {
+      way_ = direction::backwards;
+      from_.where = seek_to::kind::latest;
+    } else if (const auto ago =
+                   from.starts_with('-') ? admin::parse_duration(from.substr(1)) : std::nullopt) {
+      from_ = {seek_to::kind::time, {}, admin::this_moment() - *ago};
+    } else {
+      from_ = admin::place_in_log(from);
+    }
+    if (from_.where == seek_to::kind::offset)
+      admin::check_offset(topic, from);
+  }
+
+  void choose_partitions(const topic_info& topic) {
+    const auto only = small_number(c_, "partition");
+    if (only >= topic.partitions.size())
+      throw problem{{ec::unknown_partition,
+                     "topic " + topic_ + " has no partition " + std::to_string(*only)}};
+    if (!only && topic.partitions.size() > browsed_partitions_max)
+      throw bad_argument("topic " + topic_ + " has more than " +
+                         std::to_string(browsed_partitions_max) +
+                         " partitions: name one with `partition`");
+    for (const auto& each : topic.partitions) {
+      if (only && only != each.number)
+        continue;
+      const bool is_missing = each.state == "offline";
+      // The lines of a file could not tell what is missing.
+      if (is_missing && c_.text("format").value_or("json") != "json")
+        throw problem{{ec::partition_offline,
+                       partition_text(topic_, each.number) + " is not served: " + each.detail}};
+      if (is_missing)
+        missing_.push_back({{"partition", each.number}, {"detail", each.detail}});
+      partitions_.push_back({.number = each.number, .is_over = is_missing});
+    }
+  }
+
+  void go_on_at(const std::string& after) {
+    const auto wrong = bad_argument("`after` is not as `next` had it: begin the list again");
+    if (after.empty() || (after[0] != 'f' && after[0] != 'b'))
+      throw problem{wrong};
+    way_ = static_cast<direction>(after[0]);
+    const auto places = parts_of(std::string_view{after}.substr(1), '.');
+    if (places.size() != partitions_.size())
+      throw problem{wrong};
+    for (std::size_t i = 0; i < places.size(); ++i) {
+      if (places[i].empty())
+        continue;
+      const auto offset = parse_count(places[i]);
+      if (offset.how != amount_is::fine)
+        throw problem{wrong};
+      partitions_[i].begun = partitions_[i].reached = message_offset{offset.value};
+    }
+  }
+
+  template <class PlaceOf>
+  [[nodiscard]] std::string link(direction way, PlaceOf place_of) const {
+    std::string after;
+    for (const auto& each : partitions_) {
+      after += after.empty() ? static_cast<char>(way) : '.';
+      if (const auto place = place_of(each))
+        after += std::to_string(place->value);
+    }
+    return c_.link_with({{"after", after}});
+  }
+
+  /// Where the next page goes on.
+  [[nodiscard]] std::optional<message_offset> place_in(const browsed_partition& p) const {
+    if (p.waiting.empty())
+      return p.reached;
+    return message_offset{p.waiting.front().offset.value + (way_ == direction::backwards ? 1 : 0)};
+  }
+
+  [[nodiscard]] browse_question question_for(const browsed_partition& p) const {
+    using enum browse_question::start;
+    const auto is_latest = from_.where == seek_to::kind::latest;
+    const bool is_by_time = !p.reached && from_.where == seek_to::kind::time;
+    return {.from = way_ == direction::backwards ? before
+                    : is_by_time                 ? time
+                                                 : offset,
+            .offset = p.reached.value_or(is_latest ? behind_all : from_.offset),
+            .at = from_.at,
+            .key = key_,
+            .messages_max = static_cast<std::uint32_t>(filter_.is_set() ? 1'000 : c_.limit()),
+            .bytes_max = static_cast<std::uint32_t>(
+                std::min(one_look_bytes_max, all_looks_bytes_max / partitions_.size()))};
+  }
+
+  void look(browsed_partition& p) {
+    const auto question = question_for(p);
+    auto page = c_.depot().browse_page(topic_, p.number, question);
+    const bool goes_back = way_ == direction::backwards;
+    if (question.offset == behind_all && !goes_back)
+      page.first = page.next = page.end;
+    p.begun = p.begun.value_or(goes_back ? page.next : page.first);
+    p.end = p.end.value_or(page.end);
+    p.reached = goes_back ? page.first : page.next;
+    p.is_over = goes_back ? page.first == message_offset{} : page.next >= *p.end;
+    searched_ += key_ ? question.bytes_max : 0; // the node has read more than it has sent
+    for (auto& each : page.messages) {
+      searched_ += size_of(each);
+      p.waiting.insert(goes_back ? p.waiting.begin() : p.waiting.end(), std::move(each));
+    }
+    gaps_.insert(gaps_.end(), page.gone.begin(), page.gone.end());
+  }
+
+  [[nodiscard]] bool is_late() const { return std::chrono::steady_clock::now() > until_; }
+
+  /// @returns whether the partition's next message is known, or that there is none
+  bool fill(browsed_partition& p) {
+    while (p.waiting.empty() && !p.is_over) {
+      if (searched_ >= search_bytes_max || is_late())
+        return false;
+      look(p);
+    }
+    return true;
+  }
+
+  /// The partition with the next message. Null: there is none, or finding it takes too much.
+  /// A key's messages are nearly always in its own partition, and do not wait for the others.
+  browsed_partition* next_in_turn() {
+    browsed_partition* first = nullptr;
+    if (key_)
+      fill(partitions_[partition_of_key(*key_, static_cast<std::uint32_t>(partitions_.size()))]);
+    for (auto& each : partitions_) {
+      if (!fill(each) && !key_)
+        return nullptr;
+      if (!each.waiting.empty() &&
+          (!first || (each.waiting.front().published < first->waiting.front().published) ==
+                         (way_ == direction::forwards)))
+        first = &each;
+    }
+    return first;
+  }
+
+  /// The gaps between this page's beginning and the next one's, those that touch as one.
+  json passed_gaps() {
+    std::ranges::sort(gaps_, {}, [](const browse_gap& each) {
+      return std::pair{each.partition, each.messages.first};
+    });
+    std::vector<browse_gap> passed;
+    for (auto gap : gaps_) {
+      const auto& p = *std::ranges::find(partitions_, gap.partition, &browsed_partition::number);
+      const auto [low, high] = std::minmax({*p.begun, *place_in(p)});
+      gap.messages = {std::max(gap.messages.first, low), std::min(gap.messages.end, high)};
+      if (gap.messages.first >= gap.messages.end)
+        continue;
+      if (!passed.empty() && passed.back().partition == gap.partition &&
+          passed.back().messages.end == gap.messages.first)
+        passed.back().messages.end = gap.messages.end;
+      else if (passed.size() < gaps_told_max)
+        passed.push_back(gap);
+    }
+    auto all = json::array();
+    for (const auto& each : passed)
+      all.push_back({{"partition", each.partition},
+                     {"first", each.messages.first.value},
+                     {"last", each.messages.end.value - 1},
+                     {"says", admin::gap_text(topic_, each)}});
+    return all;
+  }
+
+  const call& c_;
+  const std::string topic_ = c_.name("topic");
+  const std::optional<std::string> key_ = c_.text("key");
+  const message_filter filter_{c_};
+  const std::chrono::steady_clock::time_point until_ =
+      std::chrono::steady_clock::now() + page_within;
+  direction way_ = direction::forwards;
+  seek_to from_;
+  std::vector<browsed_partition> partitions_;
+  std::vector<browse_gap> gaps_;
+  std::uint64_t searched_ = 0; ///< bytes
+  json missing_ = json::array();
+};
+
+} // namespace
+
+endpoints browse_endpoints() {
+  return {
+      {"browseMessages", lane::walking, [](call& c) -> reply { return message_page{c}.read(); }}};
+}
+
+} // namespace waybill::api::commands

@@ -1,0 +1,138 @@
+// Partitions and nodes over HTTP: moves, force, bans, adoption; and what AMQP clients have
+// declared.
+#include "net/api/commands/parts.hpp"
+
+#include "net/admin/cluster.hpp"
+#include "net/admin/placement.hpp"
+#include "net/admin/topics.hpp"
+#include "net/api/commands/jobs.hpp"
+
+namespace waybill::api::commands {
+
+namespace {
+
+admin::moving_hooks hooks_of(job& j) {
+  return {j.stop_check(), [&j](admin::moves_done now) {
+            j.set_done(now.done);
+            j.set_total(now.of);
+          }};
+}
+
+reply list_partitions(call& c) {
+  const auto topic = c.depot().describe_topic(c.name("topic"));
+  return list_of(topic.partitions, [&topic](const partition_info& p) {
+    return admin::partition_json(topic.name, p);
+  });
+}
+
+json partition_now(client& depot, const std::string& topic, std::uint32_t number) {
+  return admin::partition_json(topic, admin::find_partition(depot, topic, number));
+}
+
+reply describe_partition(call& c) {
+  return partition_now(c.depot(), c.name("topic"), small_number(c, "partition").value());
+}
+
+reply move_partition(jobs& work, const call& c) {
+  c.by()->require({need::kind::administer});
+  const admin::partition_move move{c.name("topic"), small_number(c, "partition").value(),
+                                   c.texts("to")};
+  if (move.nodes.empty())
+    throw bad_argument("`to` names the nodes, the preferred leader first");
+  static_cast<void>(admin::find_partition(c.depot(), move.topic, move.partition));
+  return work.start(c, {"move", partition_text(move.topic, move.partition)},
+                    [move, within = c.span("within")](job& j, client& depot) {
+                      admin::carry_out(depot, {move}, within, hooks_of(j));
+                      return partition_now(depot, move.topic, move.partition);
+                    });
+}
+
+reply force_leader(call& c) {
+  c.by()->require({need::kind::administer});
+  const auto topic = c.name("topic"), node = c.name("node");
+  const auto number = small_number(c, "partition").value();
+  const auto warning = admin::warning_of_force(c.depot(), topic, number, node);
+  if (const auto name = partition_text(topic, number); c.text("confirm") != name)
+    throw bad_argument(warning + " To go on, repeat it with confirm=" + name);
+  return admin::forced_json(topic, number, node, c.depot().force_leader(topic, number, node));
+}
+
+reply drain_node(jobs& work, const call& c) {
+  c.by()->require({need::kind::administer});
+  const admin::drain_wish wish{c.name("node"), is_on(c, "fewer_replicas"), c.span("within")};
+  const auto moves = admin::moves_off(c.depot(), wish);
+  return work.start(c, {"drain", wish.node, false, moves.size()}, [wish](job& j, client& depot) {
+    return admin::drain_node(depot, wish, hooks_of(j));
+  });
+}
+
+reply rebalance(jobs& work, const call& c) {
+  const bool dry = is_dry(c);
+  c.by()->require({dry ? need::kind::oversee : need::kind::administer});
+  return work.start(c, {"rebalance", "", dry},
+                    [dry, within = c.span("within")](job& j, client& depot) {
+                      return dry ? admin::plan_json(admin::planned_moves(depot))
+                                 : admin::rebalance(depot, within, hooks_of(j));
+                    });
+}
+
+json adopt(job& j, client& depot, const adoption_wish& wish) {
+  const auto told = depot.adopt_copies(wish);
+  if (told.is_other)
+    throw bad_argument(
+        "this is not the plan any more, and nothing was changed: make a new dry run");
+  auto object = admin::adoption_json(told);
+  if (!wish.dry_run)
+    object["not_leading"] =
+        admin::wait_for_leaders(depot, told, admin::adopted_lead_within, j.stop_check());
+  return object;
+}
+
+reply adopt_copies(jobs& work, const call& c) {
+  c.by()->require({need::kind::administer});
+  adoption_wish wish{is_dry(c), c.texts("topics"), admin::new_names(c.texts("as")),
+                     small_number(c, "replicas", {1, 100}).value_or(0)};
+  if (c.field("topics") && wish.topics.empty())
+    throw bad_argument("`topics` is empty: leave it out to adopt all");
+  if (!wish.dry_run && !c.text("confirm"))
+    throw bad_argument(
+        "this cannot be undone: make a dry run, and repeat it with that `plan` as confirm");
+  wish.shown = wish.dry_run ? 0 : c.number("confirm", {1, UINT64_MAX}).value();
+  return work.start(c, {"adopt", "", wish.dry_run},
+                    [wish](job& j, client& depot) { return adopt(j, depot, wish); });
+}
+
+template <class Declared>
+reply declared_list(std::vector<Declared> all, json (*write)(const Declared&)) {
+  std::ranges::sort(all, {}, &Declared::name);
+  return list_of(all, write);
+}
+
+} // namespace
+
+endpoints cluster_endpoints(jobs& work) {
+  const auto with_jobs = [&work](reply (*start)(jobs&, const call&)) {
+    return [&work, start](call& c) { return start(work, c); };
+  };
+  const auto standing = [](node_standing how) {
+    return [how](call& c) -> reply { return admin::set_standing(c.depot(), c.name("node"), how); };
+  };
+  return {{"listPartitionsOfTopic", lane::asking, list_partitions},
+          {"describePartition", lane::asking, describe_partition},
+          {"movePartition", lane::asking, with_jobs(move_partition)},
+          {"forceLeader", lane::asking, force_leader},
+          {"drainNode", lane::asking, with_jobs(drain_node)},
+          {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
+          {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
+          {"banNode", lane::asking, standing(node_standing::banned)},
+          {"unbanNode", lane::asking, standing(node_standing::welcome)},
+          {"listAmqpExchanges", lane::asking,
+           [](call& c) {
+             return declared_list(c.depot().describe_amqp().exchanges, admin::exchange_json);
+           }},
+          {"listAmqpQueues", lane::asking, [](call& c) {
+             return declared_list(c.depot().describe_amqp().queues, admin::queue_json);
+           }}};
+}
+
+} // namespace waybill::api::commands

@@ -1,0 +1,102 @@
+// Groups over HTTP: list, describe, why, set, seek, seen, delete.
+#include "net/api/commands/parts.hpp"
+
+#include "net/admin/groups.hpp"
+#include "net/admin/seeking.hpp"
+
+namespace waybill::api::commands {
+
+namespace {
+
+struct real_range {
+  int low = 0, high = 0;
+};
+
+std::optional<double> real_number(const call& c, const std::string& name, real_range within) {
+  const auto* given = c.field(name);
+  if (!given)
+    return std::nullopt;
+  if (!given->is_number() || *given < within.low || *given > within.high)
+    throw bad_argument("`" + name + "` is a number from " + std::to_string(within.low) + " to " +
+                       std::to_string(within.high));
+  return given->get<double>();
+}
+
+reply list_groups(call& c) {
+  const auto topic = c.name("topic");
+  auto all = c.depot().list_groups(topic);
+  std::erase_if(all, [after = c.text("after").value_or("")](const group_info& each) {
+    return each.name <= after;
+  });
+  std::ranges::sort(all, {}, &group_info::name);
+  const bool has_more = all.size() > c.limit();
+  all.resize(std::min(all.size(), c.limit()));
+  auto page =
+      list_of(all, [&topic](const group_info& each) { return admin::group_json(topic, each); });
+  if (has_more)
+    page["next"] = c.link_with({{"after", all.back().name}});
+  return page;
+}
+
+reply describe_group(call& c) {
+  const auto topic = c.name("topic");
+  return admin::group_json(topic, admin::find_group(c.depot(), topic, c.name("group")));
+}
+
+reply explain_group(call& c) {
+  const auto topic = c.name("topic"), group = c.name("group");
+  return list_of(c.depot().explain_group(topic, group),
+                 [&](const group_finding& each) { return admin::why_json(topic, group, each); });
+}
+
+reply set_group(call& c) {
+  const auto topic = c.name("topic"), group = c.name("group");
+  const policy_change change{.lease = c.span("lease"),
+                             .delay = c.span("delay"),
+                             .delay_max = c.span("max_delay"),
+                             .attempts_max = small_number(c, "attempts", {1, 1'000'000}),
+                             .factor = real_number(c, "factor", {1, 100}),
+                             .jitter = real_number(c, "jitter", {0, 1}),
+                             .ordered = c.flag("ordered")};
+  if (const auto from = c.text("from");
+      from && from != "earliest" && admin::is_new_group(c.depot(), topic, group))
+    admin::make_group(c.depot(), {topic, group, *from});
+  c.depot().set_group(topic, group, change);
+  return describe_group(c);
+}
+
+reply seek_group(call& c) {
+  const admin::seek_wish wish{c.name("topic"),  c.name("group"),
+                              c.required("to"), small_number(c, "partition"),
+                              is_dry(c),        is_on(c, "for_good")};
+  const auto target = admin::target_of(wish);
+  if (wish.for_good && !wish.dry_run)
+    c.confirm(wish.group);
+  const auto group = admin::find_group(c.depot(), wish.topic, wish.group);
+  admin::check_seek(c.depot(), wish, group, target);
+  return admin::sought_json(wish, target, admin::seek_all(c.depot(), wish, group, target));
+}
+
+reply see_dropped(call& c) {
+  return admin::see_dropped(c.depot(), c.name("topic"), c.name("group"));
+}
+
+reply delete_group(call& c) {
+  const auto topic = c.name("topic"), group = c.name("group");
+  c.confirm(group);
+  return admin::delete_group(c.depot(), topic, admin::find_group(c.depot(), topic, group).name);
+}
+
+} // namespace
+
+endpoints group_endpoints() {
+  return {{"listGroupsOfTopic", lane::asking, list_groups},
+          {"describeGroup", lane::asking, describe_group},
+          {"explainGroup", lane::asking, explain_group},
+          {"setGroup", lane::asking, set_group},
+          {"seekGroup", lane::asking, seek_group, effect::looks},
+          {"seeDropped", lane::asking, see_dropped},
+          {"deleteGroup", lane::asking, delete_group}};
+}
+
+} // namespace waybill::api::commands

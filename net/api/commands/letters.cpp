@@ -1,0 +1,193 @@
+// Dead letters over HTTP: pages of them, one of them, and the jobs that move them.
+#include "net/api/commands/parts.hpp"
+
+#include "net/admin/groups.hpp"
+#include "net/admin/letter_mover.hpp"
+#include "net/admin/text.hpp"
+#include "net/api/commands/jobs.hpp"
+
+namespace waybill::api::commands {
+
+namespace {
+
+using admin::letter_action;
+
+constexpr std::size_t letter_ids_max = 1'000;
+/// Longer than the choice of a new leader takes.
+constexpr milliseconds letter_job_patience{60'000};
+
+/// An empty filter is most likely a variable that was not set, and would choose too much.
+admin::letter_choice choice_of(const call& c) {
+  for (const std::string name : {"why", "reason", "since", "key", "all", "ids", "shape"})
+    if (const auto* given = c.field(name); given
+                                               ? given->empty() || (*given == "" && name != "shape")
+                                               : name != "shape" && c.text(name) == "")
+      throw bad_argument("`" + name + "` is empty: leave it out, or give it a value");
+  admin::letter_choice choice{c.text("why"), c.text("reason"), {}, c.text("key"), c.texts("shape")};
+  if (choice.why && std::ranges::count(admin::letter_whys, *choice.why) == 0)
+    throw bad_argument("`why` is one of " +
+                       admin::joined({admin::letter_whys.begin(), admin::letter_whys.end()}, ", ") +
+                       ", not `" + http::shown(*choice.why) + "`");
+  if (const auto since = c.text("since"); since && !(choice.since = admin::parse_when(*since)))
+    throw bad_argument("`since` " + admin::when_wanted(*since));
+  if (choice.key)
+    expect_contents(c);
+  return choice;
+}
+
+/// One page of the list. It ends at the limit, or when its time or its bytes are used up.
+class letter_page {
+public:
+  explicit letter_page(const call& c)
+      : c_{c}, s_{c.name("topic"), c.name("group"), {}, choice_of(c)} {}
+
+  json read() {
+    c_.by()->require({need::kind::see_group, s_.topic, s_.group});
+    if (with_bodies_)
+      expect_contents(c_);
+    const auto first = admin::parse_letter_id(c_.text("after").value_or("0/0"), s_.topic);
+    if (!first)
+      throw bad_argument("`after` is not as `next` had it: begin the list again");
+    const auto group = admin::find_group(c_.depot(), s_.topic, s_.group);
+    for (const auto& p : c_.depot().describe_topic(s_.topic).partitions)
+      if (!next_ && p.number >= first->partition && may_have_letters(group, p))
+        read_from({p.number, p.number == first->partition ? first->offset : message_offset{}});
+    json link;
+    if (next_)
+      link = c_.link_with({{"after", std::to_string(next_->partition) + "/" +
+                                         std::to_string(next_->offset.value)}});
+    return {{"items", std::move(items_)}, {"next", std::move(link)}, {"looked_at", looked_at_}};
+  }
+
+private:
+  static bool may_have_letters(const group_info& group, const partition_info& p) {
+    const auto part =
+        std::ranges::find(group.partitions, p.number, &group_partition_info::partition);
+    return p.state != "leading" || part == group.partitions.end() || part->dead > 0;
+  }
+
+  void read_from(const admin::letter_id& from) {
+    c_.depot().list_dead_letters(
+        s_.topic, s_.group, from.partition, from.offset, with_bodies_,
+        [this](const dead_letter_info& d) {
+          if (items_.size() == limit_ || bytes_ >= page_bytes_max ||
+              (looked_at_ > 0 && std::chrono::steady_clock::now() > until_)) {
+            next_ = {d.partition, d.offset};
+            return false;
+          }
+          ++looked_at_;
+          if (s_.choice.matches(d, now_)) {
+            items_.push_back(without_hidden(
+                c_, (with_bodies_ ? admin::whole_letter_json : admin::letter_json)(s_.topic, d)));
+            bytes_ += d.reason.size() + (with_bodies_ ? d.bytes : d.key.size());
+          }
+          return true;
+        });
+  }
+
+  const call& c_;
+  const admin::letter_wish s_;
+  const bool with_bodies_ = is_on(c_, "bodies");
+  const std::size_t limit_ = c_.limit();
+  const wall_time now_ = admin::this_moment();
+  const std::chrono::steady_clock::time_point until_ =
+      std::chrono::steady_clock::now() + page_within;
+  json items_ = json::array();
+  std::size_t bytes_ = 0, looked_at_ = 0;
+  std::optional<admin::letter_id> next_;
+};
+
+reply show_letter(call& c) {
+  const auto at = place_of(c);
+  const admin::letter_wish s{at.topic, c.name("group")};
+  const bool is_whole = c.node().shows_bodies && may(c, {need::kind::consume, s.topic, s.group});
+  const auto found = admin::find_letter(
+      c.depot(), s, at.id, is_whole ? admin::with_bodies::yes : admin::with_bodies::no);
+  if (!found) {
+    static_cast<void>(admin::find_group(c.depot(), s.topic, s.group));
+    throw problem{{ec::not_found, admin::no_letter_text(s, at.id)}};
+  }
+  return without_hidden(
+      c, (is_whole ? admin::whole_letter_json : admin::letter_json)(s.topic, *found));
+}
+
+admin::letter_wish letter_wish_of(const call& c, letter_action what) {
+  admin::letter_wish s{.topic = c.name("topic"),
+                       .group = c.name("group"),
+                       .ids = c.texts("ids"),
+                       .choice = choice_of(c),
+                       .all = is_on(c, "all"),
+                       .dry_run = is_dry(c),
+                       .again = is_on(c, "again"),
+                       .give_up = what == letter_action::release,
+                       .rate = c.number("rate", {1, 1'000'000})};
+  if (!s.chooses_once())
+    throw bad_argument("choose the dead letters in exactly one way: by `ids`; by `why`, `reason`, "
+                       "`shape`, `since` and `key`; or by `all`");
+  if (admin::chosen_ids(s).size() > letter_ids_max)
+    throw bad_argument("`ids` names " + admin::grouped(letter_ids_max) +
+                       " dead letters at the most: send them in parts, or choose by filters");
+  if (const auto to = c.text("to"); to && !(s.to = admin::parse_redrive_target(*to)))
+    throw bad_argument("`to` is TOPIC or TOPIC/PARTITION, not `" + http::shown(*to) + "`");
+  return s;
+}
+
+/// The node checks every call of the job. This is for a refusal before there is a job.
+void expect_grants(const call& c, const admin::letter_wish& s) {
+  if (s.dry_run)
+    return c.by()->require({need::kind::see_group, s.topic, s.group});
+  if (!s.to)
+    return c.by()->require({need::kind::consume, s.topic, s.group});
+  c.by()->require({need::kind::manage, s.topic});
+  c.by()->require({need::kind::publish, s.to->topic});
+}
+
+json move_letters(job& j, client& depot, const admin::letter_wish& s, letter_action what) {
+  std::optional<admin::letter_mover> mover;
+  const auto tell = [&](const std::vector<admin::letter_move>& moves) {
+    for (const auto& each : moves)
+      j.add_result(admin::move_json(each), each.left ? job::news::trouble : job::news::good);
+    j.set_done(mover->moved() + mover->left());
+    j.set_summary(mover->summary());
+  };
+  mover.emplace(depot, s, what, admin::move_hooks{j.stop_check(), tell, letter_job_patience, [&j] {
+                                                    j.count_look();
+                                                  }});
+  mover->run();
+  return mover->summary();
+}
+
+reply start_moving(jobs& work, const call& c, letter_action what) {
+  const auto s = letter_wish_of(c, what);
+  expect_grants(c, s);
+  if (what == letter_action::purge && !s.dry_run)
+    c.confirm(s.group);
+  std::uint64_t held = 0;
+  for (const auto& p : admin::find_group(c.depot(), s.topic, s.group).partitions)
+    held += p.dead;
+  if (s.to && !s.dry_run)
+    static_cast<void>(c.depot().describe_topic(s.to->topic));
+  constexpr std::array kinds{"redrive", "release", "purge"};
+  job_title title{kinds[static_cast<std::size_t>(what)], s.topic + "/" + s.group, s.dry_run};
+  if (!s.ids.empty() || (s.all && !s.again && !s.give_up))
+    title.total = s.all ? held : s.ids.size();
+  return work.start(c, std::move(title),
+                    [s, what](job& j, client& depot) { return move_letters(j, depot, s, what); });
+}
+
+} // namespace
+
+endpoints letter_endpoints(jobs& work) {
+  const auto moving = [&work](const char* operation, letter_action what) {
+    return endpoint{operation, lane::asking,
+                    [&work, what](call& c) { return start_moving(work, c, what); }, effect::looks};
+  };
+  return {
+      {"listDeadLetters", lane::walking, [](call& c) -> reply { return letter_page{c}.read(); }},
+      {"showDeadLetter", lane::asking, show_letter},
+      moving("redriveDeadLetters", letter_action::redrive),
+      moving("releaseDeadLetters", letter_action::release),
+      moving("purgeDeadLetters", letter_action::purge)};
+}
+
+} // namespace waybill::api::commands
