@@ -35,8 +35,8 @@ export const failure: Tests = {
     killed = (await depot.api<Schema["PartitionDetails"]>("/partitions/orders/0")).leader;
     await open(page, `${depot.consoles.get(killed)}/topics/orders`);
     await sees(row(page, "orders/0"), `node ${killed}`);
-    // `stop` keeps it from being started again.
-    await depot.bash(`waybill cluster kill ${killed}; waybill cluster stop ${killed}`);
+    // `stop` keeps it from being started again, and tells how it has ended.
+    assert.match(await depot.bash(`waybill cluster kill ${killed}; ! waybill cluster stop ${killed} 2>&1`), /signal 9/);
     await sees(page.getByRole("alert"), `Node ${killed} does not answer. What you see is as of`);
     await sees(row(page, "orders/0"), `node ${killed}`);
     await picture(scene, "node-gone");
@@ -61,6 +61,7 @@ export const failure: Tests = {
     await page.reload();
     await sees(changes, change.at.slice(11, 19));
     await toScreen(page, "Nodes");
+    await sees(card(page, `Node ${killed}`), /as of|figures lacking/);
     await sees(page.getByRole("main"), /Do not stop it now.*Do not stop it now/);
   },
 
@@ -79,6 +80,7 @@ export const failure: Tests = {
       await page.setViewportSize({ width: 1280, height: 800 });
       await open(page, depot.origin + link);
       assert.deepEqual(await page.getByRole("alert").allInnerTexts(), [], `${link} tells of no trouble`);
+      assert.doesNotMatch(await page.locator("body").innerText(), /NaN|undefined|null|\[object/, link);
       if (name === "message") await sees(card(page, "Receipt"), "on 2 disks");
       await page.getByLabel("Theme").selectOption("light");
       await settled(page);
@@ -95,13 +97,12 @@ export const failure: Tests = {
     await sees(page.getByRole("heading", { level: 1 }), "Books");
   },
 
-  async "a page finds its node again by itself"({ page, depot }) {
-    await open(page, `${depot.origin}/nodes`);
+  async "a page tells when its node hangs, and goes on by itself afterwards"({ page, depot }) {
+    await toScreen(page, "Nodes");
     const own = (await depot.api<Schema["Session"]>("/session")).node;
-    await depot.bash(`waybill cluster start ${killed}`);
-    await sees(card(page, `Node ${killed}`), "✓ up");
-    await depot.bash(`waybill cluster kill ${own}`);
-    await sees(page.getByRole("complementary"), /does not answer|keeps trying/);
+    await depot.bash(`waybill cluster pause ${own}; waybill cluster start ${killed}`);
+    await sees(page.getByRole("complementary"), `Node ${own} does not answer`);
+    await depot.bash(`waybill cluster resume ${own}`);
     await page.getByRole("complementary").waitFor({ state: "detached" });
     await sees(page.getByRole("main"), /(✓ up.*){3}/);
   },

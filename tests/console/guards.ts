@@ -94,10 +94,12 @@ export const guards: Tests = {
 
   async "reasons and consumers' names stay text, and the suggested redrive chooses the same letters"({ page, depot }) {
     const place = `${depot.origin}/topics/-odd/groups/odd`;
-    await depot.api("/topics/-odd/groups/odd", { from: "earliest" }, "PATCH");
-    const leases = await depot.take("-odd", "odd", `@ ${markup} \u202e'`, 3);
+    await depot.api("/topics/-odd/groups/odd", { from: "earliest", lease: "100ms" }, "PATCH");
+    const take = (count: number) => depot.take("-odd", "odd", `@ ${markup} \u202e'`, count);
+    const leases = await take(2);
     await depot.bury("-odd", "odd", leases.slice(0, 1), awkward);
-    await depot.bury("-odd", "odd", leases.slice(1, 2), "another reason");
+    await depot.bury("-odd", "odd", leases.slice(1), "another reason");
+    await take(1);
     for (const link of [place, `${depot.origin}/messages/-odd/0/0`, `${place}/dead-letters`]) {
       await open(page, link);
       await sees(page.getByRole("main"), `@ ${markup} ⟨RLO⟩'`);
@@ -180,7 +182,7 @@ export const guards: Tests = {
     await toScreen(page, "Topics");
     await sees(row(page, "mails"), "in sync");
     assert.equal(await page.locator("tbody tr").count(), 1);
-    await depot.bash("waybill user remove mailer");
+    await depot.bash("waybill user remove mailer --yes");
     await sees(page.getByRole("heading", { level: 1 }), "Log in");
     await page.close();
   },

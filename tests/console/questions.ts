@@ -33,7 +33,10 @@ export const questions: Tests = {
     await follow(card(page, "Falling behind"), "orders / billing");
     await sees(figure(page, "With consumers"), String(heldCount));
     await sees(figure(page, "Empty in"), "never");
-    await sees(card(page, "Why"), /Partition \d .*(consumer|Consumer)/);
+    await sees(
+      card(page, "Why"),
+      /Partition \d ▲ A consumer crm-7\S* holds \d+ messages since [\d: -]+ and has settled none/,
+    );
     await sees(page.getByRole("table", { name: "Who holds what" }), /crm-7.* orders\/\d\/\d+/);
     await page.getByText("The same as a table").click();
     await sees(page.getByRole("table", { name: "Lag over time" }), ` ${orderCount - heldCount} `);

@@ -17,11 +17,13 @@ export const ordersFrom = (first: number, count: number): Schema["MessageToPubli
 
 /** @returns the receipts of the orders, by their number */
 export async function openShop(depot: Depot): Promise<string[]> {
+  // A consumer counts as stuck when it has held on for longer than its group's lease.
   await depot.bash(`
     waybill topic create orders --partitions 3
     waybill topic create mails --keep 1d
     waybill topic create shop.parcels.js --keep 1d
-    for group in billing archive; do waybill group set orders $group --lease 10m; done
+    waybill group set orders archive --attempts 5
+    waybill group set orders billing --lease 1s
     waybill group set mails mailer --attempts 3`);
   const receipts = await depot.publish("orders", ordersFrom(0, orderCount));
   await depot.acknowledge("orders", "archive", orderCount);

@@ -68,7 +68,7 @@ export function Top({ place, overview }: { place: ReturnType<typeof screenAt>; o
       </a>
       <div class="row">
         <a class="brand" href="/">
-          Waybill <span>{session.value?.node}</span>
+          Waybill <span>node {session.value?.node}</span>
         </a>
         <form role="search" onSubmit={search}>
           <input

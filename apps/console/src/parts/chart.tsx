@@ -21,6 +21,12 @@ interface Props {
 
 const height = 180;
 
+/** The value under the pointer, or else the newest. */
+const legend = (words: (value: number) => string) => (plot: uPlot, _value: number, line: number, at: number | null) => {
+  const value = plot.data[line]?.[at ?? plot.data[0].length - 1];
+  return value == null ? "–" : words(value);
+};
+
 function optionsFor(place: HTMLElement, { lines, words }: Props, chosen: Zone): uPlot.Options {
   const colour = (name: string) => () => getComputedStyle(place).getPropertyValue(`--${name}`).trim();
   const axis = { stroke: colour("quiet"), ticks: { show: false }, grid: { stroke: colour("line"), width: 1 } };
@@ -29,9 +35,9 @@ function optionsFor(place: HTMLElement, { lines, words }: Props, chosen: Zone): 
     width: place.clientWidth,
     height,
     ms: 1,
-    padding: [10, 24, 0, 0],
+    padding: [10, 30, 0, 0],
     cursor: { y: false, drag: { x: false } },
-    scales: { y: { range: (_plot, _least, most) => [0, Math.max(most * 1.1, 1)] } },
+    scales: { y: { range: (_plot, _least, most) => [0, Math.max(most * 1.1, 4)] } },
     axes: [
       {
         ...axis,
@@ -40,17 +46,17 @@ function optionsFor(place: HTMLElement, { lines, words }: Props, chosen: Zone): 
         grid: { show: false },
         values: (_plot, all, _axis, _space, step) => all.map((ms) => timeOf(ms, step)),
       },
-      { ...axis, size: 72, values: (_plot, all) => all.map(words) },
+      { ...axis, size: 64, values: (_plot, all) => all.map(words) },
     ],
     series: [
-      { label: "at", value: (_plot, ms: number | null) => (ms === null ? "–" : clock(ms, chosen).slice(5, 19)) },
+      { label: "at", value: legend((ms) => clock(ms, chosen).slice(11, 19)) },
       ...lines.map(({ label }, at): uPlot.Series => ({
         label,
         width: 2,
         stroke: colour(at === 0 ? "accent" : "good"),
         dash: at === 0 ? undefined : [6, 4],
         fill: lines.length === 1 ? colour("accent-ground") : undefined,
-        value: (_plot, value: number | null) => (value === null ? "–" : words(value)),
+        value: legend(words),
       })),
     ],
   };
@@ -71,7 +77,9 @@ export function Chart(props: Props) {
       setPlot(drawn);
       return () => (sizes.disconnect(), drawn.destroy());
     });
-    return () => void made.then((end) => end());
+    // The file is gone after an upgrade of the node.
+    const ended = made.catch(() => void (element.textContent = "The chart could not be loaded: reload the page."));
+    return () => void ended.then((end) => end?.());
   }, [chosen, useCell(theme)]);
   useEffect(() => plot?.setData([props.times, ...props.lines.map((line) => line.values)]));
   return (

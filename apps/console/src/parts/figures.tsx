@@ -146,27 +146,31 @@ export const NoMatch = () => <Empty>Nothing fits this filter.</Empty>;
 const levelTones: Record<Schema["AlarmRow"]["level"], Tone> = { critical: "bad", warning: "warning", notice: "plain" };
 export const Level = ({ of }: { of: Schema["AlarmRow"]["level"] }) => <State tone={levelTones[of]}>{of}</State>;
 
-/** The node writes commands between backticks. */
-export const Said = ({ text }: { text: string }) => (
-  <>
-    {sentence(text)
-      .split(/`([^`]*)`/)
-      .map((piece, at) =>
-        at % 2 ? (
-          <code>
-            <Foreign text={piece} />
-          </code>
-        ) : (
-          <Foreign text={piece} />
-        ),
-      )}
-  </>
-);
+/** A sentence of the node, which writes commands between backticks, and times in UTC. */
+export function Said({ text }: { text: string }) {
+  const shown = (piece: string, at: number) => {
+    if (at % 2 === 0) return <Foreign text={piece} />;
+    return piece.startsWith("`") ? (
+      <code>
+        <Foreign text={piece.slice(1, -1)} />
+      </code>
+    ) : (
+      <Time at={piece} />
+    );
+  };
+  return (
+    <>
+      {sentence(text)
+        .split(/(`[^`]*`|\d{4}-\d\d-\d\dT[\d:.]+Z)/)
+        .map(shown)}
+    </>
+  );
+}
 
-/** Where an alarm's subject is seen: `orders#0`, or `orders#0/billing`. */
+/** Where an alarm's subject is seen: `orders#0`, or `orders#0, group billing`. */
 export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
-  const [, topic, group] = /^([\w.-]+)#\d+(?:[/ ]([\w.-]+))?$/.exec(alarm.subject) ?? [];
-  if (!topic) return <a href={linkTo("nodes")}>nodes</a>;
+  const [, topic, group] = /([\w.-]+)#\d+(?:, group ([\w.-]+))?/.exec(alarm.subject) ?? [];
+  if (!topic) return null;
   const screen = !group ? "topic" : alarm.alarm.includes("letters") ? "letters" : "group";
   return <a href={linkTo(screen, { topic, group })}>{group ? `${topic} / ${group}` : topic}</a>;
 }

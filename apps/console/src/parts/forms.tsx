@@ -55,7 +55,7 @@ export function useWork() {
 interface ButtonProps extends Children {
   /** Makes it grey. It stays within reach of the keyboard, which is told the reason too. */
   whyNot?: string | false;
-  look?: "main" | "final";
+  look?: "main" | "emptying" | "final";
   /** Without it, the button sends its form. */
   onClick?: () => void;
 }
@@ -107,6 +107,8 @@ interface ActionProps {
   whyNot: string | false | undefined;
   /** Makes it final: this name has to be typed. */
   confirm?: string;
+  /** Sets what only empties apart from what deletes. */
+  look?: "emptying";
   run: (entered: Entered) => Promise<unknown>;
   children: ComponentChildren;
 }
@@ -149,7 +151,11 @@ export function Action(props: ActionProps) {
   const [isOpen, open] = useState(false);
   return (
     <>
-      <Button look={props.confirm ? "final" : undefined} whyNot={props.whyNot} onClick={() => open(true)}>
+      <Button
+        look={props.look ?? (props.confirm ? "final" : undefined)}
+        whyNot={props.whyNot}
+        onClick={() => open(true)}
+      >
         {props.label} …
       </Button>
       {isOpen && <Question {...props} close={() => open(false)} />}

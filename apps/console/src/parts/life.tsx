@@ -6,7 +6,6 @@ import { useAsked, type Known } from "../data/live";
 import { counted, span } from "../text/units";
 import { Said } from "./figures";
 import { Card, Notice, When } from "./layout";
-import { Table, type Column } from "./table";
 import { Foreign, MessageLink, msOf, None, State, Time, type Tone } from "./text";
 
 type Trace = Schema["MessageTrace"];
@@ -35,20 +34,18 @@ export function useTrace(id: string, round?: number): Known<Trace> {
 export function Life({ trace }: { trace: Trace }) {
   const [topic] = trace.id.split("/");
   const began = msOf(trace.steps[0]?.at ?? 0);
-  const columns: Column<Schema["TraceStep"]>[] = [
-    { title: "Time", cell: (step) => <Time at={step.at} exact /> },
-    { title: "After", look: "number", cell: (step) => <None>+{span(Math.max(msOf(step.at) - began, 0))}</None> },
-    { title: "Group", cell: (step) => step.group ?? <None /> },
-    {
-      title: "What happened",
-      look: "wide",
-      cell: ({ says, id }) => (
-        <>
-          <Foreign text={says} /> {id && linkToMessage(id) && <MessageLink id={id} />}
-        </>
-      ),
-    },
-  ];
+  const step = ({ at, group, says, id }: Schema["TraceStep"]) => (
+    <li>
+      <None>
+        <Time at={at} exact />
+      </None>
+      <span class="lead number quiet">+{span(Math.max(msOf(at) - began, 0))}</span>
+      <span class="grows">
+        {group && <strong>{group} </strong>}
+        <Foreign text={says} /> {id && linkToMessage(id) && <MessageLink id={id} />}
+      </span>
+    </li>
+  );
   return (
     <>
       <ul class="row standings" aria-label="Where it is now">
@@ -70,7 +67,9 @@ export function Life({ trace }: { trace: Trace }) {
           There was no time to read what came after <Time at={trace.told_until} />.
         </Notice>
       )}
-      <Table caption={`The life of ${trace.id}`} columns={columns} rows={trace.steps} />
+      <ol class="list" aria-label="What has happened">
+        {trace.steps.map(step)}
+      </ol>
     </>
   );
 }

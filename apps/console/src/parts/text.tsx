@@ -46,7 +46,7 @@ export function Age({ at }: { at: Instant }) {
 /** In the chosen zone; today's without the date. */
 export function Time({ at, exact, age }: { at: Instant | null | undefined; exact?: boolean; age?: boolean }) {
   const chosen = useCell(zone);
-  if (at == null) return <None />;
+  if (at == null || Number.isNaN(msOf(at))) return <None />;
   const whole = clock(msOf(at), chosen);
   const isToday = whole.startsWith(clock(Date.now(), chosen).slice(0, 10));
   return (
@@ -86,8 +86,8 @@ export const MessageLink = ({ id }: { id: string }) => (
   </a>
 );
 
-/** `navigator.clipboard` is there with HTTPS and on loopback alone; the event is everywhere. */
-function copy(text: string): boolean {
+/** `navigator.clipboard` is there with HTTPS and on loopback alone, so the older way is tried first. */
+async function copy(text: string): Promise<void> {
   const give = (event: ClipboardEvent) => {
     event.clipboardData?.setData("text/plain", text);
     event.preventDefault();
@@ -95,18 +95,23 @@ function copy(text: string): boolean {
   document.addEventListener("copy", give);
   const copied = document.execCommand("copy");
   document.removeEventListener("copy", give);
-  return copied;
+  if (!copied) await navigator.clipboard.writeText(text);
 }
 
-export function Copy({ text, children = "Copy" }: { text: string } & Children) {
+export function Copy({ text }: { text: string }) {
   const [said, say] = useState<string>();
-  const click = () => {
-    say(copy(text) ? "Copied" : "The browser refuses");
+  const tell = (words: string) => {
+    say(words);
     setTimeout(() => say(undefined), 1500);
   };
+  const click = () =>
+    void copy(text).then(
+      () => tell("Copied"),
+      () => tell("The browser refuses"),
+    );
   return (
     <button type="button" class="small" aria-live="polite" onClick={click}>
-      {said ?? children}
+      {said ?? "Copy"}
     </button>
   );
 }

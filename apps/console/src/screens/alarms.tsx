@@ -29,25 +29,36 @@ export function NoAlarms({ missing }: { missing: Schema["MissingNodes"] }) {
   );
 }
 
-function Standing({ alarm }: { alarm: Alarm }) {
+/** One failure raises the same alarm for many partitions, so its advice stands once above them. */
+function Standing({ alarms }: { alarms: Alarm[] }) {
+  const kindOf = (each: Alarm) => `${each.level} ${each.alarm} ${each.advice}`;
+  const firsts = alarms.filter((each, at) => alarms.findIndex((other) => kindOf(other) === kindOf(each)) === at);
+  const line = (alarm: Alarm) => (
+    <p>
+      <Said text={alarm.detail} /> <SubjectLink alarm={alarm} />{" "}
+      <None>
+        On node {alarm.node}
+        {alarm.stale && ", which does not answer now,"} since <Time at={alarm.since} age />
+      </None>
+    </p>
+  );
   return (
-    <li>
-      <span class="lead">
-        <Level of={alarm.level} />
-      </span>
-      <div class="grows stack">
-        <p>
-          <Said text={alarm.detail} /> <SubjectLink alarm={alarm} />
-        </p>
-        <p>
-          <strong>What to do:</strong> <Said text={alarm.advice} />
-        </p>
-        <p class="quiet">
-          <code>{alarm.alarm}</code> on node {alarm.node}
-          {alarm.stale && ", which does not answer now"}, since <Time at={alarm.since} age />
-        </p>
-      </div>
-    </li>
+    <ul class="list">
+      {firsts.map((first) => (
+        <li>
+          <span class="lead">
+            <Level of={first.level} />
+          </span>
+          <div class="grows stack">
+            <h3>{first.alarm}</h3>
+            <p class="advice">
+              <strong>What to do:</strong> <Said text={first.advice} />
+            </p>
+            {alarms.filter((each) => kindOf(each) === kindOf(first)).map(line)}
+          </div>
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -69,15 +80,7 @@ export function Alarms() {
         <When known={standing}>
           {({ items, total, unlisted, missing }) => (
             <>
-              {items.length === 0 ? (
-                <NoAlarms missing={missing} />
-              ) : (
-                <ul class="list">
-                  {items.map((alarm) => (
-                    <Standing alarm={alarm} />
-                  ))}
-                </ul>
-              )}
+              {items.length === 0 ? <NoAlarms missing={missing} /> : <Standing alarms={items} />}
               {total + unlisted > items.length && (
                 <Notice>
                   These are the gravest of {counted(total + unlisted, "alarm")}.{" "}

@@ -155,7 +155,12 @@ function Charts({ series: { items, step_s } }: { series: Schema["GroupSeries"] }
         lines={[line("oldest", "oldest_s")]}
         words={(seconds) => (seconds ? span(seconds * 1000) : "0")}
       />
-      <Chart title="A second" times={times} lines={[line("in", "in_per_s"), line("out", "out_per_s")]} words={rate} />
+      <Chart
+        title="Messages a second"
+        times={times}
+        lines={[line("in", "in_per_s"), line("out", "out_per_s")]}
+        words={rate}
+      />
     </div>
   );
 }

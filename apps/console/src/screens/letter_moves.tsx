@@ -28,6 +28,8 @@ const redrive = ({ topic, group }: Names, wish: Parameters<typeof send<"post", `
 
 /** The node takes no empty filter for "all". */
 const spelt = (choice: LetterChoice) => (Object.values(choice).some(Boolean) ? choice : { all: true });
+/** No argument can hold a NUL: cut off there, a filter would choose other letters. */
+const isTypable = (choice: LetterChoice) => !Object.values(choice).join().includes("\0");
 const wordsFor = (count: number | undefined) =>
   count === undefined ? "the chosen dead letters" : counted(count, "dead letter");
 
@@ -93,7 +95,9 @@ export function LetterMoves(props: Props) {
   return (
     <>
       <div class="row moves" role="group" aria-label="What to do with them">
-        <strong>{count === undefined ? "Those that fit" : `${number(count)} chosen`}</strong>
+        <strong>
+          {count === undefined ? "Those that fit" : `${"all" in spelt(choice) ? "All " : ""}${number(count)} chosen`}
+        </strong>
         <Button whyNot={mayNot} onClick={() => work.start(() => tryOne(props))}>
           Try one
         </Button>
@@ -108,7 +112,7 @@ export function LetterMoves(props: Props) {
           run={sendAll}
         >
           <Pace count={count} />
-          <Command line={command("dlq redrive", [topic], { group, ...spelt(choice) })} />
+          {isTypable(choice) && <Command line={command("dlq redrive", [topic], { group, ...spelt(choice) })} />}
         </Action>
         <Action
           label="To another topic"

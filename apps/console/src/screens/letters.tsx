@@ -34,12 +34,13 @@ function reasonColumns(shapes: string[]): Column<Reason>[] {
   const tick = (shape: string) =>
     choose({ shape: shapes.includes(shape) ? shapes.filter((each) => each !== shape) : [...shapes, shape] });
   const reason = ({ shape, example }: Reason) =>
-    shape ? (
+    shape !== null ? (
       <label title={marked(example)}>
-        <input type="checkbox" checked={shapes.includes(shape)} onChange={() => tick(shape)} /> <Foreign text={shape} />
+        <input type="checkbox" checked={shapes.includes(shape)} onChange={() => tick(shape)} />{" "}
+        {shape ? <Foreign text={shape} /> : <None>no reason given</None>}
       </label>
     ) : (
-      <None>{shape === null ? "further reasons" : "no reason given"}</None>
+      <None>further reasons</None>
     );
   return [
     { title: "Reason, with numbers and ids taken as one", look: "wide", cell: reason },
@@ -83,7 +84,7 @@ function Filters({ choice }: { choice: LetterChoice }) {
 
 /** How many letters a choice has; none where the counts by reason cannot tell. */
 function countOf({ why, shape, reason, key, since }: LetterChoice, page: Schema["ReasonRows"]): number | undefined {
-  if (reason ?? key ?? since) return undefined;
+  if (reason || key || since) return undefined;
   if (!why && !shape) return page.letters;
   if (page.next || page.counted === null || page.items.some((row) => row.shape === null)) return undefined;
   const chosen = page.items.filter((row) => (!why || row.why === why) && (!shape || shape.includes(row.shape ?? "")));
@@ -117,7 +118,7 @@ function Listed({ place, choice, round }: { place: Names; choice: LetterChoice; 
       look: "wide",
       cell: (row) => (row.reason ? <Foreign text={row.reason} most={200} /> : <None>{whys[row.why]}</None>),
     },
-    { title: "Consumer", cell: (row) => <Foreign text={row.consumer} most={60} /> },
+    { title: "Consumer", cell: (row) => <Foreign text={row.consumer} /> },
     { title: "Attempts", look: "number", cell: (row) => row.attempts },
   ];
   return (

@@ -33,7 +33,7 @@ export const messageColumns: Column<Row>[] = [
     ),
   },
   { title: "Size", look: "number", cell: (row) => <Size bytes={row.body_bytes} /> },
-  { title: "Settled", cell: (row) => (row.settled ? "by all" : <None>not yet</None>) },
+  { title: "All settled", cell: (row) => (row.settled ? "yes" : <None>no</None>) },
 ];
 
 /** While `follows`: what is published after the look, the newest first. Where that cannot keep up, it is behind. */
@@ -105,7 +105,7 @@ function Filters() {
   );
   return (
     <form class="row fields" aria-label="Which messages" onSubmit={submit}>
-      {field("from", "From: offset or time", "newest; 15m; earliest")}
+      {field("from", "From: offset or time", "newest; 15m; 1041")}
       {field("partition", "Partition", "all")}
       {field("key", "Key")}
       {field("text", "Text in the body")}

@@ -18,12 +18,15 @@ function Stopping({ row }: { row: Schema["NodeRow"] }) {
       </p>
     );
   return (
-    <details>
-      <summary class="large">
+    <div>
+      <p class="large">
         <State tone="warning">Do not stop it now</State>
-      </summary>
-      <Foreign text={row.can_stop_says.trim()} lines />
-    </details>
+      </p>
+      <details>
+        <summary>Why not</summary>
+        <Foreign text={row.can_stop_says.trim()} lines />
+      </details>
+    </div>
   );
 }
 
@@ -54,7 +57,7 @@ function Node({ row }: { row: Schema["NodeRow"] }) {
               )}
             </>
           ),
-          Started: row.started && <Time at={row.started} age />,
+          Started: <Time at={row.started} age />,
           Version: row.version,
           Rack: row.rack && <Foreign text={row.rack} />,
           Clients: row.clients && <Foreign text={row.clients} />,

@@ -115,6 +115,7 @@ function Final({ topic }: { topic: string }) {
           </span>
           <Action
             label="Purge"
+            look="emptying"
             title={`Purge the messages of ${topic}`}
             verb="Purge the messages"
             run={purge}

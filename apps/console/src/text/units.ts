@@ -39,6 +39,11 @@ export const fromClock = (text: string, zone: Zone) =>
     ? Date.parse(text.replace(" ", "T") + (zone === "UTC" ? "Z" : ""))
     : NaN;
 
-/** A sentence of the node begins with a small letter and has no stop, as the command line prints it. */
+/** Many sentences of the node lack capital and stop. One that begins with a name keeps its spelling. */
 export const sentence = (text: string) =>
-  text.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()).replace(/(?<![.!?])$/, ".");
+  text
+    .replace(
+      /^(an?|the|there|this|no|it|if|line|user|topic|group|node) /,
+      (word) => word.charAt(0).toUpperCase() + word.slice(1),
+    )
+    .replace(/(?<![.!?])$/, ".");
