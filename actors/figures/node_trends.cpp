@@ -1,6 +1,7 @@
 // Samples of flow and free space, and what follows from them.
 #include "actors/figures/node_trends.hpp"
 
+#include <cmath>
 #include <numeric>
 
 namespace waybill {
@@ -13,20 +14,30 @@ constexpr std::chrono::years disk_horizon{10};
 
 } // namespace
 
-void node_trends::record_flow(time_slot now, std::span<const report_ptr> led,
-                              const quick_histogram& confirms) {
+flow_point& node_trends::point_of(time_slot now) {
   std::erase_if(flow_, [now](const flow_point& each) {
     return each.slot > now || each.slot + flow_slots <= now;
   });
   if (flow_.empty() || flow_.back().slot != now)
     flow_.push_back({now});
-  auto& point = flow_.back();
-  point.in = point.out = 0;
+  return flow_.back();
+}
+
+void node_trends::record_rates(time_slot now, std::span<const report_ptr> led) {
+  flow_point sum;
   for (const auto& each : led) {
-    point.in += each->in;
+    sum.in += each->in;
     for (const auto& [group, rates] : each->rates)
-      point.out += rates.out;
+      sum.out += rates.out;
   }
+  auto& point = point_of(now);
+  const double share = mean_.add(now);
+  point.in = std::lerp(point.in, sum.in, share);
+  point.out = std::lerp(point.out, sum.out, share);
+}
+
+void node_trends::record_confirms(time_slot now, const quick_histogram& confirms) {
+  auto& point = point_of(now);
   for (std::size_t i = 0; i < point.confirms.size(); ++i)
     point.confirms[i] += confirms.counts[i] - confirms_.counts[i];
   confirms_ = confirms;

@@ -1,7 +1,7 @@
 // A node's last minutes of flow, and when its disk will be full. Pure. Source: docs/figures.md.
 #pragma once
 
-#include "actors/figures/summary.hpp"
+#include "actors/figures/slot_mean.hpp"
 
 #include <deque>
 #include <span>
@@ -12,8 +12,10 @@ class node_trends {
 public:
   static constexpr time_slot flow_slots = 30;
 
-  /// @param led all that the node leads @param confirms since the node began
-  void record_flow(time_slot now, std::span<const report_ptr> led, const quick_histogram& confirms);
+  /// A slot has the mean rates of its samples. @param led all that the node leads
+  void record_rates(time_slot now, std::span<const report_ptr> led);
+  /// @param confirms since the node began
+  void record_confirms(time_slot now, const quick_histogram& confirms);
   [[nodiscard]] const std::vector<flow_point>& flow() const noexcept { return flow_; }
 
   /// Keeps one sample in five minutes, for six hours. @param now by a steady clock
@@ -23,7 +25,10 @@ public:
   [[nodiscard]] std::optional<milliseconds> lasting(std::uint64_t room) const;
 
 private:
+  flow_point& point_of(time_slot now);
+
   std::vector<flow_point> flow_;
+  slot_mean mean_;
   quick_histogram confirms_;
   std::deque<std::pair<milliseconds, std::uint64_t>> disk_;
 };

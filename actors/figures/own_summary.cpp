@@ -32,10 +32,16 @@ group_counters counted_in(const partition_figures& figures, const std::string& g
 
 } // namespace
 
+void own_summary::sample(const board_view& board, milliseconds now) {
+  older_ = std::exchange(newer_, now);
+  take(board, now, nullptr);
+}
+
+void own_summary::look(const board_view& board, milliseconds now, const log_source& logs) {
+  take(board, now, &logs);
+}
+
 void own_summary::take(const board_view& board, milliseconds now, const log_source* logs) {
-  const bool is_marked = now - newer_ >= sample_every - figures_age_max; // timers are not exact
-  if (is_marked)
-    older_ = std::exchange(newer_, now);
   auto at = rows_.begin();
   for (auto led = board.partitions.begin(); led != board.partitions.end(); ++led) {
     const auto next = led + 1;
@@ -48,7 +54,7 @@ void own_summary::take(const board_view& board, milliseconds now, const log_sour
     auto& known = (at++)->second;
     if (known.figures && known.figures->view->leading != led->figures->view->leading)
       known = {};
-    if (is_marked)
+    if (!logs)
       known.older = std::exchange(known.newer, led->figures);
     take(known, *led, now, logs);
   }

@@ -12,9 +12,6 @@ namespace waybill {
 
 class own_summary {
 public:
-  /// `take` is to be called at least so often. A rate is then a mean of 4 to 10 seconds.
-  static constexpr milliseconds sample_every{5'000};
-
   /// @param source not 0, and another one for each object that a cursor may come from
   own_summary(std::uint64_t source, milliseconds now) : source_{source}, older_{now}, newer_{now} {}
 
@@ -23,8 +20,11 @@ public:
     std::uint64_t drops = 0; ///< changes whenever the store may have dropped something
     std::function<log_extent(partition_id)> read;
   };
+  /// Afterwards the rates are those since the sample before. So every message is in one sample.
   /// @param now by the clock of `partition_figures::told`
-  void take(const board_view& board, milliseconds now, const log_source* logs = nullptr);
+  void sample(const board_view& board, milliseconds now);
+  /// Afterwards the rates are those since the last sample but one.
+  void look(const board_view& board, milliseconds now, const log_source& logs);
 
   /// Without facts and alarms. A cursor of another source gets everything.
   [[nodiscard]] node_summary changes_after(const summary_cursor& known) const;
@@ -36,7 +36,7 @@ public:
 private:
   using figures_ptr = std::shared_ptr<const partition_figures>;
   struct row {
-    figures_ptr figures, newer, older; ///< now, and at the two marks; null: before the leadership
+    figures_ptr figures, newer, older; ///< now, and at those samples; null: before the leadership
     std::shared_ptr<const books_checks> books;
     log_extent extent;
     std::optional<std::uint64_t> read_at; ///< `log_source::drops` when `extent` was read
@@ -44,12 +44,14 @@ private:
     report_ptr report;
     std::uint64_t version = 0;
   };
+  /// @param logs null for a sample
+  void take(const board_view& board, milliseconds now, const log_source* logs);
   void take(row& to, const board_view::led& from, milliseconds now, const log_source* logs);
   void add_rates(const row& of, milliseconds now, partition_report& to) const;
 
   const std::uint64_t source_;
   std::uint64_t version_ = 0;
-  milliseconds older_, newer_; ///< the marks that rates begin at
+  milliseconds older_, newer_; ///< the last two samples
   std::map<partition_id, row> rows_;
 };
 

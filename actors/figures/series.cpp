@@ -2,13 +2,14 @@
 #include "actors/figures/series.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 namespace waybill {
 
 namespace {
 
 constexpr float traffic_weight =
-    1.0F / 30;                            ///< of the newest sample: the mean fades in five minutes
+    1.0F / 60;                            ///< of the newest sample: the mean fades in five minutes
 constexpr time_slot missed_slots_max = 2; ///< beyond it a point does not hold: the node stood still
 
 void add_point(series_point& to, const series_point& other) {
@@ -64,6 +65,12 @@ series_point coarse_point(const std::vector<series_point>& fine, time_slot now) 
 } // namespace
 
 void series_store::record(time_slot now, std::span<const report_ptr> led) {
+  take(now, led, mean_.add(now));
+}
+
+void series_store::refresh(time_slot now, std::span<const report_ptr> led) { take(now, led, 0); }
+
+void series_store::take(time_slot now, std::span<const report_ptr> led, float share) {
   for (const auto& report : led)
     for (const auto& group : report->view.groups)
       add_point(groups_[{report->partition.topic, group.group}].sum,
@@ -72,7 +79,7 @@ void series_store::record(time_slot now, std::span<const report_ptr> led) {
   bytes_ = 0;
   for (auto at = groups_.begin(); at != groups_.end();) {
     auto& [name, each] = *at;
-    add(each, now);
+    add(each, now, share);
     const bool is_over = each.fine.empty() && each.coarse.empty();
     bytes_ += is_over ? 0 : weight_of(name, each);
     at = is_over ? groups_.erase(at) : std::next(at);
@@ -83,16 +90,19 @@ void series_store::record(time_slot now, std::span<const report_ptr> led) {
     make_room();
 }
 
-void series_store::add(history& to, time_slot now) const {
+void series_store::add(history& to, time_slot now, float share) const {
   auto next = std::exchange(to.sum, {});
   next.slot = now;
+  to.traffic += (next.in + next.out - to.traffic) * traffic_weight;
+  const auto before = point_at(to.fine, now);
+  next.in = std::lerp(before.in, next.in, share);
+  next.out = std::lerp(before.out, next.out, share);
   if (now > last_ + missed_slots_max) {
     put_point(to.fine, {last_ + 1}, fine_scale);
     put_point(to.coarse, {last_ - last_ % coarse_scale.step + coarse_scale.step}, coarse_scale);
   }
   put_point(to.fine, next, fine_scale);
   put_point(to.coarse, coarse_point(to.fine, now), coarse_scale);
-  to.traffic += (next.in + next.out - to.traffic) * traffic_weight;
 }
 
 /// Of equally quiet groups the one with the shorter history goes. So the same ones stay.

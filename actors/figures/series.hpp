@@ -3,7 +3,7 @@
 // almost nothing. Pure. Source: docs/figures.md.
 #pragma once
 
-#include "actors/figures/summary.hpp"
+#include "actors/figures/slot_mean.hpp"
 
 #include <span>
 
@@ -21,9 +21,11 @@ public:
   /// @param bytes_max `http.series-bytes`; beyond it the quietest groups lose their history
   explicit series_store(std::uint64_t bytes_max) : bytes_max_{bytes_max} {}
 
-  /// Takes the place of what was recorded in this slot, or in later ones.
+  /// A slot has the levels of its last sample, and the mean rates of all. Later slots are dropped.
   /// @param led all that the node leads
   void record(time_slot now, std::span<const report_ptr> led);
+  /// Between two samples: brings only the levels up to date.
+  void refresh(time_slot now, std::span<const report_ptr> led);
   /// Only `points` and `is_kept`.
   [[nodiscard]] group_part part_for(const group_wish& wish) const;
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
@@ -32,10 +34,12 @@ private:
   using key = std::pair<topic_id, std::string>;
   struct history {
     std::vector<series_point> fine, coarse;
-    series_point sum{}; ///< of the present call of `record`
+    series_point sum{}; ///< of the present call of `take`
     float traffic = 0;  ///< messages a second, as a fading mean
   };
-  void add(history& to, time_slot now) const;
+  /// @param share of the new rates
+  void take(time_slot now, std::span<const report_ptr> led, float share);
+  void add(history& to, time_slot now, float share) const;
   void make_room();
   [[nodiscard]] static std::uint64_t weight_of(const key& name, const history& each);
 
@@ -43,6 +47,7 @@ private:
   std::uint64_t bytes_ = 0;
   time_slot last_ = 0;   ///< that was recorded
   bool is_full_ = false; ///< the last call of `record` has left groups out
+  slot_mean mean_;
   std::map<key, history> groups_;
 };
 

@@ -153,9 +153,8 @@ caf::result<Answer> ask_figures_desk(supervisor& all, const Question& what) {
 
 using text = const std::string&;
 
-partition_supervisor_actor::behavior_type messages_of(supervisor& all) {
-  return {
-      // Other nodes.
+auto messages_of_peers(supervisor& all) {
+  return std::tuple{
       [&all](atom::describe, const summary_cursor_ptr& at) {
         return ask_figures_desk<summary_ptr>(all, at);
       },
@@ -179,6 +178,11 @@ partition_supervisor_actor::behavior_type messages_of(supervisor& all) {
         return verify_here(all, id, offset, at);
       },
       [&all](atom::peer, const peer_news& news) { hear_peer(all, news); },
+  };
+}
+
+auto messages_of_own_node(supervisor& all) {
+  return std::tuple{
       // The coordinator.
       [&all](atom::changed, text prefix, versioned_list& records) {
         all.coordinator.changed(prefix, std::move(records));
@@ -236,7 +240,8 @@ partition_supervisor(partition_supervisor_actor::stateful_pointer<state_holder<s
   auto& all = self->state.held.emplace(self, std::move(node));
   self->set_down_handler([&all](const caf::down_msg& down) { lose_actor(all, down); });
   all.coordinator.follow();
-  return messages_of(all);
+  return std::make_from_tuple<partition_supervisor_actor::behavior_type>(
+      std::tuple_cat(messages_of_peers(all), messages_of_own_node(all)));
 }
 
 } // namespace

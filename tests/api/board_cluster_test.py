@@ -4,6 +4,7 @@
 Example: tests/api/board_cluster_test.py --bin build/release/apps
 """
 import pathlib
+import subprocess
 import time
 from typing import Any
 
@@ -33,7 +34,7 @@ def every_node_tells_of_all(three: Three, api: Api) -> None:
     equals_the_command_line(api, three.waybill)
     until("the group is whole", lambda: is_whole(api, 60))
     first = three.api("2").get("/v1/groups")
-    must("another node's first look is right, or says that it is not", first["missing"] or first["items"][0]["ready"] == 60, first)
+    must("a first look is right, or says that it is not", first["missing"] or first["items"][0]["ready"] == 60, first)
     addresses = {name: (each["http_address"], True) for name, each in three.nodes().items()}
     until("each node has its console, and may be stopped",
           lambda: {each["node"]: (each["http_address"], each["can_stop"]) for each in api.items("/v1/nodes")} == addresses)
@@ -55,7 +56,8 @@ def a_paused_node_holds_nothing_up(three: Three, api: Api) -> None:
             break
     say(f"the slowest answer took {slowest:.3f} s")
     rows = [each for each in page["items"] if each["partition"] in led]
-    must("its rows stay, and are marked", rows and all(each["stale"] and each["as_of"] and each["backlog"] for each in rows), page)
+    must("its rows stay, and are marked",
+         rows and all(each["stale"] and each["as_of"] and each["backlog"] for each in rows), page)
     nodes = {each["node"]: each for each in api.items("/v1/nodes")}
     must("it is silent, and no other may stop", nodes["3"]["silent_since"] and not nodes["1"]["can_stop"], nodes)
     three.do("resume", "3")
@@ -70,20 +72,30 @@ def a_new_leader_takes_the_place_of_a_killed_one(three: Three, api: Api) -> None
     until("the node is back, and nothing is counted twice", lambda: not api.get("/v1/topics")["missing"] and is_whole(api, 60))
 
 
-def a_node_that_is_gone_stays_in_the_list(three: Three, api: Api) -> None:
+def a_node_is_listed_when_it_is_gone_and_without_http(three: Three, api: Api) -> None:
     until("node 2 may be stopped", lambda: api.items("/v1/nodes")[1]["can_stop"])
+    words = pathlib.Path(f"/proc/{three.nodes()['2']['pid']}/cmdline").read_text().split("\0")[:-1]
     three.do("stop", "2")
     until("only that node is missing", lambda: missing(api.get("/v1/topics")) == ["2"] and is_whole(api, 60))
     gone = api.items("/v1/nodes")[1]
     must("it is marked", gone["stale"] and (gone["leaders"], gone["replicas"]) == (0, 6) and gone["http_address"], gone)
     until("alarms come from another node", lambda: any(each["node"] == "3" for each in api.items("/v1/alarms/changes")))
 
+    words = [each for each in words if not each.startswith("--http.listen=")]
+    with subprocess.Popen([*words, "--http.listen="], stderr=subprocess.DEVNULL) as without_http:
+        try:
+            until("it tells its figures", lambda: not api.items("/v1/nodes")[1]["stale"])
+            back = api.items("/v1/nodes")[1]
+            must("it has no console", back["http_address"] is None and back["version"], back)
+        finally:
+            without_http.terminate()
+
 
 def main(binaries: pathlib.Path) -> None:
     with a_cluster(binaries) as three:
         api = three.api("1")
         for case in (every_node_tells_of_all, a_paused_node_holds_nothing_up, a_new_leader_takes_the_place_of_a_killed_one,
-                     a_node_that_is_gone_stays_in_the_list):
+                     a_node_is_listed_when_it_is_gone_and_without_http):
             case(three, api)
             say(case.__name__.replace("_", " "))
 

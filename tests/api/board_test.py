@@ -34,22 +34,23 @@ def the_lists_are_those_of_the_command_line(s: Served) -> None:
     for topic, group in (("orders", "billing"), ("orders", "archive"), ("mails", "mailer")):
         s.waybill.call("group", "set", topic, group)
     s.waybill.call("publish", "orders", lines=range(30))
+    until("messages come in", lambda: s.api.get("/v1/groups", topic="orders")["items"][0]["in_per_s"] > 0)
     s.waybill.call("consume", "orders", "--group", "archive", "--max", "30")
-    until("the flow has its rates", lambda: any(
-        each["in_per_s"] > 0 and each["out_per_s"] > 0 for each in s.api.get("/v1/groups", topic="orders", group="archive")["items"]))
+    until("messages go out", lambda: s.api.get("/v1/groups", group="archive")["items"][0]["out_per_s"] > 0)
     bury(s.waybill, "mails", "mailer", [f"mailbox {number} is full" for number in range(24)] + [MARKUP])
     equals_the_command_line(s.api, s.waybill)
 
 
 def lists_are_sorted_filtered_and_paged(s: Served) -> None:
-    for link, query, expected in (
-            ("/v1/topics", {"sort": "waiting"}, ["orders", "mails", "quiet"]),
-            ("/v1/topics", {"sort": "worst"}, ["orders", "mails", "quiet"]),
-            ("/v1/topics", {"sort": "dead", "match": "*s"}, ["mails", "orders"]),
-            ("/v1/topics", {"match": "uie"}, ["quiet"]),
-            ("/v1/groups", {"sort": "name"}, ["mails/mailer", "orders/archive", "orders/billing"]),
-            ("/v1/groups", {"match": "bill"}, ["orders/billing"]),
-            ("/v1/dead-letters", {}, ["mails/mailer"])):
+    cases: tuple[tuple[str, dict[str, str], list[str]], ...] = (
+        ("/v1/topics", {"sort": "waiting"}, ["orders", "mails", "quiet"]),
+        ("/v1/topics", {"sort": "worst"}, ["orders", "mails", "quiet"]),
+        ("/v1/topics", {"sort": "dead", "match": "*s"}, ["mails", "orders"]),
+        ("/v1/topics", {"match": "uie"}, ["quiet"]),
+        ("/v1/groups", {"sort": "name"}, ["mails/mailer", "orders/archive", "orders/billing"]),
+        ("/v1/groups", {"match": "bill"}, ["orders/billing"]),
+        ("/v1/dead-letters", {}, ["mails/mailer"]))
+    for link, query, expected in cases:
         must(f"{link} {query} is {expected}", names(s.api, link, **query) == expected, names(s.api, link, **query))
     s.api.refused(400, "bad_argument", "GET", "/v1/topics", {"sort": "size"})
     s.api.refused(400, "bad_argument", "GET", "/v1/topics", {"after": "orders"})
@@ -97,11 +98,13 @@ def the_last_audit_is_kept(s: Served) -> None:
 
 
 def the_overview_sums_it_up(s: Served) -> None:
+    until("the flow has the messages", lambda: any(each["in_per_s"] > 0 for each in s.api.get("/v1/overview")["flow"]))
     seen = s.api.get("/v1/overview")
-    must("it counts", [seen[each] for each in ("topics", "partitions", "offline", "groups", "dead_letters")] == [3, 6, 0, 3, 1], seen)
+    counts = [seen[each] for each in ("topics", "partitions", "offline", "groups", "dead_letters")]
+    must("it counts", counts == [3, 6, 0, 3, 1], seen)
     must("billing falls behind", [(each["group"], each["ready"], each["empty_in_s"]) for each in seen["behind"]]
          == [("billing", 30, None)], seen)
-    must("confirms have their time", seen["confirm_p99_ms"] > 0 and any(each["in_per_s"] > 0 for each in seen["flow"]), seen)
+    must("confirms have their time", any(each["confirm_p99_ms"] for each in seen["flow"]), seen)
     node, = seen["nodes"]
     must("the node tells of itself", node["http_address"] == s.api.address and node["version"] in s.waybill.call("--version")
          and 0 < node["disk"]["free_bytes"] <= node["disk"]["bytes"], node)

@@ -33,6 +33,10 @@ public:
     if (::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(bytes.size()))
       throw std::runtime_error{"the other side has closed the connection"};
   }
+  void await_answer() const {
+    char first = 0;
+    ::recv(fd_, &first, 1, MSG_PEEK);
+  }
   /// Sends nothing more. @returns all that comes until the other side closes
   [[nodiscard]] std::string rest() const {
     ::shutdown(fd_, SHUT_WR);
@@ -52,16 +56,31 @@ struct http_answer {
   std::string headers, body;
 };
 
+[[nodiscard]] inline http_answer answer_in(const std::string& all) {
+  const auto end = all.find("\r\n\r\n");
+  if (!all.starts_with("HTTP/1.1 ") || end == std::string::npos)
+    throw std::runtime_error{"this is no answer: " + all};
+  return {std::stoi(all.substr(9, 3)), all.substr(0, end + 2), all.substr(end + 4)};
+}
+
 /// @param line `GET /metrics`
 [[nodiscard]] inline http_answer ask_http(std::uint16_t port, const std::string& line,
                                           const std::string& headers = "Host: localhost\r\n") {
   const http_peer asks{port};
   asks.send(line + " HTTP/1.1\r\n" + headers + "\r\n");
-  const auto all = asks.rest();
-  const auto end = all.find("\r\n\r\n");
-  if (!all.starts_with("HTTP/1.1 ") || end == std::string::npos)
-    throw std::runtime_error{"this is no answer: " + all};
-  return {std::stoi(all.substr(9, 3)), all.substr(0, end + 2), all.substr(end + 4)};
+  asks.await_answer(); // the node cannot tell whose a socket is that is half closed
+  return answer_in(asks.rest());
+}
+
+/// The peer stays until it has the answer: a take gives nothing to one that has ended its side.
+[[nodiscard]] inline http_answer post_http(std::uint16_t port, const std::string& link,
+                                           const std::string& body = {},
+                                           const std::string& headers = {}) {
+  const http_peer asks{port};
+  asks.send("POST " + link + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " +
+            std::to_string(body.size()) + "\r\n" + headers + "\r\n" + body);
+  asks.await_answer();
+  return answer_in(asks.rest());
 }
 
 } // namespace waybill::test

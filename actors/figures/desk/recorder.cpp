@@ -8,6 +8,8 @@ namespace waybill {
 
 namespace {
 
+constexpr milliseconds sample_every{5'000};
+constexpr milliseconds sample_late{50}; ///< so that an early timer is in the right slot too
 /// A series ends with the present, which is at most so old.
 constexpr milliseconds series_age_max{2'000};
 
@@ -36,24 +38,24 @@ figures_recorder::figures_recorder(desk_scope& scope)
 void figures_recorder::sample() {
   const auto now = scope_.now();
   const auto board = scope_.node->figures->view();
-  reports_.take(board, now.steady);
-  trends_.record_flow(slot_at(now.wall), reports_.all(), scope_.node->figures->confirms());
+  reports_.sample(board, now.steady);
+  const auto slot = slot_at(now.wall);
+  const auto led = reports_.all();
+  series_.record(slot, led);
+  recorded_ = now.steady;
+  trends_.record_rates(slot, led);
+  trends_.record_confirms(slot, scope_.node->figures->confirms());
   if (board.disk)
     trends_.record_disk(now.steady, board.disk->free_bytes);
-  if (!recorded_ || slot_at(recorded_->wall) != slot_at(now.wall))
-    record_series();
-  constexpr auto every = own_summary::sample_every;
-  scope_.after(every - scope_.now().wall.time_since_epoch() % every, [this] { sample(); });
-}
-
-void figures_recorder::record_series() {
-  recorded_ = scope_.now();
-  series_.record(slot_at(recorded_->wall), reports_.all());
+  scope_.after(sample_every - scope_.now().wall.time_since_epoch() % sample_every + sample_late,
+               [this] { sample(); });
 }
 
 group_part figures_recorder::series_for(const group_wish& wish) {
-  if (scope_.now().steady - recorded_->steady > series_age_max)
-    record_series();
+  if (const auto now = scope_.now(); now.steady - recorded_ > series_age_max) {
+    series_.refresh(slot_at(now.wall), reports_.all());
+    recorded_ = now.steady;
+  }
   return series_.part_for(wish);
 }
 
@@ -68,8 +70,8 @@ void figures_recorder::tell_changes(const summary_cursor& known, answer_to<summa
     const own_summary::log_source logs{
         store.generations_destroyed + store.entries_rewritten,
         [&node](partition_id each) { return log_extent::read(*node.data, each); }};
-    reports_.take(board, now.steady, &logs);
-    trends_.record_flow(slot_at(now.wall), reports_.all(), node.figures->confirms());
+    reports_.look(board, now.steady, logs);
+    trends_.record_confirms(slot_at(now.wall), node.figures->confirms());
     auto made = reports_.changes_after(known);
     made.facts = facts(board);
     const auto& news = **alarms;

@@ -20,14 +20,13 @@ public:
 
 private:
   void sample();
-  void record_series();
   [[nodiscard]] node_facts facts(const board_view& board) const;
 
   desk_scope& scope_;
   own_summary reports_;
   series_store series_;
   node_trends trends_;
-  std::optional<moment> recorded_; ///< the series, last
+  milliseconds recorded_{}; ///< the series, last
 };
 
 } // namespace waybill

@@ -40,7 +40,7 @@ wall_time wall_now() {
 
 glance::glance(const call& c, need::kind what)
     : node_{c.node()}, grants_{c.by()->grants()}, pattern_{c.text("match").value_or("")} {
-  if (pattern_.find('*') == std::string::npos)
+  if (!pattern_.empty() && pattern_.find('*') == std::string::npos)
     pattern_ = "*" + pattern_ + "*";
   if (c.text("topic"))
     only_ = c.name("topic");
@@ -84,7 +84,9 @@ std::vector<const pictured_topic*> glance::topics() const {
   return all;
 }
 
-bool glance::fits(std::string_view name) const { return matches(pattern_, name); }
+bool glance::fits(std::string_view name) const {
+  return pattern_.empty() || matches(pattern_, name);
+}
 
 const pictured_group& glance::group() const {
   static const pictured_group unknown;

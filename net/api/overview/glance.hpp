@@ -42,7 +42,7 @@ private:
   const node_parts& node_;
   const std::vector<grant> grants_;
   std::optional<std::string> only_, group_;
-  std::string pattern_;
+  std::string pattern_; ///< empty: every name
   picture_ptr picture_;
   std::map<std::string, wall_time> silent_; ///< nodes that were asked for a part in vain
 };

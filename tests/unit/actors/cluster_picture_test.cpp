@@ -96,7 +96,7 @@ TEST_CASE("a report that was forgotten with its topic is asked for again") {
   two_nodes all;
   all.tell("a", epoch{1}, 5);
   all.pass(1min);
-  CHECK(all.table.draw({}, {}, all.now).topics.empty());
+  CHECK(all.table.draw(topic_list{}, {}, all.now).topics.empty());
   all.tell_nothing_new("a");
   CHECK(all.draw("a").groups.empty());
   CHECK(all.table.cursor_of("a").version == 0);

@@ -1,6 +1,6 @@
 // What crosses between nodes arrives whole: every message type through CAF's own writer and reader.
-#include "actors/messages.hpp"
 #include "actors/figures/summary.hpp"
+#include "actors/messages.hpp"
 #include "actors/tie_members.hpp"
 
 #include <catch2/catch.hpp>
@@ -67,7 +67,7 @@ bool same(const T& a, const T& b) {
   } else if constexpr (caf::detail::is_iterable<T>::value && !std::is_same_v<T, std::string>) {
     return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                       [](const auto& x, const auto& y) { return same(x, y); });
-  } else if constexpr (pointer_to_value<T>) {
+  } else if constexpr (pointer_to_value<T> || requires { a.has_value(); }) {
     return a && b ? same(*a, *b) : !a && !b;
   } else {
     return a == b;

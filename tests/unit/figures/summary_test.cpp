@@ -107,7 +107,7 @@ TEST_CASE("an asker gets only the reports that have changed, and a stranger gets
   busy.put(told_at(0s, 0));
   quiet.put(told_at(0s, 0));
   own_summary own{5, 0s};
-  own.take(board->view(), 0s);
+  own.sample(board->view(), 0s);
 
   const auto first = own.changes_after({.rows_max = 1});
   REQUIRE(first.partitions.size() == 1);
@@ -119,7 +119,7 @@ TEST_CASE("an asker gets only the reports that have changed, and a stranger gets
 
   busy.put(told_at(1s, 10));
   quiet.put(told_at(1s, 0));
-  own.take(board->view(), 1s);
+  own.sample(board->view(), 1s);
   const auto news = own.changes_after({5, rest.version});
   REQUIRE(news.partitions.size() == 1);
   CHECK(news.partitions[0]->view.next == message_offset{10});
@@ -134,16 +134,20 @@ TEST_CASE("a steady flow has a steady rate, which ends with the flow and with th
   for (std::uint64_t second = 1; second <= 30; ++second) {
     const std::chrono::seconds now{second};
     place->put(told_at(now, 100 * second));
-    own.take(board->view(), now + milliseconds{second * 370 % 1'000});
+    const auto taken = now + milliseconds{second * 370 % 1'000};
+    if (second % 5 == 0)
+      own.sample(board->view(), taken);
+    else
+      own.look(board->view(), taken, {0, [](partition_id) { return log_extent{}; }});
     CHECK(own.all().at(0)->in == Approx(100));
     CHECK(own.all().at(0)->rates_of("billing").out == Approx(50));
   }
-  own.take(board->view(), 35s);
-  own.take(board->view(), 40s);
+  own.sample(board->view(), 35s);
+  own.sample(board->view(), 40s);
   CHECK(own.all().at(0)->in == 0);
   CHECK(own.all().at(0)->rates.empty());
   place.reset();
-  own.take(board->view(), 41s);
+  own.sample(board->view(), 41s);
   CHECK(own.all().empty());
 }
 
@@ -158,13 +162,13 @@ TEST_CASE("the store is read when it may have dropped something, and not for eve
                                  return log_extent{message_offset{dropped}, dropped};
                                }};
   own_summary own{5, 0s};
-  own.take(board->view(), 0s, &logs);
-  own.take(board->view(), 1s, &logs);
+  own.look(board->view(), 0s, logs);
+  own.look(board->view(), 1s, logs);
   CHECK(reads == 1);
   CHECK(own.all().at(0)->view.held == 10);
   dropped = 4;
   ++logs.drops;
-  own.take(board->view(), 2s, &logs);
+  own.look(board->view(), 2s, logs);
   CHECK(own.all().at(0)->view.held == 6);
   CHECK(own.all().at(0)->view.first == message_offset{4});
 }
@@ -180,6 +184,21 @@ TEST_CASE("the series of two leaders are put together, and a time without a lead
   const auto sum = series_sum(parts, fine_scale, a_slot + 4);
   CHECK(ready_in(sum) == std::vector<std::uint64_t>{10, 11, 13, 14});
   CHECK(std::ranges::all_of(sum, [](const auto& each) { return each.partitions == 1; }));
+}
+
+TEST_CASE("a burst stays in its slot, however often people look") {
+  series_store store{1 << 20};
+  node_trends trends;
+  for (const double in : {100, 0}) {
+    const std::vector led{report_with("billing", 3, in)};
+    store.record(a_slot, led);
+    trends.record_rates(a_slot, led);
+  }
+  store.refresh(a_slot, std::vector{report_with("billing", 4)});
+  const auto points = series_in(store, "billing").points;
+  CHECK(ready_in(points) == std::vector<std::uint64_t>{4});
+  CHECK(points.at(0).in == 50);
+  CHECK(trends.flow().at(0).in == 50);
 }
 
 TEST_CASE("a node that stood still claims nothing for that time") {
@@ -239,15 +258,15 @@ TEST_CASE("the flow has the confirms of each slot, and their 99th percentile") {
   quick_histogram confirms;
   confirms.add(900us, 99);
   confirms.add(1s);
-  trends.record_flow(a_slot, {}, confirms);
+  trends.record_confirms(a_slot, confirms);
   confirms.add(3ms);
-  trends.record_flow(a_slot + 1, {}, confirms);
-  trends.record_flow(a_slot + 2, {}, confirms);
+  trends.record_confirms(a_slot + 1, confirms);
+  trends.record_confirms(a_slot + 2, confirms);
   REQUIRE(trends.flow().size() == 3);
   CHECK(confirm_p99(trends.flow()[0]) == microseconds{1ms});
   CHECK(confirm_p99(trends.flow()[1]) == microseconds{4ms});
   CHECK(!confirm_p99(trends.flow()[2]));
-  trends.record_flow(a_slot + 2 + node_trends::flow_slots, {}, confirms);
+  trends.record_confirms(a_slot + 2 + node_trends::flow_slots, confirms);
   CHECK(trends.flow().size() == 1);
 }
 
