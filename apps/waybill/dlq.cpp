@@ -165,8 +165,16 @@ status show(context& c, const settings& s) {
   return missing == 0 ? status::done : status::failed;
 }
 
-status redrive(context& c, const settings& s) {
+/// An empty text is in every reason, and is most likely a variable that was not set.
+void check_moving(const settings& s) {
   check_choice(s);
+  if (s.choice.reason == "")
+    throw usage_error{
+        "--reason is empty, which would choose every dead letter: say --all for that."};
+}
+
+status redrive(context& c, const settings& s) {
+  check_moving(s);
   if (s.give_up && (s.to || s.again))
     throw usage_error{"--give-up sends nothing: leave out --to and --again."};
   client depot = c.connect();
@@ -179,7 +187,7 @@ status redrive(context& c, const settings& s) {
 }
 
 status purge(context& c, const settings& s) {
-  check_choice(s);
+  check_moving(s);
   client depot = c.connect();
   tell_since(c, s.choice);
   must_exist(depot, s);

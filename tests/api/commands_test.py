@@ -14,7 +14,8 @@ PARTS = pathlib.Path(__file__).resolve().parents[2] / "net" / "api" / "openapi"
 ORDERS = "/v1/topics/orders"
 BILLING = f"{ORDERS}/groups/billing"
 LETTERS = f"{BILLING}/dead-letters"
-SMALL_LOG = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--partitions.checkpoint-interval=50ms"]
+SMALL_LOG = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.write-buffer-bytes=64KiB",
+             "--partitions.checkpoint-interval=50ms"]
 HOSTILE = ["=cmd|' /C calc'!A0", "+1,\"2\"\r\n3", "@SUM(1)<script>\x1b[2J", "-2\u202e"]
 
 
@@ -110,8 +111,10 @@ def wrong_choices(s: Served) -> None:
     s.api.refused(400, "bad_argument", "POST", f"{LETTERS}/purge", body={"all": True})
     s.api.refused(404, "unknown_topic", "POST", f"{LETTERS}/redrive", body={"all": True, "to": "nowhere"})
     s.api.refused(404, "unknown_group", "POST", f"{ORDERS}/groups/biling/dead-letters/redrive", body={"all": True})
-    for empty in ("--reason", "--shape"):
-        s.waybill.try_call("dlq", "purge", "orders", "--group", "billing", empty, "", "--yes")
+    for words in (("redrive",), ("purge", "--yes")):
+        same("an empty --reason is wrong usage",
+             s.waybill.try_call("dlq", *words, "orders", "-g", "billing", "--reason", "")[0], 2)
+    s.waybill.call("dlq", "purge", "orders", "-g", "billing", "--shape", "", "--yes")
     same("nothing has moved, and no job was begun", (dead_in(s.api, BILLING), s.api.items("/v1/jobs")), (8, []))
 
 
@@ -130,7 +133,7 @@ def moved_letters(s: Served) -> None:
     moves = job_lines(s.api, f"{LETTERS}/redrive", {"shape": ["mailbox ‹id› is full"], "to": "late"})
     same("they arrive elsewhere", [each["to"] for each in moves[:-1]], ["late/0/0", "late/0/1"])
     same("the chosen ones are purged",
-         job_lines(s.api, f"{LETTERS}/purge", {"key": HOSTILE[1], "confirm": "billing"})[-1]["moved"], 1)
+         job_lines(s.api, f"{LETTERS}/purge", {"key": s.api.items(LETTERS)[0]["key"], "confirm": "billing"})[-1]["moved"], 1)
     same("the others stay", dead_in(s.api, BILLING), 4)
 
 
@@ -301,7 +304,7 @@ def only_looking(s: Served) -> None:
             ended(s.api, told)
     s.api.refused(403, "not_allowed", "DELETE", ORDERS, {"confirm": "orders"})
     same("the books can be audited, and nothing has changed",
-         [(each["ready"], each["dead"]) for each in job_lines(s.api, "/v1/audits")[0]["groups"]], [(1, 1)])
+         [(each["ready"], each["dead"]) for each in job_lines(s.api, "/v1/audits?topic=orders")[0]["groups"]], [(1, 1)])
 
 
 def gaps(s: Served) -> None:
@@ -333,7 +336,7 @@ def main() -> None:
                  for path in json.loads(part.read_text())["paths"].values() for each in path.values()}
     must("every operation of the commands was called", described and described <= Noting.called, described - Noting.called)
     with a_node(binaries, "--http.bodies=false", "--http.access=look", *SMALL_LOG) as s:
-        for test in (only_looking, gaps):
+        for test in (gaps, only_looking):  # an unsettled message would keep the first part of the log
             test(s)
             say(f"ok: {test.__name__}")
 
