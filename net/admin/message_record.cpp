@@ -3,6 +3,7 @@
 
 #include "net/admin/json.hpp"
 #include "net/admin/text.hpp"
+#include "net/admin/when.hpp"
 
 #include <algorithm>
 #include <array>
