@@ -5,6 +5,7 @@
 #include "actors/context.hpp"
 
 #include <functional>
+#include <map>
 
 namespace waybill {
 
@@ -24,6 +25,31 @@ void look_up_topic(Self self, const context_ptr& node, const std::string& topic,
               then(nullptr, &why);
             });
 }
+
+/// A session's monitors on its leaders. CAF keeps a monitor, and with it the session's memory, as
+/// long as the leader lives. So they are taken off when the session ends.
+class leader_watch {
+public:
+  leader_watch() = default;
+  leader_watch(const leader_watch&) = delete;
+  leader_watch& operator=(const leader_watch&) = delete;
+  ~leader_watch() {
+    for (const auto& [partition, leader] : leaders_)
+      session_->demonitor(leader);
+  }
+
+  /// Replaces the partition's earlier leader.
+  void add(caf::local_actor& session, std::uint32_t partition,
+           const partition_leader_actor& leader) {
+    session_ = &session;
+    session.monitor(leader);
+    leaders_[partition] = leader.address();
+  }
+
+private:
+  caf::local_actor* session_ = nullptr;
+  std::map<std::uint32_t, caf::actor_addr> leaders_;
+};
 
 /// Whether another node knows more of this partition, because this node is cut off from its
 /// cluster.

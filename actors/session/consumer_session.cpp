@@ -46,6 +46,7 @@ struct consumer_session_state {
   topic_id topic;
   milliseconds lease{};
   std::vector<place> places;
+  leader_watch watch;
   std::map<caf::actor_addr, std::uint32_t> numbers; ///< of leaders: their places
   std::size_t joined_count = 0;
   std::size_t awaited_count = 0; ///< leaders that may still join during the opening
@@ -55,8 +56,7 @@ struct consumer_session_state {
   std::map<std::uint64_t, asked> unanswered; ///< by question
   std::vector<chunks> waiting; ///< deliveries that came before every leader was joined
   std::uint64_t next_question = 1;
-  bool opening = true;
-  bool ending = false;
+  bool opening = true, ending = false;
   std::optional<call_id> closing;      ///< the client's call that ends the session
   bool has_left = false;               ///< every leader has let the consumer go
   std::optional<failure> last_refusal; ///< of a leader
@@ -117,7 +117,7 @@ struct consumer_session_state {
     WAYBILL_ASSERT(!places[number].leader && !places[number].joined); // one leader at a time
     places[number].leader = leader;
     numbers[leader.address()] = number;
-    self->monitor(leader);
+    watch.add(*self, number, leader);
     const auto share = is_paused ? credit_share{} : shares->share(number);
     self->request(leader, patience(), atom::join_v, caf::actor_cast<receiver_actor>(self),
                   join_request{what().group, args.consumer, what().consumer, share.messages,

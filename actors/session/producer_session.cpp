@@ -38,6 +38,7 @@ struct producer_session_state {
   producer_session_args args;
   topic_id topic;
   std::vector<place> places;
+  leader_watch watch;
   struct asked {
     call_id call;
     std::uint32_t partition = 0;
@@ -56,9 +57,8 @@ struct producer_session_state {
   std::map<std::uint32_t, std::deque<offered>> offers; ///< by partition, in the order of arrival
   std::uint64_t offered_bytes = 0;                     ///< of `offers`, decompressed
   std::uint64_t next_question = 1;
-  bool opening = true;
-  std::size_t settled_once = 0; ///< earlier places were settled, so no answer scans them all
-  bool ending = false;
+  bool opening = true, ending = false;
+  std::size_t settled_once = 0;   ///< earlier places were settled, so no answer scans them all
   std::optional<call_id> closing; ///< the client's call that ends the session
   bool looking = false;
   milliseconds opens_by{}; ///< then it opens with the partitions that are open
@@ -206,7 +206,7 @@ struct producer_session_state {
 
   void bind(std::uint32_t number, const partition_leader_actor& leader) {
     places[number].leader = leader;
-    self->monitor(leader);
+    watch.add(*self, number, leader);
   }
 
   void opened_at(std::uint32_t number, const opened_here& opened) {

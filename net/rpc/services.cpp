@@ -1,7 +1,7 @@
 // The capabilities `Depot` and `Session`: login, opening, and the administrative calls.
 #include "net/rpc/services.hpp"
 
-#include "actors/rules/access/reserved_producers.hpp"
+#include "actors/access/reserved_producers.hpp"
 #include "net/rpc/convert.hpp"
 #include "net/rpc/gateway.hpp"
 #include "net/rpc/opened_services.hpp"

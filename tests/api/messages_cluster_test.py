@@ -45,7 +45,8 @@ class Clients:
 
     def consume(self) -> None:
         settled_before = set(self.acknowledged)
-        taken = {m["lease"]: m for m in self.post("groups/billing/take", {"most": 20, "wait": "200ms", "lease": "2s"})["messages"]}
+        answer = self.post("groups/billing/take", {"most": 20, "wait": "200ms", "lease": "2s"})
+        taken = {m["lease"]: m for m in answer["messages"]}
         for m in taken.values():
             must("what is acknowledged never comes again", m["id"] not in settled_before, m)
             self.bodies[m["id"]] = m["body"]
@@ -74,7 +75,8 @@ def work_through_a_kill(three: Three, clients: Clients, held: Callable[[], None]
         until("requests are confirmed", lambda: len(clients.receipts) >= enough or ending.is_set())
 
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
-        working = [pool.submit(again_and_again, step) for step in (lambda: clients.publish(f"r{next(numbers)}"), clients.consume) * 2]
+        steps = (lambda: clients.publish(f"r{next(numbers)}"), clients.consume)
+        working = [pool.submit(again_and_again, step) for step in steps * 2]
         try:
             publish_more()
             held()
@@ -106,7 +108,8 @@ def main() -> None:
 
         work_through_a_kill(three, clients, kill_with_a_lease)
         must("all repeats are known", all(clients.publish(name)["repeated"] for name in list(clients.receipts)))
-        sent = {receipt.partition("@")[0]: f"{name}.{i}" for name, all_ in clients.receipts.items() for i, receipt in enumerate(all_)}
+        sent = {receipt.partition("@")[0]: f"{name}.{i}"
+                for name, receipts in clients.receipts.items() for i, receipt in enumerate(receipts)}
 
         def all_settled() -> bool:
             clients.consume()

@@ -107,7 +107,8 @@ def repeats_get_the_first_receipts(served: Served) -> None:
         must("repeats get the first receipts", send_all() == [each | {"repeated": True} for each in first])
         for query in ({"partition": i, "key": "other"} for i in range(4)):
             told = api.refused(422, "number_reused", "POST", link("once"), query, "placed", {"Idempotency-Key": '"c0"'})
-            must("other messages are not taken, in whatever partition", (told["outcome"], told["receipts"]) == ("not-taken", [None]))
+            must("other messages are not taken, in whatever partition",
+                 (told["outcome"], told["receipts"]) == ("not-taken", [None]))
     api.refused(422, "number_reused", "POST", link("once"), {"producer": "shop", "number": 9}, "other")
     api.refused(409, "too_old_to_know", "POST", link("once"), {"producer": "shop", "number": 7}, "late")
     with concurrent.futures.ThreadPoolExecutor(8) as pool:
@@ -151,8 +152,8 @@ def users_are_kept_apart(served: Served) -> None:
 
 def main() -> None:
     with a_node(parse_bin(__doc__), "--delivery.timed-max=2") as served:
-        for story in (the_manual_works, bodies_arrive_as_they_were_sent, bad_requests_take_nothing, repeats_get_the_first_receipts,
-                      a_refusing_partition_is_told, users_are_kept_apart):
+        for story in (the_manual_works, bodies_arrive_as_they_were_sent, bad_requests_take_nothing,
+                      repeats_get_the_first_receipts, a_refusing_partition_is_told, users_are_kept_apart):
             story(served)
             say(story.__name__.replace("_", " "))
         must("the books balance", served.waybill.audit()[0] == 0)

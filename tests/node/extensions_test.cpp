@@ -3,6 +3,7 @@
 #include "storage/format.capnp.h"
 #include "storage/model/compression.hpp"
 #include "tests/node/extension_desk.hpp"
+#include "tests/support/http_peer.hpp"
 
 #include <capnp/serialize.h>
 #include <catch2/catch.hpp>
@@ -159,6 +160,21 @@ TEST_CASE("an interceptor accepts, changes headers, and rejects with its reason"
   CHECK(header(got[1], "checked") == "1");
   CHECK(got[2].body() == "accept four");
   CHECK(c.notes->all().front() == "orders k accept");
+  c.expect_balance();
+}
+
+TEST_CASE("an interceptor judges requests over HTTP, and a changed one is known by its key") {
+  court c{{"--http.listen=127.0.0.1:0"}};
+  const auto send = [&](const std::string& body) {
+    return post_http(c.node.http_port(), "/v1/topics/orders/messages", body,
+                     "Idempotency-Key: " + body + "\r\n")
+        .body;
+  };
+  CHECK_THAT(send("reject one"),
+             Catch::Contains("no such customer") && Catch::Contains("not-taken"));
+  CHECK_THAT(send("stamp two"), Catch::Contains(R"("repeated":false)"));
+  CHECK_THAT(send("stamp two"), Catch::Contains(R"("repeated":true)"));
+  CHECK(header(c.consume(1)[0], "checked") == "1");
   c.expect_balance();
 }
 

@@ -47,8 +47,7 @@ void metrics_topics() {
 }
 
 http_answer post(small_house& house, const std::string& link, const std::string& header = {}) {
-  return ask_http(house.node().http_port(), "POST /v1/topics/orders/" + link,
-                  "Host: localhost\r\nContent-Length: 0\r\n" + header);
+  return post_http(house.node().http_port(), "/v1/topics/orders/" + link, {}, header);
 }
 
 void request_keys_held() {

@@ -2,6 +2,7 @@
 // flooded takes nothing down with it: what it was to hear is counted, what it was to decide goes by
 // the group's own policy.
 #include "tests/node/extension_desk.hpp"
+#include "tests/support/http_peer.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -219,6 +220,18 @@ TEST_CASE("a redelivery policy says when a message comes again, and when it is d
     CHECK(w.notes->all().size() == 2);
   }
   CHECK(w.admin->audit("orders", 0).balances);
+}
+
+TEST_CASE("a redelivery policy judges a nack over HTTP too") {
+  ward w{{"--http.listen=127.0.0.1:0"}};
+  w.from->close();
+  const std::string group = "/v1/topics/orders/groups/billing/", field = R"("lease":")";
+  const auto taken = post_http(w.node.http_port(), group + "take?wait=15s").body;
+  REQUIRE_THAT(taken, Catch::Contains(field));
+  const auto lease = taken.substr(taken.find(field) + field.size(), 20);
+  CHECK(post_http(w.node.http_port(), group + "nack?reason=bury", lease).status == 200);
+  CHECK(w.state().dead == 1);
+  CHECK(w.state().consumers == 0);
 }
 
 TEST_CASE("what its consumer buries is dead at once, and no redelivery policy is asked") {

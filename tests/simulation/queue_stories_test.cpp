@@ -273,6 +273,17 @@ TEST_CASE("a request's repeat gets the first receipt, under way and from the nex
   CHECK(c.lead().rules().state().confirmed() == 1);
 }
 
+TEST_CASE("people see the borrowers of one name as one holder", "[queues]") {
+  counter c;
+  for (const auto who : {bob, consumer_id{9'003}}) {
+    REQUIRE(c.publish() == ec::none);
+    c.borrow(who);
+  }
+  const auto holders = c.desks().context().leases().consumers_of("g", c.lead().now());
+  REQUIRE(holders.size() == 1);
+  CHECK(holders[0].held == 2);
+}
+
 TEST_CASE("a borrower speaks for its own delivery alone, and ends with it", "[queues]") {
   constexpr consumer_id later{9'003};
   counter c{retrying_at_once(GENERATE(false, true))};

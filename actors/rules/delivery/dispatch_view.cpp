@@ -2,6 +2,20 @@
 #include "actors/rules/delivery/dispatch.hpp"
 
 namespace waybill {
+
+namespace {
+
+void add_holdings(consumer_view& to, const consumer_view& more) {
+  to.held += more.held;
+  to.first = std::min(to.first, more.first);
+  to.since = std::min(to.since, more.since);
+  to.until = std::min(to.until, more.until);
+  to.settled = std::max(to.settled, more.settled);
+  to.is_silent = to.is_silent && more.is_silent;
+}
+
+} // namespace
+
 std::uint64_t dispatch::out_count() const {
   return held_ + settling_.count() + starting_.size() + reserved_.size();
 }
@@ -30,6 +44,7 @@ std::vector<std::string> dispatch::passed_limits(const group& g) const {
 
 std::vector<consumer_view> dispatch::consumer_views(const moment& now) const {
   std::vector<consumer_view> all;
+  std::map<std::string_view, std::size_t> holders;
   for (const auto& [who, c] : consumers_) {
     consumer_view view{.name = c.name,
                        .held = c.held,
@@ -44,6 +59,12 @@ std::vector<consumer_view> dispatch::consumer_views(const moment& now) const {
       view.since = std::min(view.since, run.delivered);
       view.until = std::min(view.until, now.wall + (run.until - now.steady));
     }
+    // Each take over HTTP is a holder without credit. People see those of one name as one.
+    if (c.credit_bytes == 0 && c.held > 0)
+      if (const auto [place, is_new] = holders.emplace(c.name, all.size()); !is_new) {
+        add_holdings(all[place->second], view);
+        continue;
+      }
     all.push_back(std::move(view));
   }
   return all;

@@ -1,6 +1,6 @@
 // Who sends a request, where its messages go, and its receipts.
+#include "actors/access/reserved_producers.hpp"
 #include "actors/access/secrets.hpp"
-#include "actors/rules/access/reserved_producers.hpp"
 #include "net/api/messages/operations.hpp"
 #include "net/api/messages/outgoing.hpp"
 #include "net/api/messages/sending.hpp"

@@ -198,6 +198,14 @@ TEST_CASE("takes ask the partitions in turn, and find nothing only if every lead
   CHECK(s.second.credit == credit_share{});
 }
 
+TEST_CASE("a leader that lives on keeps no memory of a session that has ended") {
+  consumer_stage s;
+  s.subscribe();
+  s.send(s.session, atom::close_v, call_id{1});
+  // All handles together count as one weak reference. A monitor would be another.
+  CHECK(caf::actor_cast<caf::actor_control_block*>(s.session)->weak_refs == 1);
+}
+
 TEST_CASE("a pause is answered when the leader knows, and holds until the next credit") {
   consumer_stage s;
   s.call.is_sole = true;

@@ -92,7 +92,7 @@ TEST_CASE("a request's key stands in its producer's name, and no other name is t
   CHECK(request_key_in(name) == key);
   CHECK(is_request_producer(request_producer));
   for (const auto& other : {name + "0", name.substr(0, name.size() - 1) + "x",
-                            std::string{request_producer} + "s", std::string{"shop"}})
+                            name.substr(0, request_producer.size() + 1), std::string{"shop"}})
     CHECK_FALSE(is_request_producer(other));
 }
 

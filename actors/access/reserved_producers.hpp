@@ -1,4 +1,4 @@
-// The producer names under which a node's gateways publish. Pure.
+// The producer names under which a node's gateways publish.
 #pragma once
 
 #include "actors/rules/amqp/names.hpp"
