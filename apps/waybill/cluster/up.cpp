@@ -89,17 +89,20 @@ result<void> await_whole(context& c, supervisor& all, const plan& p) {
 void tell(context& c, const plan& p, const programs& with) {
   const auto servers = joined_servers(p);
   json nodes = json::array();
-  std::string urls;
+  std::string urls, consoles;
   for (std::uint16_t n = 1; n <= p.nodes; ++n) {
     const auto node = plan_of_node(p, with, n);
     nodes.push_back(json{{"name", node.name}, {"address", loopback(node.port)}, {"amqp", nullptr}});
+    nodes.back()["console"] = "http://" + loopback(http_port_of(p, n));
+    consoles += " http://" + loopback(http_port_of(p, n));
     if (node.amqp_port == 0)
       continue;
     nodes.back()["amqp"] = loopback(node.amqp_port);
     urls += " amqp://" + loopback(node.amqp_port);
   }
   answer(c, {{"servers", servers}, {"directory", p.directory.string()}, {"nodes", nodes}},
-         "servers: " + servers + "\n" + (urls.empty() ? "" : "amqp:" + urls + "\n"));
+         "servers: " + servers + "\n" + (urls.empty() ? "" : "amqp:" + urls + "\n") +
+             "console:" + consoles + "\n");
   if (!c.err.shows_progress())
     return;
   c.err.note("The cluster answers, until Ctrl-C. For other commands: export WAYBILL_SERVERS=" +
