@@ -6,6 +6,7 @@
 
 #include "net/client/administration.hpp"
 #include "net/client/browsing.hpp"
+#include "net/client/client_options.hpp"
 #include "net/client/users.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/types.hpp"
@@ -86,40 +87,6 @@ struct retry_policy {
   milliseconds interval{1'000};
   milliseconds attempt_timeout{10'000};  ///< one send without an answer
   milliseconds delivery_timeout{30'000}; ///< for all sends, looking for a server included
-};
-
-enum class tls_use : std::uint8_t {
-  /// TLS if a CA or a certificate is named, if a secret goes to another machine, or if the node
-  /// insists.
-  automatic,
-  always,
-  never ///< for closed networks; no secret is sent to another machine then
-};
-
-struct client_options {
-  std::string user{};                  ///< not needed with a token or a certificate
-  std::string secret{};                ///< a password or a token
-  std::string name = "waybill-client"; ///< for the node's logs
-  milliseconds connect_timeout{5'000};
-  milliseconds call_timeout{30'000}; ///< of administrative calls, looking for a server included
-  /// A file for this client's own books: sums of the messages that it has receipts for or has
-  /// acknowledged. `waybill audit --with FILE` compares the file with the broker's books. An
-  /// existing file is continued. FILE.lock keeps a second client out. Repeats of batches that a
-  /// producer of this name sent before are not counted, because the file may have them already.
-  /// Empty: no file.
-  std::string ledger{};
-  /// Lines for people: connections lost and found, messages given up. Default: stderr.
-  std::function<void(const std::string&)> log{};
-
-  // Files are read again for each connection, so that new ones need no restart.
-  /// A file with the secret on one line; must not be readable by everybody. If no secret is given
-  /// in any way, `WAYBILL_SECRET_FILE` and `WAYBILL_USER` apply.
-  std::string secret_file{};
-  /// The CAs that may have signed the nodes' certificates (PEM). If empty, the first that exists
-  /// of: the fingerprint in a URL, `WAYBILL_CA`, /etc/waybill/tls/ca.crt, the system's list.
-  std::string ca_file{};
-  std::string certificate_file{}, key_file{}; ///< of a user that logs in by its certificate (PEM)
-  tls_use tls = tls_use::automatic;
 };
 
 enum class compression : std::uint8_t { none, zstd };
