@@ -54,6 +54,10 @@ if(NOT EXISTS ${work}/node_modules/.${lock})
     COMMAND ${npm} ci --omit=dev --ignore-scripts --engine-strict --prefer-offline --no-audit --no-fund
             --fetch-retries=1 --fetch-retry-mintimeout=1000 --fetch-timeout=30000
     WORKING_DIRECTORY ${work} TIMEOUT 300 RESULT_VARIABLE status OUTPUT_VARIABLE said ERROR_VARIABLE said)
+  if(status EQUAL 0) # esbuild's program is an optional package, whose lack npm passes over
+    execute_process(COMMAND node --input-type=commonjs -e "require('esbuild').transformSync('')"
+                    WORKING_DIRECTORY ${work} RESULT_VARIABLE status ERROR_VARIABLE said)
+  endif()
   if(NOT status EQUAL 0 AND wanted STREQUAL AUTO)
     message(WARNING "npm could not install the console's packages, so the node gets no pages. "
                     "To try again, configure with -DWAYBILL_CONSOLE=ON.\n${said}")

@@ -23,13 +23,11 @@ export async function launch(): Promise<Browser> {
 /** What no page may do: throw, break the content policy, open a box, or ask another machine. */
 export const mishaps: string[] = [];
 
+export const desk = { width: 1280, height: 800 };
+
 /** A tab in a browser profile of its own. */
 export async function newPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
-  const page = await browser.newPage({
-    viewport: { width: 1280, height: 800 },
-    timezoneId: "Europe/Berlin",
-    ...options,
-  });
+  const page = await browser.newPage({ viewport: desk, timezoneId: "Europe/Berlin", ...options });
   page.setDefaultTimeout(30_000);
   page.on("pageerror", (error) => mishaps.push(`${page.url()}: ${error.stack}`));
   page.on("console", (line) => line.text().includes("Content Security Policy") && mishaps.push(line.text()));

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import path from "node:path";
 import axe from "axe-core";
 import type { Page } from "playwright-core";
-import { card, follow, open, press, row, sees, settled, toScreen } from "./browser";
+import { card, desk, follow, open, press, row, sees, settled, toScreen } from "./browser";
 import type { Schema } from "./depot";
 import type { Scene, Tests } from "./scene";
 import { screensOf } from "./screens";
@@ -77,7 +77,7 @@ export const failure: Tests = {
       offset,
       key: "order-17",
     })) {
-      await page.setViewportSize({ width: 1280, height: 800 });
+      await page.setViewportSize(desk);
       await open(page, depot.origin + link);
       assert.deepEqual(await page.getByRole("alert").allInnerTexts(), [], `${link} tells of no trouble`);
       assert.doesNotMatch(await page.locator("body").innerText(), /NaN|undefined|null|\[object/, link);

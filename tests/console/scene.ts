@@ -6,7 +6,7 @@ export interface Scene {
   browser: Browser;
   /** A cluster with the shop in it. */
   depot: Depot;
-  /** A fresh tab, at the overview. */
+  /** At the overview, freshly loaded. */
   page: Page;
   /** Of the shop's orders, by their number. */
   receipts: string[];

@@ -1,7 +1,7 @@
 // Runs the tests of the console, one after the other, on one cluster.
 import assert from "node:assert/strict";
 import path from "node:path";
-import { launch, mishaps, newPage, open } from "./browser";
+import { desk, launch, mishaps, newPage, open } from "./browser";
 import { optionsOf, programsByDefault, root, run } from "./command";
 import { Depot } from "./depot";
 import { failure, picture } from "./failure";
@@ -30,12 +30,13 @@ await run(async () => {
   const tests = Object.entries({ ...questions, ...ways, ...guards, ...failure }).filter(([name]) =>
     new RegExp(options.only).test(name),
   );
+  const page = await newPage(browser); // one for all: a new window takes longer than most tests
   let failed = 0;
   for (const [name, test] of tests) {
     const began = Date.now();
-    const page = await newPage(browser);
     const scene = { browser, depot, page, receipts, programs: options.bin, pictures: options.pictures };
     try {
+      await page.setViewportSize(desk);
       await open(page, depot.origin);
       await test(scene);
       assert.deepEqual(mishaps.splice(0), []);
@@ -44,7 +45,6 @@ await run(async () => {
       console.log(`FAILED ${name}\n`, why);
       await picture(scene, `failed-${++failed}`);
     }
-    await page.close();
   }
   assert.ok(tests.length > 0 && failed === 0, `${failed} of ${tests.length} tests have failed`);
   console.log(`${tests.length} tests have passed; the pictures are in ${options.pictures}`);

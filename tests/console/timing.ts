@@ -9,7 +9,8 @@ const options = optionsOf(
   `Usage: apps/console/tools timing [--node URL] [--runs N] [--within MS] [--json]
 
 Opens every screen of a running node in Chromium, with an empty cache, and tells when it was there with all its
-answers. It takes the group with the most dead letters, and changes nothing. Run it as the node's system user.
+answers. It takes the group with the most dead letters, and its topic's oldest message.
+It changes nothing. Run it as the node's system user.
 
   --node URL   the node's console (http://127.0.0.1:7413)
   --runs N     of each screen (3)
@@ -28,22 +29,23 @@ await run(async () => {
   const all = await ask<Schema["Overview"]>(`${origin}/v1/overview`);
   const [dead] = (await ask<Schema["GroupRows"]>(`${origin}/v1/groups?sort=dead&limit=1`)).items;
   assert.ok(dead, "the node has no group, so some screens have nothing to show");
-  const [newest] = (
-    await ask<{ items: Schema["BrowsedMessage"][] }>(`${origin}/v1/topics/${dead.topic}/messages?limit=1`)
+  const [oldest] = (
+    await ask<{ items: Schema["BrowsedMessage"][] }>(`${origin}/v1/topics/${dead.topic}/messages?from=earliest&limit=1`)
   ).items;
-  const [, partition = 0, offset = 0] = newest?.id.split("/").map(Number) ?? [];
+  const [, partition = 0, offset = 0] = oldest?.id.split("/").map(Number) ?? [];
   console.error(`${all.topics} topics, ${all.dead_letters} dead letters; the group is ${dead.topic}/${dead.group}`);
 
-  const browser = await launch();
+  const page = await newPage(await launch());
+  const tools = await page.context().newCDPSession(page);
   const late = [];
-  for (const [screen, link] of screensOf({ ...dead, dead, partition, offset, key: newest?.key ?? dead.topic })) {
+  for (const [screen, link] of screensOf({ ...dead, dead, partition, offset, key: oldest?.key ?? dead.topic })) {
     const times = [];
     while (times.length < runs) {
-      const page = await newPage(browser);
+      await page.goto("about:blank");
+      await tools.send("Network.clearBrowserCache");
       await open(page, origin + link);
       times.push(Math.round(await page.evaluate(() => performance.now())));
       assert.deepEqual(await page.getByRole("alert").allInnerTexts(), [], `${link} tells of no trouble`);
-      await page.close();
     }
     console.log(
       options.json

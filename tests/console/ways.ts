@@ -1,7 +1,8 @@
 // How the pages are served and used: files, size, keyboard, a hidden tab, an empty node.
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import { card, figure, follow, newPage, open, press, sees, settled, toScreen } from "./browser";
-import { until } from "./command";
+import { root, until } from "./command";
 import { Depot } from "./depot";
 import { axeFindsNothing, picture } from "./failure";
 import type { Tests } from "./scene";
@@ -31,6 +32,16 @@ export const ways: Tests = {
       assert.equal((await fetch(origin + path)).status, 404, path);
     assert.equal((await fetch(origin, { method: "HEAD" })).status, 200);
     assert.equal((await fetch(origin, { method: "POST" })).status, 405);
+  },
+
+  async "a build whose npm fails goes on without pages, unless they are mandatory"({ depot }) {
+    const build = (wanted: string) =>
+      depot.bash(
+        `mkdir -p build/pages; cmake -Dwork=$PWD/build -Dnpm=/bin/false -Dwanted=${wanted} -P '${root}/apps/console/pages.cmake' 2>&1`,
+      );
+    assert.match(await build("AUTO"), /gets no\s+pages/);
+    assert.ok(!fs.existsSync(`${depot.folder}/build/pages`));
+    await assert.rejects(build("ON"), { stdout: /WAYBILL_CONSOLE=OFF/ });
   },
 
   async "the pages keep their budget"({ page }) {

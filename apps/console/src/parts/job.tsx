@@ -17,7 +17,7 @@ export const showJob = (job: Job) => change({ job: job.id, tried: null });
 const deeds: Partial<Record<Job["kind"], string>> = { redrive: "sent", purge: "deleted", release: "released" };
 
 function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
-  if (!summary) return null;
+  if (!summary || state === "running") return null;
   if ("moved" in summary)
     return (
       <State tone={summary.left + summary.not_found > 0 || state !== "done" ? "warning" : "good"}>
@@ -27,6 +27,7 @@ function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
         {dry_run && " Nothing was changed."}
       </State>
     );
+  if (state !== "done") return null;
   if ("not_balanced" in summary)
     return (
       <State tone={summary.balances ? "good" : summary.balances === null ? "warning" : "bad"}>

@@ -18,14 +18,14 @@ const standings: Record<Trace["groups"][number]["now"], [Tone, string]> = {
   settled: ["good", "settled"],
 };
 
-/** A trace costs the leader a read of its log. So it is followed for a while alone, ever more slowly. */
-export function useTrace(id: string, round?: number): Known<Trace> {
+/** A trace costs the leader a read of its log. So one that `follows` does so for a while alone, ever more slowly. */
+export function useTrace(id: string, { round, follows }: { round?: number; follows?: boolean }): Known<Trace> {
   const [topic = "", partition, offset] = id.split(/[/@]/);
   const [opened] = useState(Date.now);
   const againMs = (trace: Trace) => {
     const open = Date.now() - opened;
     const goesOn = trace.groups.some(({ now }) => now !== "settled" && now !== "dead-letter");
-    return goesOn && open < 300_000 && 500 + open / 10;
+    return Boolean(follows) && goesOn && open < 300_000 && 500 + open / 10;
   };
   const place = { topic, partition: Number(partition), offset: Number(offset) };
   return useAsked(at("/v1/messages/{topic}/{partition}/{offset}", place), { round, againMs });
@@ -78,7 +78,7 @@ export function Life({ trace }: { trace: Trace }) {
 export function Followed({ title, id }: { title: string; id: string }) {
   return (
     <Card title={title} aside={<MessageLink id={id.split("@")[0] ?? id} />}>
-      <When known={useTrace(id)}>{(trace) => <Life trace={trace} />}</When>
+      <When known={useTrace(id, { follows: true })}>{(trace) => <Life trace={trace} />}</When>
     </Card>
   );
 }

@@ -56,8 +56,9 @@ async function tryOne({ place, choice, moved }: Props): Promise<void> {
   moved();
 }
 
-function Pace({ count }: Pick<Props, "count">) {
+function Pace({ count, line }: { count: number | undefined; line?: (rate?: string) => string | false }) {
   const [rate, setRate] = useState("500");
+  const typed = line?.(rate || undefined);
   const takes =
     Number(rate) > 0 && count !== undefined && `That takes about ${span(Math.ceil(count / Number(rate)) * 1000)}. `;
   return (
@@ -71,6 +72,7 @@ function Pace({ count }: Pick<Props, "count">) {
         onInput={(event) => setRate(event.currentTarget.value)}
       />
       <p>{takes}The job runs on the node, and goes on when this page is closed.</p>
+      {typed && <Command line={typed} />}
     </>
   );
 }
@@ -111,8 +113,10 @@ export function LetterMoves(props: Props) {
           whyNot={mayNot}
           run={sendAll}
         >
-          <Pace count={count} />
-          {isTypable(choice) && <Command line={command("dlq redrive", [topic], { group, ...spelt(choice) })} />}
+          <Pace
+            count={count}
+            line={(rate) => isTypable(choice) && command("dlq redrive", [topic], { group, ...spelt(choice), rate })}
+          />
         </Action>
         <Action
           label="To another topic"

@@ -161,9 +161,15 @@ export function Letters(place: Names) {
   const byReason = (page: Schema["ReasonRows"]) => (
     <>
       <Filters choice={choice} />
-      {page.counting && page.counted === null && (
+      {page.counting && (
         <Notice>
           Counting: {number(page.counting.read)} of {number(page.counting.of)} are read.
+          {page.counted && (
+            <>
+              {" "}
+              The counts by reason are as of <Time at={page.counted} />.
+            </>
+          )}
         </Notice>
       )}
       <Table

@@ -148,7 +148,7 @@ export function Message(place: Names) {
   const { topic, partition, offset } = place;
   const id = `${topic}/${partition}/${offset}`;
   const [round, setRound] = useState(0);
-  const known = useTrace(id, round);
+  const known = useTrace(id, { round });
   // A receipt from outside proves more than the log's own: it is the producer's word against the broker's.
   const given = useQuery().receipt;
   const receipt = given?.startsWith(`${id}@`) ? given : known.data?.receipt;
