@@ -74,19 +74,20 @@ kj::Promise<void> site::send(response& to, answer what, sent_as how,
 }
 
 kj::Promise<void> site::pour(const feed& from, writer write) {
-  return await<piece>(from.next).then([this, &from, write](piece&& told) -> kj::Promise<void> {
-    if (told.then == piece::kind::broken)
-      return KJ_EXCEPTION(DISCONNECTED, "the answer broke off");
-    auto held = kj::heap<piece>(kj::mv(told));
-    auto written = held->bytes.empty() ? kj::READY_NOW
-                                       : timer_.timeoutAfter(send_patience, write(held->bytes));
-    if (held->then == piece::kind::last)
-      return written.attach(kj::mv(held));
-    const auto pause = held->pause.count() * kj::MILLISECONDS;
-    return written.attach(kj::mv(held))
-        .then([this, pause] { return timer_.afterDelay(pause); })
-        .then([this, &from, write] { return pour(from, write); });
-  });
+  return await<piece>(std::cref(from.next))
+      .then([this, &from, write](piece&& told) -> kj::Promise<void> {
+        if (told.then == piece::kind::broken)
+          return KJ_EXCEPTION(DISCONNECTED, "the answer broke off");
+        auto held = kj::heap<piece>(kj::mv(told));
+        auto written = held->bytes.empty() ? kj::READY_NOW
+                                           : timer_.timeoutAfter(send_patience, write(held->bytes));
+        if (held->then == piece::kind::last)
+          return written.attach(kj::mv(held));
+        const auto pause = held->pause.count() * kj::MILLISECONDS;
+        return written.attach(kj::mv(held))
+            .then([this, pause] { return timer_.afterDelay(pause); })
+            .then([this, &from, write] { return pour(from, write); });
+      });
 }
 
 kj::Promise<void> site::listen(kj::WebSocket& to, const feed& whose) {
