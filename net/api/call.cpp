@@ -12,8 +12,8 @@ namespace waybill::api {
 namespace {
 
 constexpr std::uint64_t page_usual = 100, page_max = 1'000;
-/// Deeper values would overflow the stack of whoever copies them.
-constexpr int depth_max = 32;
+/// Of a body. Each new member of an object is compared with all before it, and may copy them.
+constexpr std::size_t depth_max = 8, members_max = 256;
 
 bool is_among(const std::vector<std::string>& names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
@@ -40,6 +40,30 @@ std::string text_of(std::string_view name, const json& value) {
   return value.is_string() ? value.get<std::string>() : value.dump();
 }
 
+/// A pass of its own: with a callback, the parser takes quadratic time for a list of objects.
+void check_shape(std::string_view text) {
+  std::vector<std::size_t> members; // of each object or list that is open
+  bool is_in_text = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '"')
+      is_in_text = !is_in_text;
+    else if (is_in_text)
+      at += c == '\\' ? 1 : 0;
+    else if (c == '{' || c == '[')
+      members.push_back(0);
+    else if (members.empty())
+      continue;
+    else if (c == '}' || c == ']')
+      members.pop_back();
+    else if (c == ':' && ++members.back() > members_max)
+      throw bad_argument("an object in the body has more than " + std::to_string(members_max) +
+                         " fields: write so many headers as a list");
+    if (members.size() > depth_max)
+      throw bad_argument("the body is nested deeper than " + std::to_string(depth_max) + " levels");
+  }
+}
+
 } // namespace
 
 json parse_body(std::string_view bytes) {
@@ -48,13 +72,9 @@ json parse_body(std::string_view bytes) {
   for (const auto& step : {decoder.add(bytes, text), decoder.end(text)})
     if (!step)
       throw bad_argument("the body is no JSON: " + step.error().detail);
+  check_shape(text);
   try {
-    return json::parse(text, [](int depth, json::parse_event_t, json&) {
-      if (depth > depth_max)
-        throw bad_argument("the body is nested deeper than " + std::to_string(depth_max) +
-                           " levels");
-      return true;
-    });
+    return json::parse(text);
   } catch (const json::parse_error& e) {
     throw bad_argument("the body is no JSON in UTF-8: it goes wrong at byte " +
                        std::to_string(e.byte));

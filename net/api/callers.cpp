@@ -12,6 +12,17 @@ namespace {
 constexpr std::chrono::minutes caller_stays{1};
 constexpr milliseconds leader_patience{10'000};
 
+/// None: the login holds no more.
+std::optional<std::vector<grant>> grants_of(const node_parts& node, const identity& who) {
+  const auto table = node.users.table();
+  const auto* record = standing_of(*table, node.users.how(), who, tls::time_now());
+  return record ? std::optional{record->grants} : std::nullopt;
+}
+
+problem login_has_ended(const identity& who) {
+  return {401, {ec::not_allowed, "the login of " + who.user + " holds no more: log in again"}};
+}
+
 } // namespace
 
 caller::caller(const node_parts& node, pass as) : node_{node}, as_{std::move(as)} {}
@@ -22,12 +33,10 @@ caller::~caller() {
 }
 
 std::vector<grant> caller::grants() const {
-  const auto table = node_.users.table();
-  const auto* record = standing_of(*table, node_.users.how(), as_.who, tls::time_now());
-  if (!record)
-    throw problem{
-        401, {ec::not_allowed, "the login of " + as_.who.user + " holds no more: log in again"}};
-  return record->grants;
+  auto found = grants_of(node_, as_.who);
+  if (!found)
+    throw login_has_ended(as_.who);
+  return *std::move(found);
 }
 
 void caller::require(const need& what) const {
@@ -50,14 +59,17 @@ client& caller::depot() {
 
 caller_ptr callers::find(const pass& as) {
   const auto& who = as.who;
-  const key which{who.by, who.user, who.proof, who.serial, who.ends, as.address, as.has_tls};
+  if (!grants_of(node_, who)) // else it would go on as the caller of a later login
+    throw login_has_ended(who);
+  const key which{who.by, who.user, who.proof, who.ends, as.address, as.has_tls, who.is_here};
+  caller_ptr gone; // it ends after the lock
   const std::lock_guard lock{guard_};
   if (all_.size() >= node_.node->bounds.http.connections_max && !all_.contains(which))
     throw problem{{ec::overloaded, "as many users and addresses have asked within a minute as "
                                    "http.connections-max allows; repeat"}};
   auto& found = all_[which];
-  if (!found.who)
-    found.who = std::make_shared<caller>(node_, as);
+  if (!found.who || !grants_of(node_, found.who->who()))
+    gone = std::exchange(found.who, std::make_shared<caller>(node_, as));
   found.last = std::chrono::steady_clock::now();
   return found.who;
 }

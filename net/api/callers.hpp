@@ -40,7 +40,8 @@ using caller_ptr = std::shared_ptr<caller>;
 class callers {
 public:
   explicit callers(const node_parts& node) : node_{node} {}
-  /// @throws problem `overloaded`: there are `http.connections-max` callers
+  /// @throws problem `overloaded`: there are `http.connections-max` callers; 401: the login holds
+  /// no more
   [[nodiscard]] caller_ptr find(const pass& as);
   /// Ends the callers that have stayed away. Blocks while their clients end.
   void tidy();
@@ -50,8 +51,9 @@ private:
     caller_ptr who;
     std::chrono::steady_clock::time_point last;
   };
-  using key = std::tuple<identity::kind, std::string, std::string, std::uint64_t, wall_time,
-                         std::string, bool>;
+  /// Without the serial: that changes with the user's record, also when a token's use is noted.
+  using key =
+      std::tuple<identity::kind, std::string, std::string, wall_time, std::string, bool, bool>;
 
   const node_parts& node_;
   std::mutex guard_;

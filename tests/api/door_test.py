@@ -70,6 +70,9 @@ def a_wrong_request_says_what_is_wrong(s: Served) -> None:
     must("a range is told", "1 to 1000" in detail("GET", "/v1/topics?limit=1001"))
     must("a bad escape is told", "%25" in detail("GET", "/v1/topics?match=100%"))
     must("deep JSON is refused", "nested" in detail("PUT", "/v1/topics/new", body="[" * 1_000_000))
+    must("a wide object is refused", "256 fields" in detail("PUT", "/v1/topics/new", body={str(n): 0 for n in range(250_000)}))
+    must("a long list is read in time", "in braces" in detail("PUT", "/v1/topics/new", body=[{}] * 500_000))
+    must("a text has no shape", "not known" in detail("PUT", "/v1/topics/new", body={"a\\": '"' + "[:" * 300}))
     must("the place of bad JSON is told", "byte" in detail("PUT", "/v1/topics/new", body="{partitions: 2}"))
     s.api.refused(415, "bad_argument", "PUT", "/v1/topics/new", body="x", headers={"Content-Type": "multipart/form-data"})
     must("none of them made a topic", "new" not in topics(s))
@@ -116,6 +119,19 @@ def users_have_their_grants(s: Served) -> None:
     with contextlib.suppress(http.client.IncompleteRead):
         must("news end with the login", not list(news))
     shop.refused(401, "not_allowed", "PUT", "/v1/topics/shop.more")
+
+
+def a_login_is_one_connection(s: Served) -> None:
+    one = s.api.with_token(s.waybill.call("user", "add", "one", "--look", "*", "--limit", "connections=1", "--token").strip())
+    one.get("/v1/topics/orders")
+    s.waybill.call("user", "set", "one", "--publish", "orders")
+    one.get("/v1/topics/orders")
+    news = one.frames("session")
+    next(news)
+    s.waybill.call("user", "set", "one", "--end-connections")
+    until("a new request is let in", lambda: one.ask("GET", "/v1/topics/orders").status == 200)
+    with contextlib.suppress(http.client.IncompleteRead):
+        must("and keeps no ended news alive", next(news, None) is None)
 
 
 def a_browser_logs_in_and_out(s: Served) -> None:
@@ -184,8 +200,8 @@ def main(binaries: pathlib.Path) -> None:
     with contextlib.ExitStack() as open_until_the_end, a_node(binaries) as s:
         s.waybill.call("topic", "create", "orders")
         for case in (a_foreign_page_gets_nothing, a_wrong_request_says_what_is_wrong, a_large_body_is_judged_before_it_is_sent,
-                     news_come_as_events, news_come_over_a_websocket, users_have_their_grants, a_browser_logs_in_and_out,
-                     the_manual_is_followed, metrics_count_by_pattern):
+                     news_come_as_events, news_come_over_a_websocket, users_have_their_grants, a_login_is_one_connection,
+                     a_browser_logs_in_and_out, the_manual_is_followed, metrics_count_by_pattern):
             case(s)
             say(case.__name__.replace("_", " "))
         watcher = open_until_the_end.enter_context(raw(s.api, "GET /v1/live?watch=alarms HTTP/1.1"))
