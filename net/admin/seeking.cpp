@@ -6,6 +6,8 @@
 #include "net/admin/text.hpp"
 #include "net/admin/when.hpp"
 
+#include <algorithm>
+
 namespace waybill::admin {
 
 namespace {
@@ -35,6 +37,17 @@ void check_beginning(client& depot, const seek_wish& s, const seek_to& target) {
     throw usage_error{"An offset is one partition's, and topic " + s.topic + " has several."};
   if (const auto end = topic.partitions.front().next_offset; target.offset > end)
     throw usage_error{"Topic " + s.topic + " has no offset beyond " + grouped(end.value) + "."};
+}
+
+/// A group's description lacks the partitions that nobody leads, and a seek would pass them over.
+void expect_leaders(const topic_info& topic, const seek_wish& s, const group_info& group) {
+  for (const auto& p : topic.partitions)
+    if (p.state != "leading" && s.partition.value_or(p.number) == p.number &&
+        std::ranges::count(group.partitions, p.number, &group_partition_info::partition) == 0)
+      throw client_error{{ec::partition_offline,
+                          partition_text(s.topic, p.number) +
+                              " has no leader now, so nothing was changed: repeat later, or name "
+                              "another partition with --partition."}};
 }
 
 } // namespace
@@ -80,8 +93,10 @@ seek_to target_of(const seek_wish& s) {
 }
 
 void check_seek(client& depot, const seek_wish& s, const group_info& group, const seek_to& target) {
+  const auto topic = depot.describe_topic(s.topic);
+  expect_leaders(topic, s, group);
   if (target.where == seek_to::kind::offset)
-    check_offset(depot.describe_topic(s.topic), s.target);
+    check_offset(topic, s.target);
   if (target.where == seek_to::kind::offset && group.partitions.size() > 1 && !s.partition)
     throw usage_error{"Topic " + s.topic + " has " + counted(group.partitions.size(), "partition") +
                       ": an offset is one partition's, say which with --partition."};

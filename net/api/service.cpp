@@ -198,22 +198,22 @@ struct service::impl {
     using enum list_writer::cells;
     const auto writer = std::make_shared<list_writer>(
         format, which.columns, c.flag("exact").value_or(false) ? exact : guarded);
-    const bool has_pages = std::ranges::count(which.parameters, "limit") > 0 && !c.text("limit");
-    const auto page = std::make_shared<json>(
-        read(c.link_with(has_pages ? parameters{{"limit", "1000"}} : parameters{}), as));
+    const std::string name = format == list_format::csv ? "csv" : "ndjson";
+    parameters changed{{"format", name}}; // the endpoint does not see `Accept`
+    if (std::ranges::count(which.parameters, "limit") > 0 && !c.text("limit"))
+      changed.emplace_back("limit", "1000");
+    const auto page = std::make_shared<json>(read(c.link_with(changed), as));
     const auto link = std::make_shared<std::string>();
-    return {
-        .body = {},
-        .type = writer->type(),
-        .headers = {{"Content-Disposition", "attachment; filename=" + which.id +
-                                                (format == list_format::csv ? ".csv" : ".ndjson")}},
-        .more = feed_of(lane_of(which), [=](impl& i) {
-          const auto found = link->empty() ? std::exchange(*page, {}) : i.read(*link, as);
-          const bool goes_on = found.contains("next") && found["next"].is_string();
-          *link = goes_on ? found["next"].get<std::string>() : "";
-          return http::piece{writer->write(found.at("items")),
-                             goes_on ? http::piece::kind::more : http::piece::kind::last};
-        })};
+    return {.body = {},
+            .type = writer->type(),
+            .headers = {{"Content-Disposition", "attachment; filename=" + which.id + "." + name}},
+            .more = feed_of(lane_of(which), [=](impl& i) {
+              const auto found = link->empty() ? std::exchange(*page, {}) : i.read(*link, as);
+              const bool goes_on = found.contains("next") && found["next"].is_string();
+              *link = goes_on ? found["next"].get<std::string>() : "";
+              return http::piece{writer->write(found.at("items")),
+                                 goes_on ? http::piece::kind::more : http::piece::kind::last};
+            })};
   }
 
   http::answer watch(const call& c, const pass& as) {
@@ -226,7 +226,7 @@ struct service::impl {
     for (const auto& each : watched)
       read(live_news::link_of(each), as, lane::board);
     const auto more = feed_of(lane::board, [news, as](impl& i) {
-      (void)i.known.find(as)->grants(); // a login that holds no more ends the news
+      (void)i.known.find(as); // a login that holds no more ends the news
       return news->next([&](const std::string& link) { return i.read(link, as, lane::board); },
                         std::chrono::steady_clock::now());
     });

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A redrive goes on when its partition's leader is killed, and the books balance; moves, rebalance and drain are jobs."""
 from nodes import Api, Three, a_cluster, must, parse_bin, say, until
-from commands import dead_in, ended, job_lines, publish, same
+from commands import bury, dead_in, ended, job_lines, publish, same
 
 GROUP = "/v1/topics/orders/groups/billing"
 LETTERS = 400
@@ -9,21 +9,32 @@ LETTERS = 400
 
 def by_force(three: Three, api: Api) -> None:
     link = "/v1/partitions/forced/0"
-    api.call("PUT", "/v1/topics/forced", body={"replicas": 2, "min_in_sync": 1})
+    topic, group = "/v1/topics/forced", "/v1/topics/forced/groups/g"
+    api.call("PUT", topic, body={"partitions": 2, "replicas": 2, "min_in_sync": 1})
     job_lines(api, f"{link}/move", {"to": ["2", "3"]})
+    job_lines(api, "/v1/partitions/forced/1/move", {"to": ["1", "3"]})
+    api.call("POST", f"{topic}/messages", {"partition": 0}, "on both nodes")
+    api.call("PATCH", group)
+    bury(api, group, ["broken"])
     three.do("stop", "3")
     until("one replica is in sync", lambda: api.get(link)["in_sync"] == ["2"])
-    publish(three.waybill, "forced", [{"body": "on node 2 alone"}])
+    api.call("POST", f"{topic}/messages", {"partition": 0}, "on node 2 alone")
     three.do("stop", "2")
     three.do("start", "3")
-    three.api("3")
+    replica = three.api("3")
     until("nobody leads", lambda: api.get(link)["state"] == "offline")
-    same("a look says what is missing", [each["partition"] for each in api.get("/v1/topics/forced/messages")["missing"]], [0])
-    api.refused(503, "partition_offline", "GET", "/v1/topics/forced/messages", {"format": "ndjson"})
+    same("a look says what is missing", [each["partition"] for each in api.get(f"{topic}/messages")["missing"]], [0])
+    api.refused(503, "partition_offline", "GET", f"{topic}/messages", {"format": "ndjson"})
+    api.refused(503, "partition_offline", "GET", f"{topic}/messages", headers={"Accept": "text/csv"})
+    api.refused(503, "partition_offline", "POST", f"{group}/seek", body={"to": "latest"})
+    api.call("POST", f"{group}/seek", body={"to": "latest", "partition": 1})
+    redrive = replica.call("POST", f"{group}/dead-letters/redrive", body={"all": True, "wait": "300ms"})
+    same("a redrive waits for a leader", redrive["state"], "running")
     warning = api.refused(400, "bad_argument", "POST", f"{link}/force-leader", body={"node": "3"})["detail"]
     must("the refusal says what would be lost", "loses every message that was confirmed without it" in warning, warning)
     forced = api.call("POST", f"{link}/force-leader", {"confirm": "forced/0"}, {"node": "3"})
-    same("the other replica leads, without the message", (forced["leader"], forced["next_offset"]), ("3", 0))
+    same("the other replica leads, without the message", (forced["leader"], forced["next_offset"]), ("3", 1))
+    same("and then skips none of its letters", ended(replica, redrive)["summary"]["moved"], 1)
     say("ok: force-leader")
 
 
