@@ -150,14 +150,17 @@ json verdict_json(const audit_verdict& all) {
                       {"id", each.id},
                       {"id_text", std::to_string(each.id)},
                       {"partition", each.partition}});
-  return {{"partitions", all.partitions},
-          {"groups", all.groups},
-          {"confirmed", all.confirmed},
-          {"entries", all.entries},
-          {"not_balanced", all.wrong},
-          {"not_audited", all.unread},
-          {"not_served", std::move(strays)},
-          {"balances", all.wrong == 0 && !all.is_proved() ? json() : json(all.wrong == 0)}};
+  json object{{"partitions", all.partitions},
+              {"groups", all.groups},
+              {"confirmed", all.confirmed},
+              {"entries", all.entries},
+              {"not_balanced", all.wrong},
+              {"not_audited", all.unread},
+              {"not_served", std::move(strays)},
+              {"balances", all.wrong == 0 && !all.is_proved() ? json() : json(all.wrong == 0)}};
+  if (!all.strays_unknown.empty())
+    object["not_served_unknown"] = all.strays_unknown;
+  return object;
 }
 
 audit_verdict run_audit(client& depot, const audit_plan& plan, const audit_hooks& hooks) {

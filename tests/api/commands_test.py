@@ -102,7 +102,8 @@ def wrong_choices(s: Served) -> None:
     wrong: list[dict[str, Any]] = [
         {}, {"all": False}, {"all": ""}, {"reasn": "full"}, {"all": True, "reasn": "full"}, {"reason": ""}, {"reason": None},
         {"key": ""}, {"since": ""}, {"since": "20270131"}, {"why": "nak"}, {"ids": []}, {"ids": [], "all": True}, {"shape": []},
-        {"shape": [], "why": "nack"}, {"ids": ["other/0/0"]}, {"ids": ["0/0"], "all": True}, {"all": True, "dry_run": "yes"}]
+        {"shape": [], "why": "nack"}, {"ids": ["other/0/0"]}, {"ids": ["0/0"], "all": True}, {"all": True, "dry_run": "yes"},
+        {"shape": ["full"] * 1001}]
     for action in ("redrive", "release", "purge"):
         more = {"confirm": "billing"} if action == "purge" else {}
         for choice in wrong:
@@ -240,6 +241,8 @@ def a_node_alone(s: Served) -> None:
     same("rebalance", job_lines(s.api, "/v1/rebalance", {"dry_run": True}), s.waybill.objects("rebalance", "--dry-run"))
     same("adopt", job_lines(s.api, "/v1/cluster/adopt", {"dry_run": True}), s.waybill.objects("cluster", "adopt", "--dry-run"))
     s.api.refused(400, "bad_argument", "POST", "/v1/cluster/adopt")
+    other = ended(s.api, s.api.call("POST", "/v1/cluster/adopt", body={"confirm": str(2**64 - 1)}), "failed")
+    must("every plan can be confirmed, and is compared", "not the plan any more" in other["problem"]["detail"], other)
     s.api.refused(404, "not_found", "POST", "/v1/nodes/nobody/drain")
     s.api.refused(404, "unknown_partition", "POST", "/v1/partitions/seen/9/move", body={"to": ["1"]})
     s.api.refused(403, "not_allowed", "POST", "/v1/partitions/seen/0/force-leader", body={"node": "1", "confirm": "seen/0"})
@@ -268,6 +271,8 @@ def grants(s: Served) -> None:
         statuses = [each.ask(method, link, body=body).status for each in (shop, watch, work)]
         same(f"{method} {link} for shop, watch and work", [200 if each == 202 else each for each in statuses],
              [200 if each in who else 403 for each in (shop, watch, work)])
+    summary = job_lines(watch, "/v1/audits", query={"topic": "orders"})[-1]
+    must("an audit says what it could not look for", "may not administer" in summary["not_served_unknown"], summary)
     must("who may only look gets no body", "body" not in watch.get(letter) and "message" not in watch.get(message))
     same("a consumer gets it", work.get(letter)["body"], "two boxes")
     same("each sees its own jobs", [{job["user"] for job in each.items("/v1/jobs")} for each in (shop, watch, work)],

@@ -7,6 +7,8 @@
 #include "net/admin/topics.hpp"
 #include "net/api/commands/jobs.hpp"
 
+#include <charconv>
+
 namespace waybill::api::commands {
 
 namespace {
@@ -88,16 +90,24 @@ json adopt(job& j, client& depot, const adoption_wish& wish) {
   return object;
 }
 
+/// A plan has all 64 bits, which `call::number` does not take.
+std::uint64_t confirmed_plan(const call& c) {
+  const auto text = c.text("confirm").value_or("");
+  const auto* const end = text.data() + text.size();
+  std::uint64_t plan = 0;
+  if (std::from_chars(text.data(), end, plan).ptr != end || plan == 0)
+    throw bad_argument(
+        "this cannot be undone: make a dry run, and repeat it with that `plan` as confirm");
+  return plan;
+}
+
 reply adopt_copies(jobs& work, const call& c) {
   c.by()->require({need::kind::administer});
   adoption_wish wish{is_dry(c), c.texts("topics"), admin::new_names(c.texts("as")),
                      small_number(c, "replicas", {1, 100}).value_or(0)};
   if (c.field("topics") && wish.topics.empty())
     throw bad_argument("`topics` is empty: leave it out to adopt all");
-  if (!wish.dry_run && !c.text("confirm"))
-    throw bad_argument(
-        "this cannot be undone: make a dry run, and repeat it with that `plan` as confirm");
-  wish.shown = wish.dry_run ? 0 : c.number("confirm", {1, UINT64_MAX}).value();
+  wish.shown = wish.dry_run ? 0 : confirmed_plan(c);
   return work.start(c, {"adopt", "", wish.dry_run},
                     [wish](job& j, client& depot) { return adopt(j, depot, wish); });
 }

@@ -12,7 +12,7 @@ namespace {
 
 using admin::letter_action;
 
-constexpr std::size_t letter_ids_max = 1'000;
+constexpr std::size_t letter_ids_max = 1'000, letter_shapes_max = 1'000;
 /// Longer than the choice of a new leader takes.
 constexpr milliseconds letter_job_patience{60'000};
 
@@ -28,6 +28,9 @@ admin::letter_choice choice_of(const call& c) {
     throw bad_argument("`why` is one of " +
                        admin::joined({admin::letter_whys.begin(), admin::letter_whys.end()}, ", ") +
                        ", not `" + http::shown(*choice.why) + "`");
+  if (choice.shapes.size() > letter_shapes_max)
+    throw bad_argument("`shape` has " + admin::grouped(letter_shapes_max) +
+                       " texts at the most: send them in parts");
   if (const auto since = c.text("since"); since && !(choice.since = admin::parse_when(*since)))
     throw bad_argument("`since` " + admin::when_wanted(*since));
   if (choice.key)
