@@ -40,6 +40,7 @@ export class Depot {
   /** The console that tests use. */
   origin = "";
   private servers = "";
+  private process?: ChildProcess;
   private readonly programs: string;
 
   constructor(programs: string) {
@@ -55,7 +56,12 @@ export class Depot {
     });
     const ended = once(child, "exit");
     atEnd(() => (child.kill(), ended));
-    return child;
+    return (this.process = child);
+  }
+
+  /** To a node that is alone. */
+  signal(name: NodeJS.Signals): void {
+    this.process?.kill(name);
   }
 
   private async ready(): Promise<this> {

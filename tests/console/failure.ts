@@ -96,14 +96,4 @@ export const failure: Tests = {
     await toScreen(page, "Books");
     await sees(page.getByRole("heading", { level: 1 }), "Books");
   },
-
-  async "a page tells when its node hangs, and goes on by itself afterwards"({ page, depot }) {
-    await toScreen(page, "Nodes");
-    const own = (await depot.api<Schema["Session"]>("/session")).node;
-    await depot.bash(`waybill cluster pause ${own}; waybill cluster start ${killed}`);
-    await sees(page.getByRole("complementary"), `Node ${own} does not answer`);
-    await depot.bash(`waybill cluster resume ${own}`);
-    await page.getByRole("complementary").waitFor({ state: "detached" });
-    await sees(page.getByRole("main"), /(✓ up.*){3}/);
-  },
 };

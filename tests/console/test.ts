@@ -1,12 +1,14 @@
-// Runs the tests of the console, one after the other, on one cluster.
+// Runs the tests of the console on one cluster.
 import assert from "node:assert/strict";
 import path from "node:path";
+import { awkwardTexts } from "./awkward_texts";
 import { desk, launch, mishaps, newPage, open } from "./browser";
 import { optionsOf, programsByDefault, root, run } from "./command";
 import { Depot } from "./depot";
+import { doors } from "./doors";
 import { failure, picture } from "./failure";
-import { guards } from "./guards";
 import { questions } from "./questions";
+import type { Tests } from "./scene";
 import { openShop } from "./shop";
 import { ways } from "./ways";
 
@@ -27,25 +29,27 @@ Example: apps/console/tools test --only 'order 17'`,
 await run(async () => {
   const [browser, depot] = await Promise.all([launch(), new Depot(options.bin).cluster()]);
   const receipts = await openShop(depot);
-  const tests = Object.entries({ ...questions, ...ways, ...guards, ...failure }).filter(([name]) =>
-    new RegExp(options.only).test(name),
-  );
-  const page = await newPage(browser); // one for all: a new window takes longer than most tests
-  let failed = 0;
-  for (const [name, test] of tests) {
-    const began = Date.now();
+  let [passed, failed] = [0, 0];
+  const inTurn = async (tests: Tests) => {
+    const page = await newPage(browser); // one for all: a new window takes longer than most tests
     const scene = { browser, depot, page, receipts, programs: options.bin, pictures: options.pictures };
-    try {
-      await page.setViewportSize(desk);
-      await open(page, depot.origin);
-      await test(scene);
-      assert.deepEqual(mishaps.splice(0), []);
-      console.log(`ok ${name} (${Date.now() - began} ms)`);
-    } catch (why) {
-      console.log(`FAILED ${name}\n`, why);
-      await picture(scene, `failed-${++failed}`);
+    for (const [name, test] of Object.entries(tests).filter(([name]) => new RegExp(options.only).test(name))) {
+      const began = Date.now();
+      try {
+        await page.setViewportSize(desk);
+        await open(page, depot.origin);
+        await test(scene);
+        assert.deepEqual(mishaps.splice(0), []);
+        console.log(`ok ${++passed}: ${name} (${Date.now() - began} ms)`);
+      } catch (why) {
+        console.log(`FAILED ${name}\n`, why);
+        await picture(scene, `failed-${++failed}`);
+      }
     }
-  }
-  assert.ok(tests.length > 0 && failed === 0, `${failed} of ${tests.length} tests have failed`);
-  console.log(`${tests.length} tests have passed; the pictures are in ${options.pictures}`);
+    await page.close();
+  };
+  await Promise.all([inTurn({ ...questions, ...ways, ...awkwardTexts }), inTurn(doors)]);
+  await inTurn(failure);
+  assert.ok(passed > 0 && failed === 0, `${failed} of ${passed + failed} tests have failed`);
+  console.log(`${passed} tests have passed; the pictures are in ${options.pictures}`);
 });

@@ -1,10 +1,9 @@
-// How the pages are served and used: files, size, keyboard, a hidden tab, an empty node.
+// How the pages are served and used: files, size, keyboard, a hidden tab.
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import { card, figure, follow, newPage, open, press, sees, settled, toScreen } from "./browser";
+import { figure, follow, newPage, open, sees, settled } from "./browser";
 import { root, until } from "./command";
-import { Depot } from "./depot";
-import { axeFindsNothing, picture } from "./failure";
+import { axeFindsNothing } from "./failure";
 import type { Tests } from "./scene";
 
 /** Compressed, in bytes. */
@@ -130,28 +129,5 @@ export const ways: Tests = {
       [],
     );
     await witness.close();
-  },
-
-  async "an empty node says what to type, and one for looking only says why its buttons are grey"(scene) {
-    const { page, programs } = scene;
-    const depot = await new Depot(programs).alone("--http.access=look");
-    await page.context().grantPermissions(["clipboard-read"]);
-    await open(page, depot.origin);
-    await sees(card(page, "Needs somebody"), "Nothing needs you");
-    await picture(scene, "empty");
-    await axeFindsNothing(page);
-    const lines = [];
-    for (const command of await page.locator(".command").all()) {
-      await press(command, "Copy");
-      lines.push(await page.evaluate(() => navigator.clipboard.readText()));
-    }
-    assert.match(await depot.bash(lines.join("\n")), /two boxes/);
-    await toScreen(page, "Topics");
-    await follow(page, "orders");
-    const button = page.getByRole("button", { name: "Delete topic" });
-    await button.focus();
-    await page.keyboard.press("Enter");
-    await sees(page.getByRole("tooltip"), "http.access=look");
-    assert.ok((await button.isDisabled()) && (await page.getByRole("dialog").count()) === 0);
   },
 };

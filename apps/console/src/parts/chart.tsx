@@ -46,7 +46,7 @@ function optionsFor(place: HTMLElement, { lines, words }: Props, chosen: Zone): 
         grid: { show: false },
         values: (_plot, all, _axis, _space, step) => all.map((ms) => timeOf(ms, step)),
       },
-      { ...axis, size: 64, values: (_plot, all) => all.map(words) },
+      { ...axis, size: 80, values: (_plot, all) => all.map(words) },
     ],
     series: [
       { label: "at", value: legend((ms) => clock(ms, chosen).slice(11, 19)) },

@@ -59,6 +59,15 @@ export function Waited({ row }: { row: Partial<Dated> & { oldest: string | null 
   return <>{span(Math.max(Math.round((until - msOf(row.oldest)) / 1000), 1) * 1000)}</>;
 }
 
+export const backlogFigures = (row: Schema["GroupRow" | "TopicRow"]) => ({
+  Waiting: (
+    <>
+      <Count of={row.ready} /> <AsOf row={row} />
+    </>
+  ),
+  Oldest: <Waited row={row} />,
+});
+
 export const Rate = ({ of }: { of: number }) => (of > 0 ? <>{rate(of)}</> : <None>0</None>);
 
 export function EmptyIn({ row }: { row: Schema["GroupRow"] }) {

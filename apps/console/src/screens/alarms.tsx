@@ -37,8 +37,8 @@ function Standing({ alarms }: { alarms: Alarm[] }) {
     <p>
       <Said text={alarm.detail} /> <SubjectLink alarm={alarm} />{" "}
       <None>
-        On node {alarm.node}
-        {alarm.stale && ", which does not answer now,"} since <Time at={alarm.since} age />
+        · node {alarm.node}
+        {alarm.stale && ", which does not answer now"}, since <Time at={alarm.since} />
       </None>
     </p>
   );

@@ -4,7 +4,18 @@ import { linkTo, linkWith, change, useQuery, type Names } from "../data/address"
 import { at, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
 import { Chart } from "../parts/chart";
-import { AsOf, backlogColumns, Dead, EmptyIn, isStale, Missing, Rate, Said, toTopic, Waited } from "../parts/figures";
+import {
+  AsOf,
+  backlogFigures,
+  backlogColumns,
+  Dead,
+  EmptyIn,
+  isStale,
+  Missing,
+  Rate,
+  Said,
+  toTopic,
+} from "../parts/figures";
 import { Button } from "../parts/forms";
 import { Card, Choice, Empty, Facts, Notice, Screen, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
@@ -68,7 +79,9 @@ function Findings({ all }: { all: Finding[] }) {
         {shown.map(({ partition, cause, says, first }) => (
           <li>
             <span class="lead quiet">Partition {partition}</span>
-            <State tone={causes[cause][0]}>{causes[cause][1]}</State>
+            <span class="cause">
+              <State tone={causes[cause][0]}>{causes[cause][1]}</State>
+            </span>
             <p class="grows">
               <Said text={says} />{" "}
               {first && (
@@ -83,7 +96,10 @@ function Findings({ all }: { all: Finding[] }) {
       {stuck.length > shown.length && (
         <p class="quiet">And {counted(stuck.length - shown.length, "partition")} more.</p>
       )}
-      {[...new Set(shown.map((each) => each.command))].map((line) => line && <Command line={line} />)}
+      {shown.map(
+        ({ cause, command }, at) =>
+          command && shown.findIndex((each) => each.cause === cause) === at && <Command line={command} />,
+      )}
       <Table
         caption="Who holds what"
         columns={holderColumns}
@@ -180,6 +196,9 @@ function Lag({ row: { topic, group } }: { row: Row }) {
             ) : (
               <Charts series={series} />
             )}
+            {series.items.some((point) => !point.whole) && (
+              <p class="quiet">Times at which a partition’s figures are lacking are gaps; the table has the rest.</p>
+            )}
             <details open={Boolean(table)} onToggle={(event) => change({ table: event.currentTarget.open || null })}>
               <summary>The same as a table</summary>
               {table && (
@@ -233,12 +252,7 @@ const Whole = ({ row }: { row: Row }) => (
     <Facts
       look="figures"
       of={{
-        Waiting: (
-          <>
-            <Count of={row.ready} /> <AsOf row={row} />
-          </>
-        ),
-        Oldest: <Waited row={row} />,
+        ...backlogFigures(row),
         "Empty in": <EmptyIn row={row} />,
         Consumers: <Count of={row.consumers} />,
         "With consumers": <Count of={row.leased} />,

@@ -4,7 +4,7 @@ import { go, linkTo, useQuery, type Names } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { whyNot } from "../data/rights";
-import { AsOf, GroupTable, inColumn, isStale, Missing, NoGroups, Rate, Said, Waited } from "../parts/figures";
+import { AsOf, backlogFigures, GroupTable, inColumn, isStale, Missing, NoGroups, Rate, Said } from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
@@ -153,12 +153,7 @@ function Whole({ row }: { row: Schema["TopicRow"] }) {
       <Facts
         look="figures"
         of={{
-          Waiting: (
-            <>
-              <Count of={row.ready} /> <AsOf row={row} />
-            </>
-          ),
-          Oldest: <Waited row={row} />,
+          ...backlogFigures(row),
           "Out/s": <Rate of={row.out_per_s} />,
           "In/s": <Rate of={row.in_per_s} />,
           "Dead letters": <Count of={row.dead} />,

@@ -43,7 +43,7 @@ export const fromClock = (text: string, zone: Zone) =>
 export const sentence = (text: string) =>
   text
     .replace(
-      /^(an?|the|there|this|no|it|if|line|user|topic|group|node) /,
+      /^(an?|the|there|this|only|no|it|if|line|user|topic|group|node) /,
       (word) => word.charAt(0).toUpperCase() + word.slice(1),
     )
     .replace(/(?<![.!?])$/, ".");
