@@ -19,6 +19,10 @@ install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
               ${PROJECT_SOURCE_DIR}/LICENSE
               debian/copyright
         DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+# Of the packages in the console's pages, which the node's library has too.
+set(licences FILES ${PROJECT_BINARY_DIR}/console/pages/licences.txt OPTIONAL RENAME console-licences.txt)
+install(${licences} DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+install(${licences} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/waybill-dev COMPONENT dev)
 install(FILES debian/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/waybill-dev COMPONENT dev)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/config
         DESTINATION ${CMAKE_INSTALL_DOCDIR}
@@ -38,7 +42,7 @@ install(DIRECTORY ${WAYBILL_WRITTEN_DIRECTORY}/bash/
 # holds its own copy goes on as it was tested. They come in sets, so that whoever wants the
 # client alone needs neither CAF nor LevelDB nor a database.
 set(client_libraries waybill_client waybill_tls waybill_wire waybill_format waybill_nouns waybill_options)
-set(node_libraries waybill_node waybill_http waybill_amqp waybill_amqp_rules waybill_rpc
+set(node_libraries waybill_node waybill_api waybill_admin waybill_http waybill_amqp waybill_amqp_rules waybill_rpc
                    waybill_loop waybill_service waybill_access waybill_actors
                    waybill_figures waybill_rules waybill_storage waybill_config waybill_limits)
 set(ends_libraries waybill_ends waybill_relay_rules)
