@@ -31,12 +31,24 @@ std::string id_of(const group_facts& f, message_offset offset) {
   return message_id(f.topic, f.partition, offset);
 }
 
-std::string command(const group_facts& f, const std::string& words, const std::string& more = {}) {
-  return "waybill " + words + " " + f.topic + more;
+/// A name may begin with `-`, and is no option behind `--`.
+std::string command(const std::string& words, const std::string& names) {
+  const bool has_dash = names.starts_with('-') || names.find(" -") != std::string::npos;
+  return "waybill " + words + (has_dash ? " -- " : " ") + names;
+}
+
+std::string describe_group(const group_facts& f) {
+  return command("group describe", f.topic + " " + f.state.group);
+}
+
+std::string list_letters(const group_facts& f) {
+  if (f.topic.starts_with('-') || f.state.group.starts_with('-'))
+    return command("dlq list --group=" + f.state.group, f.topic);
+  return command("dlq list", f.topic) + " --group " + f.state.group;
 }
 
 std::string trace(const group_facts& f, message_offset offset) {
-  return "waybill trace " + id_of(f, offset);
+  return command("trace", id_of(f, offset));
 }
 
 /// `, the oldest since TIME`, where that is known.
@@ -57,13 +69,14 @@ found no_consumer(const group_facts& f) {
   const auto messages = g.ready + g.delayed + g.leased;
   if (g.consumers > 0 || messages == 0)
     return std::nullopt;
-  return finding{cause::no_consumer,
-                 waits(messages) + oldest(f) + ", and group " + g.group +
-                     " has no consumer: start its consumers.",
-                 command(f, "browse"), // `consume` would take the messages from the real consumers
-                 messages,
-                 f.first,
-                 g.oldest};
+  return finding{
+      cause::no_consumer,
+      waits(messages) + oldest(f) + ", and group " + g.group +
+          " has no consumer: start its consumers.",
+      command("browse", f.topic), // `consume` would take the messages from the real consumers
+      messages,
+      f.first,
+      g.oldest};
 }
 
 /// Whether the consumer is silent, or has held messages for a while and settled none since it got
@@ -109,7 +122,7 @@ found consumers_hold(const group_facts& f) {
                  " unless it is extended.";
     what.command = trace(f, *what.first);
   } else {
-    what.command = command(f, "group describe", " " + f.state.group);
+    what.command = describe_group(f);
   }
   return what;
 }
@@ -180,7 +193,7 @@ found held_back(const group_facts& f) {
   return finding{cause::held_back,
                  "Group " + f.state.group + " gets no new messages before less of it is stuck: " +
                      limits + " is passed. " + waits(f.state.ready) + ".",
-                 command(f, "group describe", " " + f.state.group),
+                 describe_group(f),
                  f.state.ready,
                  f.first,
                  f.state.oldest};
@@ -208,7 +221,7 @@ found slow(const group_facts& f) {
                  waits(g.ready) + oldest(f) + "; " + counted(g.consumers, "consumer") +
                      (g.consumers == 1 ? " is" : " are") + " at work." +
                      (f.pace ? pace_text(f) : ""),
-                 command(f, "group describe", " " + g.group),
+                 describe_group(f),
                  g.ready,
                  f.first,
                  g.oldest};
@@ -223,7 +236,7 @@ finding nothing(const group_facts& f) {
   if (g.dead_held > 0) {
     what.says += " " + counted(g.dead_held, "dead letter") +
                  (g.dead_held == 1 ? " waits" : " wait") + " for a person.";
-    what.command = command(f, "dlq list", " --group " + g.group);
+    what.command = list_letters(f);
   }
   return what;
 }

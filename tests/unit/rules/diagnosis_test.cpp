@@ -48,6 +48,8 @@ TEST_CASE("nothing is stuck where all is settled, or on its way", "[diagnosis]")
   CHECK(diagnose(f).why == finding::cause::nothing);
   f.state.dead_held = 12;
   CHECK(diagnose(f).command == "waybill dlq list orders --group billing");
+  f.topic = "-odd";
+  CHECK(diagnose(f).command == "waybill dlq list --group=billing -- -odd");
 }
 
 TEST_CASE("without a leader, or replicas that commit, nothing else matters", "[diagnosis]") {
