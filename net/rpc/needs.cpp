@@ -92,7 +92,12 @@ struct terms_by_call {
             "partition force-leader " + c.topic + in_partition(c.partition) + " on " + c.node};
   }
   call_terms operator()(const adopt_call& c) const {
-    return unless(c.wish.only_tells, {{need{}}, "cluster adopt"});
+    if (!c.wish.only_tells)
+      return {{need{}}, "cluster adopt"};
+    call_terms looking; // an audit asks this, for copies that nobody serves
+    for (const auto& topic : c.wish.topics)
+      looking.needs.push_back({look, topic});
+    return looking.needs.empty() ? call_terms{{{oversee}}} : looking;
   }
 };
 

@@ -272,7 +272,9 @@ def grants(s: Served) -> None:
         same(f"{method} {link} for shop, watch and work", [200 if each == 202 else each for each in statuses],
              [200 if each in who else 403 for each in (shop, watch, work)])
     summary = job_lines(watch, "/v1/audits", query={"topic": "orders"})[-1]
-    must("an audit says what it could not look for", "may not administer" in summary["not_served_unknown"], summary)
+    same("who may look at a topic proves its books", summary["balances"], True)
+    summary = job_lines(watch, "/v1/audits")[-1]
+    must("an audit of all says what it could not look for", "watch may not" in summary["not_served_unknown"], summary)
     must("who may only look gets no body", "body" not in watch.get(letter) and "message" not in watch.get(message))
     same("a consumer gets it", work.get(letter)["body"], "two boxes")
     same("each sees its own jobs", [{job["user"] for job in each.items("/v1/jobs")} for each in (shop, watch, work)],
