@@ -1,8 +1,9 @@
 // Percent-encoding (RFC 3986) and base64 (RFC 4648).
 #include "net/api/encodings.hpp"
 
+#include "storage/model/percent.hpp"
+
 #include <algorithm>
-#include <charconv>
 
 namespace waybill::api {
 
@@ -27,23 +28,7 @@ std::string url_encoded(std::string_view bytes) {
   return text;
 }
 
-std::optional<std::string> url_decoded(std::string_view text) {
-  std::string bytes;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      bytes += text[at];
-      continue;
-    }
-    const auto digits = text.substr(at + 1, 2);
-    unsigned char byte = 0;
-    if (digits.size() < 2 ||
-        std::from_chars(digits.begin(), digits.end(), byte, 16).ptr != digits.end())
-      return std::nullopt;
-    bytes += static_cast<char>(byte);
-    at += 2;
-  }
-  return bytes;
-}
+std::optional<std::string> url_decoded(std::string_view text) { return percent_decoded(text); }
 
 std::optional<parameters> parse_query(std::string_view query) {
   parameters all;

@@ -2,9 +2,9 @@
 #include "actors/rules/amqp/names.hpp"
 
 #include "storage/model/entry.hpp"
+#include "storage/model/percent.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace waybill::amqp {
 
@@ -67,23 +67,7 @@ std::string escaped(std::string_view bytes) {
   return text;
 }
 
-std::optional<std::string> unescaped(std::string_view text) {
-  std::string bytes;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      bytes += text[at];
-      continue;
-    }
-    const auto digits = text.substr(at + 1, 2);
-    unsigned char code = 0;
-    if (digits.size() != 2 ||
-        std::from_chars(digits.begin(), digits.end(), code, 16).ptr != digits.end())
-      return std::nullopt;
-    bytes += static_cast<char>(code);
-    at += 2;
-  }
-  return bytes;
-}
+std::optional<std::string> unescaped(std::string_view text) { return percent_decoded(text); }
 
 std::string named(std::string_view kind, std::string_view name) {
   std::string shown{name};
