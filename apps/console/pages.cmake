@@ -51,7 +51,7 @@ if(NOT EXISTS ${work}/node_modules/.${lock})
   file(COPY_FILE ${from}/package.json ${work}/package.json)
   file(COPY_FILE ${from}/package-lock.json ${work}/package-lock.json)
   execute_process(
-    COMMAND ${npm} ci --omit=dev --ignore-scripts --engine-strict --prefer-offline --no-audit --no-fund
+    COMMAND ${npm} ci --omit=dev --ignore-scripts --prefer-offline --no-audit --no-fund
             --fetch-retries=1 --fetch-retry-mintimeout=1000 --fetch-timeout=30000
     WORKING_DIRECTORY ${work} TIMEOUT 300 RESULT_VARIABLE status OUTPUT_VARIABLE said ERROR_VARIABLE said)
   if(status EQUAL 0) # esbuild's program is an optional package, whose lack npm passes over
