@@ -1,4 +1,4 @@
-// The lists that a console refreshes ask no leader, although the command line's do.
+// The lists that a console refreshes: they ask no leader, and call no books sound that are not.
 #include "actors/context.hpp"
 #include "net/client/client.hpp"
 #include "tests/node/hosted_node.hpp"
@@ -88,4 +88,30 @@ TEST_CASE("no list of the board asks a leader") {
 
   system.registry().erase(role::partition_supervisor);
   system.registry().put(role::partition_supervisor, caf::actor_cast<caf::strong_actor_ptr>(real));
+}
+
+TEST_CASE("books that were audited do not balance while a replica differs") {
+  fault_env env;
+  hosted_node node{{.env = &env, .flags = {"--http.listen=127.0.0.1:0"}}};
+  node.start();
+  client depot{node.server()};
+  depot.create_topic("orders", 1);
+  REQUIRE(depot.audit("orders", 0).balances);
+  const auto comes = [&node](const std::string& words) {
+    return comes_true(std::chrono::minutes{1}, [&] {
+      return ask_http(node.http_port(), "GET /v1/books").body.find(words) != std::string::npos;
+    });
+  };
+  const auto tell = [&node](bool is_raised) {
+    caf::anon_send(find_role<alarm_desk_actor>(node.system(), role::alarm_desk), atom::alarm_v,
+                   alarm_report{"books-differ", partition_name("orders", 0) + ", node 2",
+                                alarm_level::critical, "node 2 has another log", is_raised});
+  };
+  REQUIRE(comes(R"("verdict":"balance")"));
+  tell(true);
+  CHECK(comes(R"("verdict":"differ")"));
+  CHECK(comes(R"("faults":["node 2 has another log"])"));
+  CHECK(comes(R"("differ":1)"));
+  tell(false);
+  CHECK(comes(R"("verdict":"balance")"));
 }

@@ -115,8 +115,9 @@ reply partitions_from_board(call& c) {
 json books_summed(const glance& by) {
   std::array<std::uint64_t, books_verdicts.size()> counts{};
   wall_time oldest{};
-  each_audited(by, [&](const pictured_topic&, const pictured_partition& each) {
-    const last_audit last{*each.report};
+  const auto standing = disputes_in(*by.picture());
+  each_audited(by, [&](const pictured_topic& topic, const pictured_partition& each) {
+    const last_audit last{standing, topic, *each.report};
     ++counts.at(static_cast<std::size_t>(last.verdict));
     if (last.check)
       oldest = earlier_of({oldest, last.check->at});
@@ -131,11 +132,12 @@ json books_summed(const glance& by) {
 reply books_from_board(call& c) {
   const glance by{c, need::kind::look};
   listing all;
-  each_audited(by, [&all](const pictured_topic& topic, const pictured_partition& each) {
-    all.add({{static_cast<std::uint64_t>(last_audit{*each.report}.verdict)},
+  const auto standing = disputes_in(*by.picture());
+  each_audited(by, [&](const pictured_topic& topic, const pictured_partition& each) {
+    all.add({{static_cast<std::uint64_t>(last_audit{standing, topic, *each.report}.verdict)},
              topic.topic->name,
              each.report->view.number},
-            [&topic, &each] { return books_row(topic, each); });
+            [&standing, &topic, &each] { return books_row(standing, topic, each); });
   });
   auto page = all.page(c);
   page["sum"] = books_summed(by);

@@ -139,7 +139,17 @@ topic_totals::topic_totals(const glance& by, const pictured_topic& topic) {
   }
 }
 
-last_audit::last_audit(const partition_report& of) {
+disputes disputes_in(const cluster_picture& picture) {
+  disputes all;
+  for (const auto& node : picture.nodes)
+    for (const auto& each : node.news->raised)
+      if (each.name == "books-differ")
+        all.emplace(each.subject.substr(0, each.subject.find(',')), each.detail);
+  return all;
+}
+
+last_audit::last_audit(const disputes& standing, const pictured_topic& topic,
+                       const partition_report& of) {
   using enum books_verdict;
   for (const auto& each : of.books) {
     const auto found = !each.books ? unread : each.books->balances ? balance : differ;
@@ -148,6 +158,13 @@ last_audit::last_audit(const partition_report& of) {
       verdict = found;
       check = &each;
     }
+  }
+  if (standing.empty())
+    return;
+  for (auto [each, end] = standing.equal_range(partition_name(topic.topic->name, of.view.number));
+       each != end; ++each) {
+    verdict = differ;
+    disputed.push_back(each->second);
   }
 }
 
@@ -212,8 +229,9 @@ json partition_row(const glance& by, const pictured_topic& topic,
   return with_lateness(std::move(row), partition.late);
 }
 
-json books_row(const pictured_topic& topic, const pictured_partition& partition) {
-  const auto [verdict, check] = last_audit{*partition.report};
+json books_row(const disputes& standing, const pictured_topic& topic,
+               const pictured_partition& partition) {
+  const auto [verdict, check, disputed] = last_audit{standing, topic, *partition.report};
   json row{{"topic", topic.topic->name},
            {"partition", partition.report->view.number},
            {"verdict", books_verdicts.at(static_cast<std::size_t>(verdict))},
@@ -234,6 +252,8 @@ json books_row(const pictured_topic& topic, const pictured_partition& partition)
     for (const auto& each : books.groups)
       row["groups"].push_back(admin::books_json(books_from(each)));
   }
+  for (const auto& each : disputed)
+    row["faults"].push_back(each);
   return with_lateness(std::move(row), partition.late);
 }
 
