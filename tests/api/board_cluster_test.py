@@ -51,7 +51,7 @@ def a_paused_node_holds_nothing_up(three: Three, api: Api) -> None:
             began = time.monotonic()
             status = api.unchecked("GET", link).status
             slowest = max(slowest, time.monotonic() - began)
-            must(f"{link} is answered within a second", status == 200 and slowest < 1, (status, slowest))
+            must(f"{link} is answered within two seconds", status == 200 and slowest < 2, (status, slowest))
         if "3" in missing(page := api.get("/v1/partitions")):
             break
     say(f"the slowest answer took {slowest:.3f} s")

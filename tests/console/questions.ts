@@ -131,6 +131,7 @@ export const questions: Tests = {
     await page.getByLabel("Key", { exact: true }).fill("customer-10");
     await press(page, "Narrow down");
     await press(page, "Delete …");
+    await sees(page.getByRole("dialog"), "key: customer-10");
     assert.match((await saved(page.getByRole("dialog"), "Save them first")).toString(), /^{.*Your order 10 .*}\n$/);
     assert.ok(await page.getByRole("button", { name: "Delete for good" }).isDisabled());
     await page.getByLabel("Type mailer").fill("mailer");
@@ -147,7 +148,7 @@ export const questions: Tests = {
       row(page, "mails/0"),
       /balances confirmed 21 = live 21 \+ dropped 0 .*mailer: arrived 21 = acked 9 \+ dead 1 \+ redriven 10 \+ purged 1/,
     );
-    const buffer = Buffer.from(`\ufeff${[...receipts, "no receipt"].join("\r\n")}`, "utf16le");
+    const buffer = Buffer.from(`\ufeff${["# a remark", ...receipts, "no receipt"].join("\r\n")}`, "utf16le");
     await page
       .getByLabel("A file with a receipt")
       .setInputFiles({ name: "receipts.txt", mimeType: "text/plain", buffer });

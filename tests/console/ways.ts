@@ -130,4 +130,20 @@ export const ways: Tests = {
     );
     await witness.close();
   },
+
+  async "figures stay fresh where no WebSocket gets through"({ browser, depot }) {
+    const page = await newPage(browser);
+    await page.addInitScript(() => {
+      window.WebSocket = class extends WebSocket {
+        constructor(url: string | URL) {
+          super(`${url.toString()}/nowhere`);
+        }
+      };
+    });
+    await open(page, `${depot.origin}/topics/shop.parcels.js`);
+    const held = Number(await figure(page, "Held").innerText());
+    await depot.publish("shop.parcels.js", [{ body: "without a socket" }]);
+    await sees(figure(page, "Held"), String(held + 1));
+    await page.close();
+  },
 };

@@ -18,10 +18,13 @@ const beatMs = 1000;
 /** The node's own sign of life comes every 15 s: too seldom to tell that figures have stopped. */
 const askAfterMs = 4000;
 const patienceMs = 4000;
+/** A socket that has missed the sign of life is dead, whatever the browser says. */
+const silenceMaxMs = 20_000;
 
 const watchers = new Map<string, Set<(news: Known<unknown>) => void>>();
 let socket: WebSocket | undefined;
 let heardAt = Date.now();
+let framedAt = 0;
 let asking = false;
 let telling: number | undefined;
 
@@ -33,7 +36,7 @@ function tellWatched(): void {
 }
 
 function hear(event: MessageEvent<string>): void {
-  heardAt = Date.now();
+  heardAt = framedAt = Date.now();
   const { changed, failed } = JSON.parse(event.data) as Schema["LiveFrame"];
   for (const [link, data] of Object.entries(changed)) watchers.get(link)?.forEach((tell) => tell({ data }));
   for (const [link, problem] of Object.entries(failed)) {
@@ -47,12 +50,24 @@ function hangUp(): void {
   socket = undefined;
 }
 
+/** Some proxies pass no WebSocket. The lists are then asked for, at each new try. */
+function askForWatched(): void {
+  for (const link of watchers.keys())
+    void answerOf(link).then((news) => watchers.get(link)?.forEach((tell) => tell(news)));
+}
+
 function connect(): void {
+  framedAt = Date.now();
   const made = new WebSocket(`${location.origin.replace("http", "ws")}/v1/live`);
-  made.onopen = tellWatched;
+  let wasOpen = false;
+  made.onopen = () => {
+    wasOpen = true;
+    tellWatched();
+  };
   made.onmessage = hear;
   made.onclose = () => {
     if (socket === made) socket = undefined;
+    if (!wasOpen && !document.hidden && !outage.value) askForWatched();
   };
   socket = made;
 }
@@ -78,6 +93,7 @@ async function knock(): Promise<void> {
 }
 
 function beat(): void {
+  if (Date.now() - framedAt > silenceMaxMs) hangUp();
   if (document.hidden || session.value === null) hangUp();
   else if (!asking && (!socket || Date.now() - heardAt > askAfterMs)) void knock();
 }
@@ -112,7 +128,7 @@ function useSource<T>(link: Link<T> | undefined, source: Source, round?: unknown
   ) as Known<T>;
 }
 
-const answerOf = (link: string, signal: AbortSignal): Promise<Known<unknown>> =>
+const answerOf = (link: string, signal?: AbortSignal): Promise<Known<unknown>> =>
   read(link, { signal }).then(
     (data) => ({ data, at: Date.now() }),
     (thrown) => ({ problem: problemOf(thrown) }),

@@ -150,6 +150,9 @@ export const NoGroups = ({ topic = "orders" }) => (
   </Empty>
 );
 
+/** A silent node may have what the others do not know of. */
+export const NotKnown = () => <Empty>This is not known now, since a node does not answer.</Empty>;
+
 export const NoMatch = () => <Empty>Nothing fits this filter.</Empty>;
 
 const levelTones: Record<Schema["AlarmRow"]["level"], Tone> = { critical: "bad", warning: "warning", notice: "plain" };

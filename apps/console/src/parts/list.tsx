@@ -4,7 +4,7 @@ import { useQuery } from "../data/address";
 import type { Link, Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { counted } from "../text/units";
-import { Missing, NoMatch } from "./figures";
+import { Missing, NoMatch, NotKnown } from "./figures";
 import { Filter } from "./forms";
 import { When } from "./layout";
 import { Pages, Save } from "./table";
@@ -36,7 +36,12 @@ export function List<P extends Page>({ noun, link, children }: Props<P>) {
             <Save link={link({ match, format: "csv" })} name={`${noun}s.csv`} />
           </span>
         </div>
-        <When known={known}>{(page) => (match && page.total === 0 ? <NoMatch /> : children(page))}</When>
+        <When known={known}>
+          {(page) => {
+            if (page.total === 0 && page.missing.length > 0) return <NotKnown />;
+            return match && page.total === 0 ? <NoMatch /> : children(page);
+          }}
+        </When>
         <Pages next={known.data?.next} />
       </div>
     </>

@@ -106,7 +106,7 @@ async function linesOf(file: Blob): Promise<string[]> {
     .decode(bytes)
     .split(/[\r\n]+/)
     .map((line) => line.trim())
-    .filter(Boolean);
+    .filter((line) => line && !line.startsWith("#"));
 }
 
 const failureColumns: Column<Schema["ReceiptVerdict"]>[] = [
@@ -172,7 +172,10 @@ function Receipts() {
 export function Books() {
   const work = useWork();
   const audit = (
-    <Button whyNot={whyNot("oversee")} onClick={() => work.start(() => send("post", "/v1/audits", {}).then(showJob))}>
+    <Button
+      whyNot={whyNot("oversee")}
+      onClick={() => work.start(() => send("post", "/v1/audits", { deep: true }).then(showJob))}
+    >
       Audit now
     </Button>
   );

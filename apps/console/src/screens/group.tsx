@@ -12,6 +12,7 @@ import {
   EmptyIn,
   isStale,
   Missing,
+  NotKnown,
   Rate,
   Said,
   toTopic,
@@ -285,7 +286,9 @@ export function Group({ topic, group }: Names) {
       }
     >
       <Missing of={known.data} />
-      <When known={known}>{({ items: [row] }) => (row ? <Whole row={row} /> : none)}</When>
+      <When known={known}>
+        {({ items: [row], missing }) => (row ? <Whole row={row} /> : missing.length > 0 ? <NotKnown /> : none)}
+      </When>
     </Screen>
   );
 }

@@ -8,7 +8,7 @@ import { Action, Button, Field, numberIn, useWork, type Entered } from "../parts
 import { showJob } from "../parts/job";
 import { Trouble } from "../parts/layout";
 import { Save } from "../parts/table";
-import { Command } from "../parts/text";
+import { Command, Foreign } from "../parts/text";
 import { command } from "../text/foreign";
 import { counted, number, span } from "../text/units";
 
@@ -28,6 +28,8 @@ const redrive = ({ topic, group }: Names, wish: Parameters<typeof send<"post", `
 
 /** The node takes no empty filter for "all". */
 const spelt = (choice: LetterChoice) => (Object.values(choice).some(Boolean) ? choice : { all: true });
+const purge = ({ topic, group }: Names, choice: LetterChoice, confirm?: string) =>
+  send("post", `${list}/purge`, { topic, group, confirm }, spelt(choice)).then(showJob);
 /** No argument can hold a NUL: cut off there, a filter would choose other letters. */
 const isTypable = (choice: LetterChoice) => !Object.values(choice).join().includes("\0");
 const wordsFor = (count: number | undefined) =>
@@ -77,23 +79,40 @@ function Pace({ count, line }: { count: number | undefined; line?: (rate?: strin
   );
 }
 
+/** What is typed into a filter's field counts only once it is sent. */
+function Filters({ choice }: { choice: LetterChoice }) {
+  const given = Object.entries(choice).filter(([, value]) => value);
+  if (given.length === 0) return <p>No filter is set: these are all dead letters of the group.</p>;
+  return (
+    <ul>
+      {given.map(([name, value]) => (
+        <li>
+          {name}: <Foreign text={[value].flat().join(", or ")} most={200} />
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Saving({ place, choice, format, words }: Props & { format: "csv" | "ndjson"; words: string }) {
+  const { topic, group } = place;
+  const bodies = session.value?.bodies && !lacks("consume", place);
+  return (
+    <Save link={at(list, { topic, group, ...choice, bodies, format })} name={`${group}-dead-letters.${format}`}>
+      {words}
+    </Save>
+  );
+}
+
 export function LetterMoves(props: Props) {
   const { place, choice, count } = props;
   const { topic, group } = place;
   const work = useWork();
   const mayNot = whyNot("consume", place) ?? (count === 0 && "No dead letter is chosen.");
   const those = wordsFor(count);
-  const bodies = session.value?.bodies && !lacks("consume", place);
   const sendAll = ({ rate, to }: Entered) =>
     redrive(place, { ...spelt(choice), rate: numberIn(rate), to }).then(showJob);
   const dryRun = () => redrive(place, { ...spelt(choice), dry_run: true }).then(showJob);
-  const purge = ({ confirm }: Entered) =>
-    send("post", `${list}/purge`, { topic, group, confirm }, spelt(choice)).then(showJob);
-  const saving = (format: "csv" | "ndjson", words: string) => (
-    <Save link={at(list, { topic, group, ...choice, bodies, format })} name={`${group}-dead-letters.${format}`}>
-      {words}
-    </Save>
-  );
   return (
     <>
       <div class="row moves" role="group" aria-label="What to do with them">
@@ -128,7 +147,7 @@ export function LetterMoves(props: Props) {
           <Field label="Topic, or topic/partition" name="to" required />
           <Pace count={count} />
         </Action>
-        {saving("csv", "Save as CSV")}
+        <Saving {...props} format="csv" words="Save as CSV" />
         <span class="apart">
           <Action
             label="Delete"
@@ -136,10 +155,13 @@ export function LetterMoves(props: Props) {
             verb="Delete for good"
             confirm={group}
             whyNot={mayNot}
-            run={purge}
+            run={({ confirm }) => purge(place, choice, confirm)}
           >
+            <Filters choice={choice} />
             <p>The group {group} will never get them. Those that die meanwhile and fit the choice go too.</p>
-            <p>{saving("ndjson", "Save them first")}</p>
+            <p>
+              <Saving {...props} format="ndjson" words="Save them first" />
+            </p>
           </Action>
         </span>
       </div>

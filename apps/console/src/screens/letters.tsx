@@ -84,9 +84,10 @@ function Filters({ choice }: { choice: LetterChoice }) {
 
 /** How many letters a choice has; none where the counts by reason cannot tell. */
 function countOf({ why, shape, reason, key, since }: LetterChoice, page: Schema["ReasonRows"]): number | undefined {
-  if (reason || key || since) return undefined;
+  if (reason || key || since || page.missing.length > 0) return undefined;
   if (!why && !shape) return page.letters;
-  if (page.next || page.counted === null || page.items.some((row) => row.shape === null)) return undefined;
+  if (page.next || page.counting || page.counted === null || page.items.some((row) => row.shape === null))
+    return undefined;
   const chosen = page.items.filter((row) => (!why || row.why === why) && (!shape || shape.includes(row.shape ?? "")));
   return sum(chosen.map((row) => row.letters));
 }

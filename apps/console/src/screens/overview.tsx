@@ -10,6 +10,7 @@ import {
   GroupTable,
   Level,
   Missing,
+  NotKnown,
   NodeState,
   NoTopics,
   Said,
@@ -114,7 +115,10 @@ function Whole({ all }: Props) {
         )}
       </div>
       <Card title="Falling behind" aside={<a href={linkTo("groups")}>All groups ›</a>}>
-        <GroupTable rows={all.behind} empty={<Empty>No message waits for a group.</Empty>} />
+        <GroupTable
+          rows={all.behind}
+          empty={all.missing.length > 0 ? <NotKnown /> : <Empty>No message waits for a group.</Empty>}
+        />
       </Card>
     </>
   );

@@ -4,7 +4,18 @@ import { go, linkTo, useQuery, type Names } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { whyNot } from "../data/rights";
-import { AsOf, backlogFigures, GroupTable, inColumn, isStale, Missing, NoGroups, Rate, Said } from "../parts/figures";
+import {
+  AsOf,
+  backlogFigures,
+  GroupTable,
+  inColumn,
+  isStale,
+  Missing,
+  NoGroups,
+  NotKnown,
+  Rate,
+  Said,
+} from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
@@ -161,7 +172,11 @@ function Whole({ row }: { row: Schema["TopicRow"] }) {
         }}
       />
       <Card title="Groups" aside={more}>
-        <When known={groups}>{({ items }) => <GroupTable rows={items} empty={<NoGroups topic={topic} />} />}</When>
+        <When known={groups}>
+          {({ items, missing }) => (
+            <GroupTable rows={items} empty={missing.length > 0 ? <NotKnown /> : <NoGroups topic={topic} />} />
+          )}
+        </When>
       </Card>
       <Card title="Partitions" aside={<Health row={row} />}>
         <When known={partitions}>
