@@ -18,7 +18,7 @@ struct admin_letter_calls : admin_calls {
       const partition_id id{found.id, what.partition};
       const auto& leader = found.partitions[what.partition].leader;
       if (!leader) // the dead letters may be in this node's store all the same
-        return read_letters(call, id, what, found.partitions[what.partition].why);
+        return read_letters(call, id, what, found.partitions[what.partition]);
       self->request(leader, patience(), atom::transfers_v, what.group)
           .then(
               [this, call, leader, what](const transfers_ptr& transfers) {
@@ -48,18 +48,24 @@ struct admin_letter_calls : admin_calls {
     answer(call, page);
   }
 
-  /// @param offline the answer if this node has no copy
+  /// In a cluster this node's copy may be behind, or missing. So only a leader can say that there
+  /// is no further letter, unless none will come before a person acts.
   void read_letters(call_id call, partition_id partition, const list_letters_call& what,
-                    const failure& offline) {
+                    const topic_view::place& place) {
     const auto reader = find_role<storage_reader_actor>(self->system(), role::storage_reader);
+    const bool may_lack = args.node->cluster.is_clustered && !place.out_of_service;
     self->request(reader, patience(), atom::letters_v, partition, what.group, what.from,
                   most_of(what))
-        .then([this, call,
-               what](const letter_list& letters) { answer_letters(call, what, letters, nullptr); },
-              [this, call, offline](const caf::error& error) {
-                const auto why = to_failure(error);
-                answer(call, why.code == ec::unknown_partition ? offline : why);
-              });
+        .then(
+            [this, call, what, may_lack, offline = place.why](const letter_list& letters) {
+              if (may_lack && letters->empty())
+                return answer(call, offline);
+              answer_letters(call, what, letters, nullptr);
+            },
+            [this, call, offline = place.why](const caf::error& error) {
+              const auto why = to_failure(error);
+              answer(call, why.code == ec::unknown_partition ? offline : why);
+            });
   }
 
   void operator()(call_id call, const redrive_call& what) {

@@ -29,7 +29,7 @@ def by_force(three: Three, api: Api) -> None:
     api.refused(503, "partition_offline", "POST", f"{group}/seek", body={"to": "latest"})
     api.call("POST", f"{group}/seek", body={"to": "latest", "partition": 1})
     lacking = api.ask("GET", f"{group}/dead-letters").json()
-    must("a node without a copy says that its letters may come", lacking.get("retry") is True, lacking)
+    must("no node says that there is no letter, while no leader can tell", lacking.get("retry") is True, lacking)
     redrive = replica.call("POST", f"{group}/dead-letters/redrive", body={"all": True, "wait": "300ms"})
     same("a redrive waits for a leader", redrive["state"], "running")
     warning = api.refused(400, "bad_argument", "POST", f"{link}/force-leader", body={"node": "3"})["detail"]
