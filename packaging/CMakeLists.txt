@@ -26,7 +26,7 @@ install(${licences} DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/waybill-dev COMPONE
 install(FILES debian/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/waybill-dev COMPONENT dev)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs ${PROJECT_SOURCE_DIR}/config
         DESTINATION ${CMAKE_INSTALL_DOCDIR}
-        COMPONENT runtime FILES_MATCHING PATTERN *.md PATTERN *.ini)
+        COMPONENT runtime FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN *.ini)
 
 install(FILES prometheus/waybill.rules.yml
         DESTINATION ${CMAKE_INSTALL_DATADIR}/waybill/prometheus COMPONENT runtime)
