@@ -25,6 +25,7 @@ void reason_table::add(const reason_count& more) {
 
 std::vector<reason_count> reason_table::rows() const {
   std::vector<reason_count> all;
+  all.reserve(rows_.size());
   for (const auto& [name, each] : rows_)
     all.push_back(each);
   std::ranges::stable_sort(all, std::greater{}, &reason_count::letters);

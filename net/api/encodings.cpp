@@ -58,8 +58,11 @@ std::optional<std::string> base64_decoded(std::string_view text) {
     if (value == std::string_view::npos)
       return std::nullopt;
     gathered = gathered << 6U | static_cast<unsigned>(value);
-    if ((bits += 6) >= 8)
-      bytes += static_cast<char>(gathered >> (bits -= 8));
+    bits += 6;
+    if (bits >= 8) {
+      bits -= 8;
+      bytes += static_cast<char>(gathered >> bits);
+    }
   }
   return text.size() % 4 == 1 ? std::nullopt : std::optional{bytes};
 }

@@ -15,6 +15,7 @@ constexpr milliseconds series_age_max{2'000};
 
 std::vector<alarm_copy> copies_of(const std::vector<alarm_report>& reports) {
   std::vector<alarm_copy> all;
+  all.reserve(reports.size());
   for (const auto& each : reports)
     all.push_back({each});
   return all;

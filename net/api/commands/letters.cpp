@@ -17,11 +17,17 @@ constexpr std::size_t letter_ids_max = 1'000, letter_shapes_max = 1'000;
 constexpr milliseconds letter_job_patience{60'000};
 
 /// An empty filter is most likely a variable that was not set, and would choose too much.
+/// An empty shape is that of a letter without a reason.
+bool is_given_empty(const call& c, const std::string& name) {
+  if (const auto* given = c.field(name); given && !given->is_string())
+    return given->empty();
+  const auto text = c.text(name);
+  return text && text->empty() && name != "shape";
+}
+
 admin::letter_choice choice_of(const call& c) {
   for (const std::string name : {"why", "reason", "since", "key", "all", "ids", "shape"})
-    if (const auto* given = c.field(name); given
-                                               ? given->empty() || (*given == "" && name != "shape")
-                                               : name != "shape" && c.text(name) == "")
+    if (is_given_empty(c, name))
       throw bad_argument("`" + name + "` is empty: leave it out, or give it a value");
   admin::letter_choice choice{c.text("why"), c.text("reason"), {}, c.text("key"), c.texts("shape")};
   if (choice.why && std::ranges::count(admin::letter_whys, *choice.why) == 0)
@@ -31,7 +37,10 @@ admin::letter_choice choice_of(const call& c) {
   if (choice.shapes.size() > letter_shapes_max)
     throw bad_argument("`shape` has " + admin::grouped(letter_shapes_max) +
                        " texts at the most: send them in parts");
-  if (const auto since = c.text("since"); since && !(choice.since = admin::parse_when(*since)))
+  const auto since = c.text("since");
+  if (since)
+    choice.since = admin::parse_when(*since);
+  if (since && !choice.since)
     throw bad_argument("`since` " + admin::when_wanted(*since));
   if (choice.key)
     expect_contents(c);
@@ -130,7 +139,10 @@ admin::letter_wish letter_wish_of(const call& c, letter_action what) {
   if (admin::chosen_ids(s).size() > letter_ids_max)
     throw bad_argument("`ids` names " + admin::grouped(letter_ids_max) +
                        " dead letters at the most: send them in parts, or choose by filters");
-  if (const auto to = c.text("to"); to && !(s.to = admin::parse_redrive_target(*to)))
+  const auto to = c.text("to");
+  if (to)
+    s.to = admin::parse_redrive_target(*to);
+  if (to && !s.to)
     throw bad_argument("`to` is TOPIC or TOPIC/PARTITION, not `" + http::shown(*to) + "`");
   return s;
 }

@@ -50,6 +50,7 @@ reply list_users(call& c) {
 reply show_user(call& c) {
   const auto who = named_user(c);
   std::vector<admin::node_visit> visits;
+  visits.reserve(who.visits.size());
   for (const auto& each : who.visits)
     visits.push_back({c.node().node->node, each});
   return admin::user_json(who, visits);

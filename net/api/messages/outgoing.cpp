@@ -59,7 +59,8 @@ public:
       throw problem{{ec::message_too_large, next_name() + " has " + std::to_string(bytes) +
                                                 " bytes, and net.message-bytes-max allows " +
                                                 std::to_string(limits_.message_bytes_max)}};
-    if ((bytes_ += bytes + m.headers.size() * header_bytes) > limits_.batch_bytes_max)
+    bytes_ += bytes + m.headers.size() * header_bytes;
+    if (bytes_ > limits_.batch_bytes_max)
       throw problem{
           {ec::batch_too_large,
            "the messages weigh more than net.batch-bytes-max allows: send them in parts"}};

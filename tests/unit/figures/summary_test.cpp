@@ -44,6 +44,7 @@ group_part series_in(const series_store& store, const std::string& group,
 
 std::vector<std::uint64_t> ready_in(const std::vector<series_point>& points) {
   std::vector<std::uint64_t> all;
+  all.reserve(points.size());
   for (const auto& each : points)
     all.push_back(each.ready);
   return all;
