@@ -4,6 +4,7 @@
 #include "net/api/embedded.hpp"
 #include "net/api/encodings.hpp"
 #include "net/api/problem.hpp"
+#include "storage/model/percent.hpp"
 
 #include <algorithm>
 
@@ -95,7 +96,7 @@ std::vector<routed> description::at(std::string_view path) const {
     for (std::size_t at = 0; at < pattern.size(); ++at) {
       if (!pattern[at].starts_with('{'))
         continue;
-      auto value = url_decoded(asked[at]);
+      auto value = percent_decoded(asked[at]);
       if (!value)
         throw bad_argument("a % in the path is not followed by two hex digits: write it as %25");
       made.values.emplace(pattern[at].substr(1, pattern[at].size() - 2), *std::move(value));

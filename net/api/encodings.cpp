@@ -28,8 +28,6 @@ std::string url_encoded(std::string_view bytes) {
   return text;
 }
 
-std::optional<std::string> url_decoded(std::string_view text) { return percent_decoded(text); }
-
 std::optional<parameters> parse_query(std::string_view query) {
   parameters all;
   for (const auto part : parts_of(query, '&')) {
@@ -38,8 +36,8 @@ std::optional<parameters> parse_query(std::string_view query) {
     std::string each{part};
     std::ranges::replace(each, '+', ' ');
     const auto mark = std::min(each.find('='), each.size());
-    auto name = url_decoded(each.substr(0, mark));
-    auto value = url_decoded(each.substr(std::min(mark + 1, each.size())));
+    auto name = percent_decoded(each.substr(0, mark));
+    auto value = percent_decoded(each.substr(std::min(mark + 1, each.size())));
     if (!name || !value)
       return std::nullopt;
     all.emplace_back(*std::move(name), *std::move(value));

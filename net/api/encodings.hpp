@@ -11,11 +11,9 @@ namespace waybill::api {
 
 /// For a part of a path, or a value in a query.
 [[nodiscard]] std::string url_encoded(std::string_view bytes);
-/// None: a `%` is not followed by two hex digits.
-[[nodiscard]] std::optional<std::string> url_decoded(std::string_view text);
 
 using parameters = std::vector<std::pair<std::string, std::string>>;
-/// In their order; `+` is a space. None: as of `url_decoded`.
+/// In their order; `+` is a space. None: a `%` is not followed by two hex digits.
 [[nodiscard]] std::optional<parameters> parse_query(std::string_view query);
 
 /// Takes both alphabets of RFC 4648, with or without padding. None: the text is something else.

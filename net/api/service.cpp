@@ -124,7 +124,7 @@ struct service::impl {
     check_line(node, *what);
     const auto go_on = [way = way, what, where, then,
                         queue = lane_of(*where.to)](std::optional<pass> as) {
-      if (!way->add(queue, [=](impl& i) { then(i.run(*what, where, as)); }))
+      if (!way->add(queue, [then, what, where, as](impl& i) { then(i.run(*what, where, as)); }))
         then(no_room().answer());
     };
     if (where.to->is_open)
@@ -179,8 +179,8 @@ struct service::impl {
                                                     std::function<http::piece(impl&)> make) const {
     const http::piece broken{{}, http::piece::kind::broken};
     return std::make_shared<http::feed>(
-        http::feed{[=, way = way](const std::function<void(http::piece)>& then) {
-          const bool runs = way->add(where, [=](impl& i) {
+        http::feed{[way = way, where, make, broken](const std::function<void(http::piece)>& then) {
+          const bool runs = way->add(where, [then, make, broken](impl& i) {
             try {
               then(make(i));
             } catch (const std::exception&) {
@@ -207,7 +207,7 @@ struct service::impl {
     return {.body = {},
             .type = writer->type(),
             .headers = {{"Content-Disposition", "attachment; filename=" + which.id + "." + name}},
-            .more = feed_of(lane_of(which), [=](impl& i) {
+            .more = feed_of(lane_of(which), [writer, page, link, as](impl& i) {
               const auto found = link->empty() ? std::exchange(*page, {}) : i.read(*link, as);
               const bool goes_on = found.contains("next") && found["next"].is_string();
               *link = goes_on ? found["next"].get<std::string>() : "";

@@ -3,6 +3,7 @@
 #include "actors/figures/letter_count.hpp"
 #include "actors/figures/node_trends.hpp"
 #include "actors/figures/series.hpp"
+#include "net/admin/when.hpp"
 #include "net/api/overview/lists.hpp"
 
 #include <mutex>
@@ -49,7 +50,7 @@ json p99_json(const flow_point& of) {
 }
 
 json flow_json(const cluster_picture& picture) {
-  const auto now = slot_at(wall_now());
+  const auto now = slot_at(admin::this_moment());
   std::map<time_slot, flow_point> slots;
   flow_point last_minute;
   for (const auto& node : picture.nodes)
@@ -133,7 +134,7 @@ reply series_of_group(call& c) {
   glance by{c, need::kind::see_group};
   const auto parts =
       by.parts(is_fine ? group_wish::kind::fine_series : group_wish::kind::coarse_series);
-  const auto now = wall_now();
+  const auto now = admin::this_moment();
   auto items = json::array();
   for (const auto& each : series_sum(parts, scale, slot_at(now))) {
     const auto sampled = std::min(now, time_of_slot(each.slot + scale.step - 1));

@@ -2,6 +2,7 @@
 #include "net/api/overview/glance.hpp"
 
 #include "actors/rules/delivery/placement.hpp"
+#include "net/admin/when.hpp"
 #include "net/api/overview/rows.hpp"
 
 namespace waybill::api {
@@ -33,10 +34,6 @@ const pictured_group* group_in(const pictured_topic& topic, const std::string& n
 }
 
 } // namespace
-
-wall_time wall_now() {
-  return std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
-}
 
 glance::glance(const call& c, need::kind what)
     : node_{c.node()}, grants_{c.by()->grants()}, pattern_{c.text("match").value_or("")} {
@@ -99,7 +96,7 @@ std::vector<group_part> glance::parts(group_wish::kind what) {
   if (what == group_wish::kind::reasons)
     for (const auto& each : topic().topic->partitions)
       wish.leaders.push_back(each.node);
-  const auto asked = wall_now();
+  const auto asked = admin::this_moment();
   std::vector<group_part> all;
   for (const auto& [node, part] : ask_figures_desk<group_parts>(
            node_, atom::find_v, std::make_shared<const group_wish>(std::move(wish))))

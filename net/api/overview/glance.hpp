@@ -47,6 +47,4 @@ private:
   std::map<std::string, wall_time> silent_; ///< nodes that were asked for a part in vain
 };
 
-[[nodiscard]] wall_time wall_now();
-
 } // namespace waybill::api
