@@ -23,37 +23,16 @@ constexpr std::array known_fields{"id",      "key",       "key_base64", "headers
 
 std::string in_marks(std::string_view name) { return "`" + printable(name, 40) + "`"; }
 
-int value_of(char letter) {
-  if (letter >= 'A' && letter <= 'Z')
-    return letter - 'A';
-  if (letter >= 'a' && letter <= 'z')
-    return letter - 'a' + 26;
-  if (letter >= '0' && letter <= '9')
-    return letter - '0' + 52;
-  return letter == '+' ? 62 : letter == '/' ? 63 : -1;
-}
-
 std::string from_base64(std::string_view text, const std::string& field) {
   const auto letters = text.substr(0, text.find('='));
   const auto padding = text.size() - letters.size();
   if (text.size() % 4 != 0 || padding > 2 ||
       text.find_first_not_of('=', letters.size()) != std::string_view::npos)
     throw bad_record{in_marks(field) + " is no base64: it was cut, or has no padding"};
-  std::string bytes;
-  bytes.reserve(text.size() / 4 * 3);
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (const auto letter : letters) {
-    const auto value = value_of(letter);
-    if (value < 0)
-      throw bad_record{in_marks(field) + " is no base64: it holds " + in_marks({&letter, 1})};
-    bits = bits << 6 | static_cast<std::uint32_t>(value);
-    if ((count += 6) >= 8) {
-      count -= 8;
-      bytes += static_cast<char>(bits >> count & 0xff);
-    }
-  }
-  return bytes;
+  if (const auto odd = letters.find_first_not_of(base64_letters); odd != std::string_view::npos)
+    throw bad_record{in_marks(field) + " is no base64: it holds " +
+                     in_marks(letters.substr(odd, 1))};
+  return base64_decoded(letters).value_or("");
 }
 
 const std::string& text_in(const json& object, const std::string& field) {

@@ -5,6 +5,7 @@
 #include "storage/model/types.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,7 +28,11 @@ namespace waybill::admin {
 [[nodiscard]] std::string sentence(std::string text);
 using waybill::is_utf8;
 using waybill::iso_time;
+inline constexpr std::string_view base64_letters =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 [[nodiscard]] std::string base64(std::string_view bytes);
+/// Takes both alphabets of RFC 4648, with or without padding. None: the text is something else.
+[[nodiscard]] std::optional<std::string> base64_decoded(std::string_view text);
 /// One line of printable text, of at most so many characters. Control bytes and invalid UTF-8
 /// become escapes, so a message cannot make a terminal do what its reader did not ask for.
 [[nodiscard]] std::string printable(std::string_view bytes, std::size_t characters_max);

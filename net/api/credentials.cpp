@@ -1,6 +1,7 @@
 // Reads `Origin`, `Authorization` and the cookie. Sources: RFC 6454, 6750, 7617.
 #include "net/api/credentials.hpp"
 
+#include "net/admin/text.hpp"
 #include "net/api/encodings.hpp"
 #include "net/api/problem.hpp"
 #include "net/tls/socket_peer.hpp"
@@ -67,7 +68,7 @@ login_request login_of(const http::request& what) {
   const auto value = without_spaces(header.substr(scheme.size()));
   if (is_same_word(scheme, "Bearer") && is_token(secret{value}))
     return {{}, secret{value}, origin_of(what)};
-  const auto pair = is_same_word(scheme, "Basic") ? base64_decoded(value) : std::nullopt;
+  const auto pair = is_same_word(scheme, "Basic") ? admin::base64_decoded(value) : std::nullopt;
   const auto colon = pair ? pair->find(':') : std::string::npos;
   if (!pair || colon == std::string::npos)
     throw problem{

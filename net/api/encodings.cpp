@@ -1,4 +1,4 @@
-// Percent-encoding (RFC 3986) and base64 (RFC 4648).
+// Percent-encoding (RFC 3986) and queries.
 #include "net/api/encodings.hpp"
 
 #include "storage/model/percent.hpp"
@@ -43,26 +43,6 @@ std::optional<parameters> parse_query(std::string_view query) {
     all.emplace_back(*std::move(name), *std::move(value));
   }
   return all;
-}
-
-std::optional<std::string> base64_decoded(std::string_view text) {
-  text = text.substr(0, text.find_last_not_of('=') + 1);
-  std::string bytes;
-  unsigned gathered = 0, bits = 0;
-  for (const char c : text) {
-    const auto value = c == '+' || c == '-'   ? 62
-                       : c == '/' || c == '_' ? 63
-                                              : letters_and_digits.find(c);
-    if (value == std::string_view::npos)
-      return std::nullopt;
-    gathered = gathered << 6U | static_cast<unsigned>(value);
-    bits += 6;
-    if (bits >= 8) {
-      bits -= 8;
-      bytes += static_cast<char>(gathered >> bits);
-    }
-  }
-  return text.size() % 4 == 1 ? std::nullopt : std::optional{bytes};
 }
 
 std::vector<std::string_view> parts_of(std::string_view text, char separator) {

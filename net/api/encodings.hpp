@@ -16,9 +16,6 @@ using parameters = std::vector<std::pair<std::string, std::string>>;
 /// In their order; `+` is a space. None: a `%` is not followed by two hex digits.
 [[nodiscard]] std::optional<parameters> parse_query(std::string_view query);
 
-/// Takes both alphabets of RFC 4648, with or without padding. None: the text is something else.
-[[nodiscard]] std::optional<std::string> base64_decoded(std::string_view text);
-
 /// The parts between the separators; an empty text has one.
 [[nodiscard]] std::vector<std::string_view> parts_of(std::string_view text, char separator);
 
