@@ -16,10 +16,12 @@ if(NOT WAYBILL_NODE)
   return()
 endif()
 
-# All that touches LevelDB.
-add_library(waybill_storage STATIC checkpoint_codec.cpp data_directory.cpp
-  disk_reads.cpp early_writeback.cpp filling.cpp filling_plan.cpp generation.cpp level.cpp lost.cpp old_directory.cpp page_cache.cpp
-  partition_index.cpp recovery.cpp recovery_chain.cpp seal.cpp state_codec.cpp state_db.cpp store.cpp
-  store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp worker.cpp)
-set_target_properties(waybill_storage PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
+# All that touches the data directory.
+add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_directory.cpp
+  disk_reads.cpp filling.cpp filling_plan.cpp generation.cpp level.cpp lost.cpp old_directory.cpp page_cache.cpp
+  partition_index.cpp recovery.cpp recovery_active.cpp recovery_chain.cpp seal.cpp state_codec.cpp state_db.cpp store.cpp
+  store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp worker.cpp
+  segments/frame.cpp segments/machine_disk.cpp segments/segment_files.cpp segments/segment_pool.cpp
+  segments/segment_scan.cpp segments/segment_writer.cpp segments/synced_mark.cpp)
+set_target_properties(waybill_storage PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
 target_link_libraries(waybill_storage PUBLIC waybill_nouns PRIVATE leveldb::leveldb)

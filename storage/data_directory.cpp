@@ -1,6 +1,8 @@
 // Locking the data directory, and the version of what lies in it.
 #include "storage/data_directory.hpp"
 
+#include "storage/segments/synced_mark.hpp"
+
 #include <leveldb/env.h>
 #include <leveldb/status.h>
 
@@ -14,8 +16,9 @@
 namespace waybill {
 namespace {
 
-constexpr const char* format_text = "waybill data directory, version 1\n";
 constexpr const char* format_begins = "waybill data directory, version ";
+
+std::string format_text(int version) { return format_begins + std::to_string(version) + "\n"; }
 
 std::string describe_process() {
   std::array<char, 256> host{};
@@ -103,10 +106,17 @@ result<void> data_directory::read_format() {
   std::string text;
   if (const auto status = leveldb::ReadFileToString(&env, path_ + "/FORMAT", &text); !status.ok())
     return read_failure(status, path_ + "/FORMAT");
-  if (text == format_text) {
-    has_format_ = true;
-    return {};
-  }
+  for (int version = 1; version <= newest_version(); ++version)
+    if (text == format_text(version)) {
+      version_ = version;
+      return {};
+    }
+  if (text == format_text(2))
+    return failure{
+        ec::version_unsupported,
+        "the data directory " + path_ +
+            " has format version 2, which cannot be "
+            "written through this program's own leveldb::Env: start the node without that"};
   if (text.starts_with(format_begins))
     return failure{ec::version_unsupported, "the data directory " + path_ + " says '" +
                                                 text.substr(0, text.find('\n')) +
@@ -127,13 +137,18 @@ result<void> data_directory::sync_names() const {
 }
 
 result<void> data_directory::write_format() {
+  if (version_ == newest_version())
+    return {};
+  if (levels_.disk())
+    if (auto made = synced_mark::create(levels_, journal()); !made)
+      return made;
   auto& env = *levels_.env();
   const auto temporary = path_ + "/FORMAT.new";
   leveldb::WritableFile* opened = nullptr;
   auto status = env.NewWritableFile(temporary, &opened);
   if (status.ok()) {
     const std::unique_ptr<leveldb::WritableFile> file{opened};
-    status = file->Append(format_text);
+    status = file->Append(format_text(newest_version()));
     if (status.ok())
       status = file->Sync();
     if (status.ok())
@@ -145,7 +160,7 @@ result<void> data_directory::write_format() {
     return write_failure(status, path_ + "/FORMAT");
   if (auto synced = sync_names(); !synced)
     return synced;
-  has_format_ = true;
+  version_ = newest_version();
   return {};
 }
 

@@ -30,8 +30,11 @@ public:
   [[nodiscard]] std::string journal() const { return path_ + "/journal"; }
   [[nodiscard]] std::string state() const { return path_ + "/state"; }
   /// True if the directory was set up completely: its small store must then exist.
-  [[nodiscard]] bool has_format() const { return has_format_; }
-  /// @errors `storage_failed`
+  [[nodiscard]] bool has_format() const { return version_ != 0; }
+  /// Of the format: 1 or 2; 0 before it is written.
+  [[nodiscard]] int version() const { return version_; }
+  /// Writes the newest version that the Env can hold, with the files that this one needs. Does
+  /// nothing if the directory has that version. @errors `storage_failed`
   [[nodiscard]] result<void> write_format();
 
 private:
@@ -40,11 +43,12 @@ private:
   [[nodiscard]] result<void> take_lock();
   [[nodiscard]] result<void> read_format();
   [[nodiscard]] result<void> sync_names() const;
+  [[nodiscard]] int newest_version() const { return levels_.disk() ? 2 : 1; }
 
   const level_context& levels_;
   std::string path_;
   leveldb::FileLock* lock_ = nullptr;
-  bool has_format_ = false;
+  int version_ = 0;
 };
 
 } // namespace waybill

@@ -29,6 +29,8 @@ enum class tables_read_by : std::uint8_t { calls, env_below };
 [[nodiscard]] bool is_any_of(std::initializer_list<int> errors, const leveldb::Status& status);
 /// Temporary shortages of the process.
 inline constexpr std::initializer_list<int> shortages{EMFILE, ENFILE, ENOMEM};
+/// A disk, or a quota, that is used up.
+inline constexpr std::initializer_list<int> lack_of_room{ENOSPC, EDQUOT};
 
 /// @param below outlives what is returned
 [[nodiscard]] std::unique_ptr<leveldb::Env> disk_reads(leveldb::Env* below, tables_read_by how);

@@ -69,10 +69,7 @@ result<void> store_impl::fill(partition_id partition, std::span<const entry> ent
     return end.error();
   if (entries.empty())
     return {};
-  std::uint64_t bytes = 0;
-  for (const auto& e : entries)
-    bytes += entry_header_bytes + e.body.size();
-  if (auto room = check_room(bytes); !room)
+  if (auto room = prepare_commit(entries); !room)
     return room;
   if (auto written = append(entries); !written)
     return written;

@@ -1,12 +1,14 @@
-// One generation's database: keys, reading, writing, and when it is open.
+// One generation: its database's keys, reading, writing, and when it is open.
 //
-// Keys: an entry's sequence number, 8 bytes big-endian. Behind all of these (sequence numbers never
-// reach 2^63): 0xff 'L' the last sequence number given out before a truncation, 0xff 'P' and 4
-// bytes a page, 0xff 'T' the table of contents.
+// Keys: in format version 1 an entry's sequence number, 8 bytes big-endian. Behind all of these
+// (sequence numbers never reach 2^63): 0xff 'L' the last sequence number given out before a
+// truncation, 0xff 'P' and 4 bytes a page, 0xff 'T' the table of contents.
 #include "storage/generation.hpp"
 
 #include "storage/model/assert.hpp"
 #include "storage/model/bytes.hpp"
+#include "storage/model/entry_header.hpp"
+#include "storage/segments/segment_pool.hpp"
 
 #include <leveldb/db.h>
 #include <leveldb/env.h>
@@ -21,7 +23,6 @@ namespace {
 
 constexpr std::string_view table_key = "\xffT";
 constexpr std::string_view last_sequence_key = "\xffL";
-constexpr std::uint64_t kept_bytes_max = 8u << 20; ///< the most memory that an empty batch keeps
 
 leveldb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -49,31 +50,20 @@ leveldb::ReadOptions careful() {
 generation_batch::generation_batch() : batch_{std::make_unique<leveldb::WriteBatch>()} {}
 generation_batch::~generation_batch() = default;
 
-void generation_batch::clear() {
-  if (bytes_ > kept_bytes_max)
-    batch_ = std::make_unique<leveldb::WriteBatch>();
-  else
-    batch_->Clear(); // keeps what it has allocated
-  bytes_ = 0;
-}
-
 void generation_batch::put(std::uint64_t sequence, std::string_view encoded_entry) {
   batch_->Put(sequence_key(sequence), slice(encoded_entry));
-  bytes_ += encoded_entry.size();
 }
 
 void generation_batch::remove(std::uint64_t sequence) { batch_->Delete(sequence_key(sequence)); }
 
 void generation_batch::put_page(std::uint32_t number, std::string_view encoded) {
   batch_->Put(page_key(number), slice(encoded));
-  bytes_ += encoded.size();
 }
 
 void generation_batch::remove_page(std::uint32_t number) { batch_->Delete(page_key(number)); }
 
 void generation_batch::put_table(std::string_view encoded) {
   batch_->Put(slice(table_key), slice(encoded));
-  bytes_ += encoded.size();
 }
 
 void generation_batch::put_last_sequence(std::uint64_t sequence) {
@@ -118,14 +108,19 @@ std::vector<generation_ptr> open_generations::used_longest_ago(std::size_t count
 }
 
 generation::generation(const level_context& levels, open_generations& open, std::string path,
-                       std::uint64_t number)
-    : levels_{levels}, open_{open}, path_{std::move(path)}, number_{number} {}
+                       std::uint64_t number, entries_in kind)
+    : levels_{levels}, open_{open}, path_{std::move(path)}, number_{number},
+      segments_{kind == entries_in::segments
+                    ? std::make_unique<segment_files>(levels, segment_folder(path_), number)
+                    : nullptr} {}
 
 generation::~generation() = default;
 
 result<generation_ptr> generation::create(const level_context& levels, open_generations& open,
                                           const std::string& journal, std::uint64_t number) {
-  auto made = std::make_shared<generation>(levels, open, generation_path(journal, number), number);
+  auto made =
+      std::make_shared<generation>(levels, open, generation_path(journal, number), number,
+                                   levels.disk() ? entries_in::segments : entries_in::database);
   auto options = levels.journal_options();
   options.create_if_missing = true;
   options.error_if_exists = true;
@@ -134,6 +129,9 @@ result<generation_ptr> generation::create(const level_context& levels, open_gene
   if (!status.ok())
     return write_failure(status, made->name());
   made->database_.reset(database);
+  if (made->segments_)
+    if (const auto begun = levels.env()->CreateDir(made->segments_->folder()); !begun.ok())
+      return write_failure(begun, made->name());
   for (const auto& directory : {made->path_, journal})
     if (auto synced = levels.sync_directory(directory); !synced)
       return synced.error();
@@ -143,10 +141,15 @@ result<generation_ptr> generation::create(const level_context& levels, open_gene
 }
 
 result<generation_ptr> generation::existing(const level_context& levels, open_generations& open,
-                                            const std::string& journal, std::uint64_t number) {
-  auto made = std::make_shared<generation>(levels, open, generation_path(journal, number), number);
+                                            const std::string& journal, std::uint64_t number,
+                                            entries_in kind) {
+  auto made =
+      std::make_shared<generation>(levels, open, generation_path(journal, number), number, kind);
   if (auto opened = made->open_existing(); !opened)
     return opened.error();
+  if (made->segments_)
+    if (auto listed = made->segments_->list(); !listed)
+      return listed.error();
   open.opened(made);
   return made;
 }
@@ -229,7 +232,12 @@ result<std::optional<std::string>> generation::value(std::string_view key, cachi
   });
 }
 
-result<std::string> generation::entry_bytes(std::uint64_t sequence, caching how) {
+result<std::string> generation::entry_bytes(const table_entry& which, caching how) {
+  const auto sequence = which.sequence;
+  if (segments_) // the lock keeps the file from becoming another segment meanwhile
+    return with_database([&](leveldb::DB&) {
+      return segments_->read({sequence, sequence + which.bytes});
+    });
   auto bytes = value(sequence_key(sequence), how);
   if (!bytes)
     return bytes.error();
@@ -276,8 +284,15 @@ result<std::uint64_t> generation::read_last_sequence() {
   return byte_reader{content}.u64();
 }
 
-result<void> generation::scan(
-    const std::function<result<void>(std::uint64_t sequence, std::string_view bytes)>& visit) {
+result<segment_end> generation::scan(std::uint64_t synced, const journal_visitor& visitor) {
+  if (segments_)
+    return segments_->scan(synced, visitor);
+  if (auto scanned = scan_database(visitor); !scanned)
+    return scanned.error();
+  return segment_end{};
+}
+
+result<void> generation::scan_database(const journal_visitor& visitor) {
   return with_database([&](leveldb::DB& database) -> result<void> {
     auto options = careful();
     options.fill_cache = false;
@@ -288,8 +303,15 @@ result<void> generation::scan(
         break; // the table, its pages and the last sequence number
       if (key.size() != 8)
         return failure{ec::damaged, name() + " holds a key that is not a sequence number"};
-      const auto sequence = byte_reader{{key.data(), key.size()}}.u64();
-      if (auto visited = visit(sequence, {each->value().data(), each->value().size()}); !visited)
+      found_entry found{byte_reader{{key.data(), key.size()}}.u64(),
+                        {each->value().data(), each->value().size()},
+                        std::nullopt,
+                        false};
+      if (auto whole = check_entry(found.bytes); whole)
+        found.has_sound_header = true;
+      else
+        found.damage = whole.error();
+      if (auto visited = visitor.entry(found); !visited)
         return visited;
     }
     if (!each->status().ok())
@@ -300,15 +322,20 @@ result<void> generation::scan(
 
 void generation::close_if_idle() {
   const std::unique_lock alone{use_, std::try_to_lock};
-  if (alone.owns_lock())
-    database_.reset();
+  if (!alone.owns_lock())
+    return;
+  database_.reset();
+  if (segments_)
+    segments_->close();
 }
 
-result<void> generation::destroy() {
+result<void> generation::destroy(segment_pool* spares) {
   const std::unique_lock alone{use_};
   database_.reset();
+  if (segments_)
+    segments_->close();
   destroyed_ = true;
-  return destroy_generation(levels_, path_);
+  return destroy_generation(levels_, path_, spares);
 }
 
 std::string generation_path(const std::string& journal, std::uint64_t number) {
@@ -324,8 +351,22 @@ std::optional<std::uint64_t> generation_number(const std::string& name) {
   return std::stoull(name);
 }
 
-result<void> destroy_generation(const level_context& levels, const std::string& path) {
-  const auto status = leveldb::DestroyDB(path, levels.journal_options());
+result<void> destroy_generation(const level_context& levels, const std::string& path,
+                                segment_pool* spares) {
+  auto& env = *levels.env();
+  const auto folder = segment_folder(path);
+  const auto names = levels.children(folder);
+  if (!names)
+    return names.error();
+  leveldb::Status status;
+  for (const auto& name : *names)
+    if (const auto file = (folder + "/").append(name);
+        status.ok() && !(spares && spares->recycle(file)))
+      status = env.RemoveFile(file);
+  if (status.ok() && env.FileExists(folder))
+    status = env.RemoveDir(folder);
+  if (status.ok())
+    status = leveldb::DestroyDB(path, levels.journal_options());
   if (!status.ok())
     return failure{ec::storage_failed, "removing " + path + " failed: " + status.ToString()};
   return {};

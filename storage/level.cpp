@@ -2,18 +2,12 @@
 #include "storage/level.hpp"
 
 #include "storage/disk_reads.hpp"
-#include "storage/early_writeback.hpp"
 
 #include <leveldb/cache.h>
 #include <leveldb/db.h>
 #include <leveldb/env.h>
 #include <leveldb/options.h>
 #include <leveldb/status.h>
-
-#include <cerrno>
-#include <fcntl.h>
-#include <system_error>
-#include <unistd.h>
 
 namespace waybill {
 namespace {
@@ -25,15 +19,20 @@ public:
   void Logv(const char*, std::va_list) override {}
 };
 
+journal_disk* disk_of(leveldb::Env* env) {
+  if (!env || env == leveldb::Env::Default())
+    return &machine_disk();
+  return dynamic_cast<journal_disk*>(env);
+}
+
 } // namespace
 
 level_context::level_context(leveldb::Env* env, std::uint64_t write_buffer_bytes,
                              std::uint64_t block_cache_bytes)
-    : real_{env == nullptr}, early_{real_ ? early_writeback(leveldb::Env::Default()) : nullptr},
-      reads_{disk_reads(real_ ? early_.get() : env,
-                        real_ ? tables_read_by::calls : tables_read_by::env_below)},
+    : disk_{disk_of(env)}, reads_{env ? disk_reads(env, tables_read_by::env_below)
+                                      : disk_reads(leveldb::Env::Default(), tables_read_by::calls)},
       syncs_{reads_.get(),
-             real_ ? sync_counter::manifest_costs::two : sync_counter::manifest_costs::one},
+             env ? sync_counter::manifest_costs::one : sync_counter::manifest_costs::two},
       write_buffer_bytes_{write_buffer_bytes}, cache_{leveldb::NewLRUCache(block_cache_bytes)},
       logger_{std::make_unique<silent_logger>()} {}
 
@@ -72,22 +71,25 @@ void level_context::make_directories(const std::string& path) const {
 }
 
 result<void> level_context::sync_directory(const std::string& path) const {
-  if (!real_)
+  if (!disk_)
     return {};
-  // LevelDB syncs its own directories with each manifest; this sync is for the directories' own
-  // names. EINVAL: the file system does not sync directories. A directory that we may not read was
-  // not made by us.
-  const int directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (directory >= 0)
-    syncs_.add(1);
-  const bool synced = directory >= 0 ? ::fsync(directory) == 0 || errno == EINVAL : errno == EACCES;
-  const auto why = errno;
-  if (directory >= 0)
-    ::close(directory);
-  if (synced)
-    return {};
-  return write_failure(leveldb::Status::IOError(std::generic_category().message(why)),
-                       "the directory " + path);
+  syncs_.add(1);
+  if (const auto status = disk_->sync_directory(path); !status.ok())
+    return write_failure(status, "the directory " + path);
+  return {};
+}
+
+leveldb::Status level_context::create_file(const std::string& path, std::uint64_t bytes,
+                                           file_fill how) const {
+  syncs_.add(how == file_fill::with_zeros ? 1 : 0);
+  return disk_->create(path, bytes, how);
+}
+
+result<void> level_context::sync_file(journal_file& file, const std::string& path) const {
+  syncs_.add(1);
+  if (const auto status = file.sync(); !status.ok())
+    return write_failure(status, path);
+  return {};
 }
 
 result<std::vector<std::string>> level_context::children(const std::string& path) const {
@@ -123,7 +125,7 @@ failure write_failure(const leveldb::Status& status, const std::string& where) {
 }
 
 failure read_failure(const leveldb::Status& status, const std::string& where) {
-  if (is_any_of({ENOSPC, EDQUOT}, status)) // opening the database needs space
+  if (is_any_of(lack_of_room, status)) // opening the database needs space
     return {ec::disk_full,
             where + " cannot be read (" + status.ToString() + "): make room on the disk"};
   if (is_any_of(shortages, status))

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "storage/model/error.hpp"
+#include "storage/segments/journal_disk.hpp"
 #include "storage/sync_counter.hpp"
 
 #include <cstdint>
@@ -35,6 +36,8 @@ public:
   level_context& operator=(const level_context&) = delete;
 
   [[nodiscard]] leveldb::Env* env() const noexcept { return syncs_.env(); }
+  /// Where segments lie. Null: the Env is no `journal_disk`, so entries stay in LevelDB.
+  [[nodiscard]] journal_disk* disk() const noexcept { return disk_; }
   /// Calls of `fdatasync` and `fsync` so far, of files and of directories. Any thread.
   [[nodiscard]] std::uint64_t sync_calls() const noexcept { return syncs_.calls(); }
   /// Large blocks, no compression, everything checked. Never creates a database.
@@ -42,7 +45,12 @@ public:
   [[nodiscard]] leveldb::Options state_options() const;
   /// Creates the directory and those above it, where they are missing.
   void make_directories(const std::string& path) const;
-  /// Makes a directory's names durable on a real file system; a test's Env has its own rules.
+  /// `journal_disk::create`, with its sync counted. @pre there is a `disk`
+  [[nodiscard]] leveldb::Status create_file(const std::string& path, std::uint64_t bytes,
+                                            file_fill how) const;
+  /// Syncs a file of the `disk`, counted. @errors `storage_failed`
+  [[nodiscard]] result<void> sync_file(journal_file& file, const std::string& path) const;
+  /// Makes a directory's names durable; an Env without a `disk` has its own rules.
   /// @errors `storage_failed`
   [[nodiscard]] result<void> sync_directory(const std::string& path) const;
   /// Names in a directory, without `.` and `..`; none when it does not exist.
@@ -57,8 +65,7 @@ public:
   [[nodiscard]] std::optional<failure> failed() const;
 
 private:
-  bool real_;
-  std::unique_ptr<leveldb::Env> early_; ///< none above an Env of a test
+  journal_disk* disk_;
   std::unique_ptr<leveldb::Env> reads_;
   mutable sync_counter syncs_;
   std::uint64_t write_buffer_bytes_;

@@ -2,6 +2,8 @@
 #include "storage/old_directory.hpp"
 
 #include "storage/generation.hpp"
+#include "storage/model/entry_header.hpp"
+#include "storage/segments/synced_mark.hpp"
 #include "storage/state_db.hpp"
 
 #include <leveldb/db.h>
@@ -39,14 +41,15 @@ private:
   fs::path path_;
 };
 
-/// LevelDB writes into a database that it opens, so it gets a copy. Tables never change and are
-/// linked; the other files are small and are copied. @returns the copy's path
+/// LevelDB writes into a database that it opens, so it gets a copy. Tables and segments are only
+/// read, and are linked; the other files are small and are copied. @returns the copy's path
 fs::path borrow(const fs::path& database, const temporary_folder& into) {
   const auto path = into.path() / database.filename();
   fs::create_directory(path);
   for (const auto& each : fs::directory_iterator{database}) {
     const auto to = path / each.path().filename();
-    if (each.path().extension() == ".ldb" || each.path().extension() == ".sst")
+    if (each.path().extension() == ".ldb" || each.path().extension() == ".sst" ||
+        each.path() == segment_folder(database))
       fs::create_symlink(fs::absolute(each.path()), to);
     else if (each.is_regular_file())
       fs::copy_file(each.path(), to);
@@ -67,16 +70,18 @@ bool is_in_use(const fs::path& directory) {
 
 class old_reader {
 public:
-  /// A database that does not open is first repaired from its remains.
-  void read_generation(const fs::path& from, std::uint64_t number) {
-    const temporary_folder folder;
-    const auto path = borrow(from, folder);
-    auto opened = generation::existing(levels_, open_, folder.path(), number);
-    const bool is_whole = bool{opened};
-    if (!is_whole && leveldb::RepairDB(path, levels_.journal_options()).ok())
-      opened = generation::existing(levels_, open_, folder.path(), number);
-    if (!opened || (!read_table(**opened) && !read_entries(**opened)) || !is_whole)
-      told_.unread.push_back(from.string());
+  void read_journal(const fs::path& journal) {
+    std::map<std::uint64_t, fs::path, std::greater<>> newest_first;
+    for (const auto& each : fs::directory_iterator{journal})
+      if (const auto number = generation_number(each.path().filename().string()))
+        newest_first.emplace(*number, each.path());
+    const auto mark = synced_mark::open(levels_, journal, file_use::read);
+    auto synced = mark ? mark->value() : 0;
+    for (const auto& [number, path] : newest_first) {
+      read_generation(path, number, synced);
+      if (const auto files = levels_.children(segment_folder(path)); files && !files->empty())
+        synced = 0; // the mark tells of the newest segment alone
+    }
   }
 
   void read_topics(const fs::path& from) {
@@ -106,6 +111,20 @@ public:
   }
 
 private:
+  /// A database that does not open is first repaired from its remains.
+  void read_generation(const fs::path& from, std::uint64_t number, std::uint64_t synced) {
+    const temporary_folder folder;
+    const auto path = borrow(from, folder);
+    const auto kind =
+        fs::is_directory(segment_folder(from)) ? entries_in::segments : entries_in::database;
+    auto opened = generation::existing(levels_, open_, folder.path(), number, kind);
+    const bool is_whole = bool{opened};
+    if (!is_whole && leveldb::RepairDB(path, levels_.journal_options()).ok())
+      opened = generation::existing(levels_, open_, folder.path(), number, kind);
+    if (!opened || (!read_table(**opened) && !read_entries(**opened, synced)) || !is_whole)
+      told_.unread.push_back(from.string());
+  }
+
   void add(partition_id id, const table_entry& e) {
     if (e.message_count > 0)
       told_.logs[id].push_back(
@@ -128,15 +147,26 @@ private:
     return true;
   }
 
-  bool read_entries(generation& from) {
+  bool read_entries(generation& from, std::uint64_t synced) {
     bool is_whole = true;
-    const auto read = from.scan([&](std::uint64_t sequence, std::string_view bytes) {
-      const auto e = decode_entry(bytes);
-      if (e)
-        add(e->partition, describe(*e, sequence));
-      is_whole = is_whole && e;
+    std::map<partition_id, page> found;
+    const auto take = [&](const found_entry& e) {
+      if (e.has_sound_header)
+        found[read_entry_header(e.bytes).partition].push_back(describe(e.bytes, e.sequence));
+      is_whole = is_whole && !e.damage;
       return result<void>{};
-    });
+    };
+    const auto cut = [&found](const log_cut& at) {
+      std::erase_if(found[at.partition], [&at](const table_entry& e) { return e.index > at.keep; });
+    };
+    const auto pass_over = [&is_whole](const failure&) {
+      is_whole = false;
+      return result<void>{};
+    };
+    const auto read = from.scan(synced, {take, cut, pass_over});
+    for (const auto& [id, entries] : found)
+      for (const auto& e : entries)
+        add(id, e);
     return read && is_whole;
   }
 
@@ -155,9 +185,7 @@ result<old_directory> read_old_directory(const fs::path& path) {
     return failure{ec::directory_held, path.string() + " is in use by a node: stop that first"};
   try {
     old_reader reader;
-    for (const auto& each : fs::directory_iterator{path / "journal"})
-      if (const auto number = generation_number(each.path().filename().string()))
-        reader.read_generation(each.path(), *number);
+    reader.read_journal(path / "journal");
     reader.read_topics(path / "state");
     return reader.end();
   } catch (const fs::filesystem_error& e) {

@@ -23,6 +23,15 @@ failure refusal(const failure& why) {
   return {why.code == ec::overloaded ? ec::storage_failed : why.code, why.detail};
 }
 
+/// Null: none of the entries reaches into a gap.
+const table_entry* first_in_gaps(const page& entries, const std::vector<sequence_range>& gaps) {
+  for (const auto& gap : gaps)
+    for (const auto& e : entries)
+      if (e.sequence < gap.end && gap.first < e.sequence + e.bytes)
+        return &e;
+  return nullptr;
+}
+
 } // namespace
 
 result<std::unique_ptr<store>> store::open(store_options options) {
@@ -39,6 +48,8 @@ result<void> recovery::run() {
   store_.directory_ = std::move(*directory);
   if (auto done = open_state(); !done)
     return done;
+  if (auto done = open_mark(); !done)
+    return done;
   if (auto done = finish_destructions(); !done)
     return done;
   if (auto done = remove_unrecorded(); !done)
@@ -50,7 +61,7 @@ result<void> recovery::run() {
     return done;
   if (auto done = finish_partitions(); !done)
     return done;
-  if (auto done = begin_active(); !done)
+  if (auto done = begin_writing(); !done)
     return done;
   return end_fillings();
 }
@@ -82,6 +93,16 @@ result<void> recovery::open_state() {
     return failure{ec::damaged, "the data directory " + store_.options_.directory.string() +
                                     " is in use but has no FORMAT file"};
   return directory.write_format();
+}
+
+result<void> recovery::open_mark() {
+  if (mark_ || store_.directory_->version() < 2)
+    return {};
+  auto opened = synced_mark::open(store_.levels_, store_.directory_->journal(), file_use::write);
+  if (!opened)
+    return opened.error();
+  mark_ = std::move(*opened);
+  return {};
 }
 
 /// A destroyed generation's record goes at the first start that finds none of its files. Opening
@@ -135,7 +156,10 @@ result<void> recovery::remove_unrecorded() {
 /// recorded once, so the small store is older than the journal.
 result<void> recovery::remove_prepared(const std::string& path, std::uint64_t number) {
   auto& levels = store_.levels_;
-  bool holds_something = false;
+  const auto segments = levels.children(segment_folder(path));
+  if (!segments)
+    return segments.error();
+  bool holds_something = !segments->empty();
   const auto files = levels.children(path);
   if (!files)
     return files.error();
@@ -224,8 +248,11 @@ result<void> recovery::load_generations() {
 result<void> recovery::load_generation(std::uint64_t number, const generation_record& record,
                                        bool newest) {
   saw(record.first_sequence - 1);
-  const auto where =
-      generation::existing(store_.levels_, store_.open_, store_.directory_->journal(), number);
+  if (record.kind == entries_in::segments && !mark_)
+    return failure{ec::damaged, "the data directory " + store_.options_.directory.string() +
+                                    " has segments, but its FORMAT file says version 1"};
+  const auto where = generation::existing(store_.levels_, store_.open_,
+                                          store_.directory_->journal(), number, record.kind);
   if (!where)
     return lose_generation(number, record, where.error());
   const auto lose = [&](const failure& why) {
@@ -276,6 +303,9 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
   sealed.where = where;
   sealed.first_sequence = record.first_sequence;
   sealed.end_sequence = table.last_sequence + 1;
+  const auto gaps = where->segments()
+                        ? where->segments()->missing({sealed.first_sequence, sealed.end_sequence})
+                        : std::vector<sequence_range>{};
   for (auto& [id, pages] : table.partitions) {
     for (const auto& each : pages)
       sealed.bytes += each.bytes;
@@ -287,6 +317,11 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
     for (const auto& summary : pages) {
       const auto entries = where->read_page(summary);
       if (entries)
+        if (const auto* lost = first_in_gaps(*entries, gaps))
+          damage(index, {ec::damaged, "entry " + std::to_string(lost->index.value) +
+                                          " of partition " + name_of(id) + " lay in a segment of " +
+                                          where->name() + " that is missing or cut short"});
+      if (entries)
         add_runs(id, *entries);
       else if (entries.error().code == ec::damaged)
         damage(index, entries.error());
@@ -296,106 +331,6 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
     index.sealed[where->number()] = {where, std::move(pages)};
     sealed.partitions.insert(id);
   }
-  return {};
-}
-
-struct recovery::active_scan {
-  const generation* where = nullptr;
-  std::map<partition_id, std::vector<table_entry>> entries;
-  std::map<partition_id, log_position> last;
-};
-
-result<void> recovery::load_active(const generation_ptr& where, const generation_record& record) {
-  store_.active_ = where;
-  store_.active_first_sequence_ = record.first_sequence;
-  active_scan scan;
-  scan.where = where.get();
-  for (const auto& [id, index] : store_.partitions_)
-    for (const auto& [number, part] : index.sealed) {
-      auto& last = scan.last[id];
-      const auto& newest = part.pages.back();
-      if (newest.entries.last > last.index)
-        last = {newest.entries.last, {}, newest.after};
-    }
-  const auto scanned = where->scan([&](std::uint64_t sequence, std::string_view bytes) {
-    return visit_active(scan, sequence, bytes);
-  });
-  if (!scanned)
-    return scanned;
-  const auto last = where->read_last_sequence();
-  if (!last)
-    return last.error();
-  saw(*last);
-  for (auto& [id, entries] : scan.entries) {
-    auto& index = partition_of(id);
-    index.active.assign(std::move(entries));
-    add_runs(id, index.active.fresh());
-  }
-  return {};
-}
-
-result<void> recovery::visit_active(active_scan& scan, std::uint64_t sequence,
-                                    std::string_view bytes) {
-  saw(sequence);
-  store_.active_bytes_ += bytes.size();
-  ++store_.active_entries_;
-  const auto e = decode_entry(bytes);
-  if (!e) {
-    const failure why{ec::damaged, "the entry with sequence number " + std::to_string(sequence) +
-                                       " in " + scan.where->name() +
-                                       " is damaged: " + e.error().detail};
-    // A damaged entry's partition is known only if the entry names the chain that it continues.
-    for (const auto& [id, last] : scan.last)
-      if (entry_continues(bytes, id, last)) {
-        damage(partition_of(id), why);
-        return {};
-      }
-    return why;
-  }
-  if (sequence < first_sequence_of(e->partition))
-    return {}; // of a copy that has ended
-  scan.entries[e->partition].push_back(describe(*e, sequence));
-  auto& last = scan.last[e->partition];
-  if (e->index >= last.index) {
-    last = position_of(*e);
-    stamps_[e->partition] = e->stamped;
-  }
-  return {};
-}
-
-result<void> recovery::begin_active() {
-  store_.next_sequence_ = last_sequence_ + 1;
-  for (const auto& [id, copy] : state_.copies)
-    if (copy)
-      store_.next_sequence_ = std::max(store_.next_sequence_, copy->first_sequence);
-  for (const auto& [id, copy] : state_.fillings)
-    store_.next_sequence_ = std::max(store_.next_sequence_, copy.first_sequence);
-  for (const auto& [id, end] : state_.ended)
-    store_.next_sequence_ = std::max(store_.next_sequence_, end);
-  if (store_.active_)
-    return {};
-  auto made =
-      generation::create(store_.levels_, store_.open_, store_.directory_->journal(), newest_ + 1);
-  if (!made)
-    return made.error();
-  state_batch batch;
-  if (half_sealed_) {
-    auto& [number, record] = *half_sealed_;
-    record.state = generation_state::sealed;
-    record.end_sequence = store_.next_sequence_;
-    const auto& sealed = store_.sealed_.at(number);
-    for (const auto& id : sealed.partitions) {
-      const auto& pages = store_.partitions_.at(id).sealed.at(number).pages;
-      record.parts.push_back({id, {pages.front().entries.first, pages.back().entries.last}});
-    }
-    batch.put_generation(number, record);
-    store_.log("finished sealing " + sealed.where->name());
-  }
-  batch.put_generation((*made)->number(), {generation_state::begun, store_.next_sequence_, 0, {}});
-  if (auto written = store_.state_->commit(batch); !written)
-    return written;
-  store_.active_ = std::move(*made);
-  store_.active_first_sequence_ = store_.next_sequence_;
   return {};
 }
 
@@ -415,15 +350,6 @@ result<void> recovery::end_fillings() {
                ": its copy was not complete when the node stopped, and is begun anew");
   }
   return store_.state_->commit(ends);
-}
-
-result<void> recovery::check_end() const {
-  if (last_sequence_ >= state_.last_sequence)
-    return {};
-  return failure{ec::damaged, "the journal in " + store_.directory_->journal() +
-                                  " ends at sequence number " + std::to_string(last_sequence_) +
-                                  ", but " + std::to_string(state_.last_sequence) +
-                                  " was written and synced: its end is lost"};
 }
 
 } // namespace waybill

@@ -31,6 +31,7 @@ private:
   struct active_scan;
 
   [[nodiscard]] result<void> open_state();
+  [[nodiscard]] result<void> open_mark();
   [[nodiscard]] result<void> finish_destructions();
   [[nodiscard]] result<void> remove_unrecorded();
   [[nodiscard]] result<void> remove_prepared(const std::string& path, std::uint64_t number);
@@ -42,15 +43,22 @@ private:
                                              const failure& why);
   [[nodiscard]] result<void> load_sealed(const generation_ptr& where,
                                          const generation_record& record, table_of_contents table);
-  [[nodiscard]] result<void> load_active(const generation_ptr& where,
-                                         const generation_record& record);
-  [[nodiscard]] result<void> visit_active(active_scan& scan, std::uint64_t sequence,
-                                          std::string_view bytes);
-  [[nodiscard]] result<void> begin_active();
   [[nodiscard]] result<void> end_fillings();
-  [[nodiscard]] result<void> check_end() const;
   [[nodiscard]] result<void> finish_partitions();
   [[nodiscard]] result<void> finish_partition(partition_index& index);
+
+  // recovery_active.cpp
+  [[nodiscard]] result<void> load_active(const generation_ptr& where,
+                                         const generation_record& record);
+  [[nodiscard]] result<void> visit_active(active_scan& scan, const found_entry& found);
+  void take_scanned(active_scan& scan);
+  /// The next sequence number, as far as the small store's records of copies tell.
+  [[nodiscard]] std::uint64_t next_by_copies() const;
+  /// All of the journal before this sequence number is known to have been synced.
+  [[nodiscard]] std::uint64_t known_synced() const;
+  [[nodiscard]] result<void> check_end() const;
+  [[nodiscard]] result<void> begin_writing();
+  [[nodiscard]] result<void> begin_active();
 
   // recovery_chain.cpp
   void add_runs(partition_id partition, std::span<const table_entry> entries);
@@ -69,9 +77,10 @@ private:
   store_impl& store_;
   stored_state state_;
   std::map<partition_id, std::vector<chain_run>> runs_;
-  std::map<partition_id, wall_time> stamps_; ///< of the last entries in the active generation
-  std::uint64_t last_sequence_ = 0;          ///< the highest that was ever seen to exist
-  std::uint64_t newest_ = 0;                 ///< the generation with the highest number
+  std::optional<synced_mark> mark_; ///< none in format version 1
+  segment_end active_end_;
+  std::uint64_t last_sequence_ = 0; ///< the highest that was ever seen to exist
+  std::uint64_t newest_ = 0;        ///< the generation with the highest number
   std::optional<std::pair<std::uint64_t, generation_record>> half_sealed_;
 };
 

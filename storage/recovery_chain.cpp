@@ -162,10 +162,6 @@ result<void> recovery::find_end(partition_index& index, log_index last) {
   const auto& e = (*found)->what;
   index.last = {e.index, e.written, e.hash};
   index.next_offset = end_offset(e);
-  if ((*found)->where == store_.active_) {
-    index.last_stamp = stamps_[index.id];
-    return {};
-  }
   const auto content = store_.fetch(index.id, **found);
   if (!content)
     return content.error();

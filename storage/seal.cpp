@@ -8,8 +8,12 @@
 
 namespace waybill {
 
+std::uint64_t store_impl::active_room() const {
+  return active_->segments() ? next_sequence_ - active_first_sequence_ : active_bytes_;
+}
+
 result<void> store_impl::seal_if_due() {
-  if (active_bytes_ < options_.generation_bytes && active_entries_ < options_.generation_entries &&
+  if (active_room() < options_.generation_bytes && active_entries_ < options_.generation_entries &&
       !active_->is_hurt())
     return {};
   return seal();
@@ -45,15 +49,18 @@ result<void> store_impl::seal() {
   auto next = take_next();
   if (!next)
     return next.error();
-  generation_record sealed{generation_state::sealed, active_first_sequence_, next_sequence_, {}};
+  generation_record sealed{
+      generation_state::sealed, active_first_sequence_, next_sequence_, {}, active_->kind()};
   for (const auto& [id, pages] : table.partitions)
     sealed.parts.push_back({id, {pages.front().entries.first, pages.back().entries.last}});
   state_batch small;
   small.put_generation(active_->number(), sealed);
-  small.put_generation((*next)->number(), {generation_state::begun, next_sequence_, 0, {}});
+  small.put_generation((*next)->number(), begun_record(**next));
   if (auto written = state_->commit(small); !written)
     return written;
   retire_active(std::move(table), std::move(*next));
+  if (segments_)
+    segments_->begin(*active_->segments(), next_sequence_);
   return {};
 }
 
@@ -70,14 +77,23 @@ void store_impl::retire_active(table_of_contents table, generation_ptr next) {
     index.sealed[active_->number()] = {active_, std::move(pages)};
     sealed.partitions.insert(id);
   }
+  make_active(std::move(next));
+}
+
+generation_record store_impl::begun_record(const generation& next) const {
+  const auto first = next.segments() ? padded_to_block(next_sequence_) : next_sequence_;
+  return {generation_state::begun, first, 0, {}, next.kind()};
+}
+
+void store_impl::make_active(generation_ptr next) {
+  active_first_sequence_ = next_sequence_ = begun_record(*next).first_sequence;
   active_ = std::move(next);
-  active_first_sequence_ = next_sequence_;
   active_bytes_ = 0;
   active_entries_ = 0;
 }
 
 void store_impl::prepare_next() {
-  const bool half_full = 2 * active_bytes_ >= options_.generation_bytes ||
+  const bool half_full = 2 * active_room() >= options_.generation_bytes ||
                          2 * active_entries_ >= options_.generation_entries;
   if (next_.valid() || !half_full)
     return;

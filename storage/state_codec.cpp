@@ -150,6 +150,8 @@ std::string encode_state(const generation_record& g) {
     out.varint(part.entries.first.value);
     out.varint(part.entries.last.value);
   }
+  if (g.kind != entries_in::database)
+    out.u8(static_cast<std::uint8_t>(g.kind));
   return bytes;
 }
 
@@ -169,6 +171,11 @@ std::optional<generation_record> decode_state(std::string_view bytes) {
     part.entries.first.value = in.varint();
     part.entries.last.value = in.varint();
     g.parts.push_back(part);
+  }
+  if (!in.rest().empty()) {
+    g.kind = static_cast<entries_in>(in.u8());
+    if (g.kind != entries_in::segments)
+      return std::nullopt;
   }
   return in.whole() ? std::optional{std::move(g)} : std::nullopt;
 }

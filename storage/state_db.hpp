@@ -5,6 +5,7 @@
 
 #include "storage/level.hpp"
 #include "storage/store.hpp"
+#include "storage/table.hpp"
 
 #include <cstdint>
 #include <map>
@@ -45,6 +46,7 @@ struct generation_record {
   std::uint64_t first_sequence = 0; ///< all its entries are at or after it
   std::uint64_t end_sequence = 0;   ///< when sealed: all its entries are before it
   std::vector<generation_part> parts;
+  entries_in kind = entries_in::database; ///< not told of one that is gone
 };
 
 /// Changes to the small store that become durable together.

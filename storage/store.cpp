@@ -15,7 +15,10 @@ store_impl::store_impl(store_options options)
                                             options_.block_cache_bytes},
       open_{options_.open_generations_max}, pages_{options_.tables_bytes_max} {}
 
-store_impl::~store_impl() = default;
+store_impl::~store_impl() {
+  if (segments_ && usable())
+    static_cast<void>(segments_->sync_mark()); // a mark that lags loses nothing
+}
 
 void store_impl::log(const std::string& line) const {
   if (options_.log)
@@ -64,14 +67,17 @@ result<void> store_impl::poisoned_by(result<void> outcome) {
   return outcome;
 }
 
+/// For the buffers that LevelDB is about to turn into tables. LevelDB never recovers from ENOSPC,
+/// so that error must not happen.
+std::uint64_t store_impl::reserved_bytes() const {
+  return 3 * options_.write_buffer_bytes + (8u << 20);
+}
+
 result<void> store_impl::check_room(std::uint64_t bytes) const {
-  // Reserves room for the buffers that LevelDB is about to turn into tables. LevelDB never recovers
-  // from ENOSPC, so that error must not happen.
-  const auto reserve = 3 * options_.write_buffer_bytes + (8u << 20);
   const auto free = disk_free();
   if (!free)
     return free.error();
-  if (*free < reserve + 2 * bytes)
+  if (*free < reserved_bytes() + 2 * bytes)
     return failure{ec::disk_full, "only " + std::to_string(*free >> 20) +
                                       " MiB are free on the disk of " +
                                       options_.directory.string() + ": make room, then repeat"};
@@ -106,35 +112,6 @@ void store_impl::check_chain(std::span<const entry> entries, std::map<partition_
   }
 }
 
-std::uint64_t store_impl::put_entries(generation_batch& batch, std::span<const entry> entries) {
-  const auto first = next_sequence_;
-  std::string bytes;
-  for (const auto& e : entries) {
-    bytes.clear();
-    encode_entry(e, bytes);
-    batch.put(next_sequence_++, bytes);
-  }
-  return first;
-}
-
-void store_impl::index_entries(std::span<const entry> entries, std::uint64_t first_sequence) {
-  std::uint64_t bytes = 0;
-  std::lock_guard lock{mutex_};
-  for (auto sequence = first_sequence; const auto& e : entries) {
-    auto& index = index_of(e.partition);
-    index.active.append(describe(e, sequence++));
-    index.last = position_of(e);
-    index.next_offset = offsets_of(e).end;
-    index.last_stamp = e.stamped;
-    bytes += entry_header_bytes + e.body.size();
-  }
-  active_bytes_ += bytes;
-  active_entries_ += entries.size();
-  ++counters_.syncs;
-  counters_.entries_written += entries.size();
-  counters_.bytes_written += bytes;
-}
-
 result<void> store_impl::write_small(const write_set& what) {
   state_batch batch;
   for (const auto& [key, value] : what.records)
@@ -165,39 +142,20 @@ result<void> store_impl::write(const write_set& what) {
     return fine;
   if (auto fine = check_writable(what.entries); !fine)
     return fine;
-  std::uint64_t bytes = 0;
   std::map<partition_id, log_end> ends;
   for (const auto& e : what.entries) {
-    bytes += entry_header_bytes + e.body.size();
     const auto& index = partitions_.at(e.partition);
     ends.try_emplace(e.partition, log_end{index.last, index.next_offset});
   }
   check_chain(what.entries, std::move(ends));
-  if (auto room = check_room(bytes); !room)
+  if (auto room = what.entries.empty() ? check_room(0) : prepare_commit(what.entries); !room)
     return room;
   // A promise is on the disk before the first entry that rests on it.
   if (auto written = write_small(what); !written || what.entries.empty())
     return written;
-  return append(what.entries);
-}
-
-result<void> store_impl::write_active(generation_batch& batch) {
-  auto written = active_->write(batch);
-  if (written || written.error().code == ec::storage_failed)
-    return written;
-  return failure{ec::storage_failed, written.error().detail + "; it takes nothing more"};
-}
-
-result<void> store_impl::append(std::span<const entry> entries) {
-  if (auto sealed = poisoned_by(seal_if_due()); !sealed)
-    return sealed;
-  batch_.clear();
-  const auto first = put_entries(batch_, entries);
-  if (auto written = poisoned_by(write_active(batch_)); !written)
-    return written;
-  index_entries(entries, first);
-  prepare_next();
-  return {};
+  if (what.records.empty() && what.promises.empty())
+    return append(what.entries);
+  return past_return(append(what.entries));
 }
 
 result<void> store_impl::begin_copy(partition_id partition, copy_id copy) {

@@ -1,6 +1,6 @@
 // A node's data directory: the journal of all its partitions' entries, and the small store. The
 // small store holds promised epochs, checkpoints, dead letters and the embedded coordinator's
-// records. Everything that touches LevelDB is behind this class. Source: docs/storage.md.
+// records. Everything that touches the disk is behind this class. Source: docs/storage.md.
 //
 // Threads: `open` and calls marked [writer] belong to the storage writer's thread. Calls marked
 // [any] may come from any thread at any time, also during a write. A [writer] call that answers
@@ -46,7 +46,9 @@ struct store_options {
   /// They may go while less than `history_free_min` is free on the disk.
   std::uint64_t history_bytes = 0;
   std::uint64_t history_free_min = 0;
-  leveldb::Env* env = nullptr; ///< null: LevelDB's default; tests put the fault Env here
+  /// Null: the machine's files. Tests put the fault Env here. An Env cannot write amid a file, so
+  /// one that is no `journal_disk` as well keeps the directory at format version 1.
+  leveldb::Env* env = nullptr;
   /// Bytes free on the directory's disk; null: as its file system says. Any thread.
   std::function<std::uint64_t()> disk_free{};
   /// Takes a line for people about recovery's work (a cut tail, a finished destruction). May be

@@ -1,7 +1,7 @@
 // The store behind `storage/store.hpp`: generations, the index over them, the small store, and the
-// one writer that changes them. store.cpp writes, store_read.cpp reads, seal.cpp seals,
-// truncate.cpp truncates, tidy.cpp drops, filling.cpp fills copies from a leader's checkpoint,
-// recovery.cpp opens. Source: docs/storage.md.
+// one writer that changes them. store.cpp writes, commit.cpp commits entries, store_read.cpp reads,
+// seal.cpp seals, truncate.cpp truncates, tidy.cpp drops, filling.cpp fills copies from a leader's
+// checkpoint, recovery.cpp opens. Source: docs/storage.md.
 #pragma once
 
 #include "storage/data_directory.hpp"
@@ -9,6 +9,7 @@
 #include "storage/generation.hpp"
 #include "storage/page_cache.hpp"
 #include "storage/partition_index.hpp"
+#include "storage/segments/segment_writer.hpp"
 #include "storage/state_db.hpp"
 #include "storage/store.hpp"
 #include "storage/worker.hpp"
@@ -35,6 +36,8 @@ struct sealed_generation {
   bool check = true; ///< something has changed since the generation was last found alive
   /// Messages that groups needed at that check. The generation stays alive until they need fewer.
   std::uint64_t needed_when_kept = 0;
+  /// What emptying would free, and what history counts: padding included.
+  [[nodiscard]] std::uint64_t room() const;
 };
 
 /// Where a log ends: its last entry, and the offset after its last message.
@@ -144,20 +147,13 @@ private:
   /// Ends all writing. @returns `why`
   failure poison(failure why);
   [[nodiscard]] result<void> poisoned_by(result<void> outcome);
+  /// Bytes of the disk that stay free for LevelDB.
+  [[nodiscard]] std::uint64_t reserved_bytes() const;
   [[nodiscard]] result<void> check_room(std::uint64_t bytes) const;
   [[nodiscard]] result<void> check_writable(std::span<const entry> entries) const;
   /// Asserts that the entries go on where the logs end. @pre `ends` has all their partitions
   static void check_chain(std::span<const entry> entries, std::map<partition_id, log_end> ends);
   [[nodiscard]] result<void> write_small(const write_set& what);
-  /// Puts entries into a batch under the next sequence numbers. @returns the first of these
-  std::uint64_t put_entries(generation_batch& batch, std::span<const entry> entries);
-  /// Only the active generation takes writes, so any failure here is final.
-  /// @errors `storage_failed`
-  [[nodiscard]] result<void> write_active(generation_batch& batch);
-  /// One group commit of entries that were checked. @errors `storage_failed`: the store has ended
-  [[nodiscard]] result<void> append(std::span<const entry> entries);
-  /// Makes synced entries visible to readers.
-  void index_entries(std::span<const entry> entries, std::uint64_t first_sequence);
   void log(const std::string& line) const;
   /// The index of a copy that lives here or is being filled. @pre there is such a copy
   [[nodiscard]] partition_index& index_of(partition_id partition);
@@ -173,6 +169,26 @@ private:
   /// store
   [[nodiscard]] result<filling*> filling_of(partition_id partition);
 
+  // ---- commit.cpp
+  using sequences = std::vector<std::uint64_t>;
+  /// Makes sure of room for a commit of so many bytes. @errors `disk_full`, `storage_failed`
+  [[nodiscard]] result<void> reserve(std::uint64_t bytes);
+  /// Likewise for these entries, in the next generation if the active one is due.
+  [[nodiscard]] result<void> prepare_commit(std::span<const entry> entries);
+  /// One synced write to the active generation. @returns the entries' sequence numbers
+  /// @errors `disk_full` (nothing was written), `storage_failed`: the store has ended
+  [[nodiscard]] result<sequences> commit(const frame_content& content);
+  [[nodiscard]] result<sequences> commit_to_database(const frame_content& content);
+  /// Only the active generation takes writes, so any failure here is final.
+  /// @errors `storage_failed`
+  [[nodiscard]] result<void> write_active(generation_batch& batch);
+  /// Commits entries that were checked, and shows them to readers. @errors as `commit`
+  [[nodiscard]] result<void> append(std::span<const entry> entries);
+  void index_entries(std::span<const entry> entries, const sequences& places);
+  /// For the later step of a call: `disk_full` would say that nothing was written, so it ends the
+  /// store.
+  [[nodiscard]] result<void> past_return(result<void> outcome);
+
   // ---- seal.cpp
   /// Also seals a hurt generation: once sealed, its damage concerns only its own partitions, also
   /// at a start.
@@ -180,8 +196,14 @@ private:
   [[nodiscard]] result<void> seal();
   table_of_contents build_table(generation_batch& batch) const;
   void prepare_next();
+  /// Bytes that the active generation takes, padding included.
+  [[nodiscard]] std::uint64_t active_room() const;
   [[nodiscard]] result<generation_ptr> take_next();
   void retire_active(table_of_contents table, generation_ptr next);
+  /// The record of a generation that takes over now.
+  [[nodiscard]] generation_record begun_record(const generation& next) const;
+  /// @pre the generation is recorded; `mutex_` is held, if there are readers
+  void make_active(generation_ptr next);
 
   // ---- truncate.cpp
   [[nodiscard]] result<void> cut_sealed(partition_index& index, std::uint64_t number,
@@ -207,6 +229,8 @@ private:
                                                     const sealed_part& part) const;
 
   [[nodiscard]] result<void> tidy_letters();
+  /// @returns whether room is about to become free
+  [[nodiscard]] result<bool> tidy_segments();
   [[nodiscard]] std::uint64_t first_of_history() const;
   [[nodiscard]] bool is_low(std::uint64_t least) const;
 
@@ -254,11 +278,10 @@ private:
   std::vector<std::string> worker_said_; ///< for the log, which only the writer calls
 
   // The writer's alone.
-  /// Reused by `write`: growing a new batch each time would copy all its content.
-  generation_batch batch_;
+  std::unique_ptr<segment_writer> segments_; ///< null: the Env is no `journal_disk`
   std::uint64_t next_sequence_ = 1;
   std::uint64_t active_first_sequence_ = 1;
-  std::uint64_t active_bytes_ = 0;
+  std::uint64_t active_bytes_ = 0; ///< of its entries
   std::uint64_t active_entries_ = 0;
   std::set<copy_name> letters_of_ended_; ///< copies whose dead letters may still be on the disk
   std::future<result<generation_ptr>> next_;

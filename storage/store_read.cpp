@@ -3,6 +3,7 @@
 
 #include "storage/model/assert.hpp"
 #include "storage/model/bytes.hpp"
+#include "storage/model/entry_header.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -101,22 +102,26 @@ store_impl::stretch store_impl::find_stretch(const partition_index& index, log_i
 }
 
 result<entry> store_impl::fetch(partition_id partition, const located& where, caching how) const {
-  const auto name =
-      "entry " + std::to_string(where.what.index.value) + " of partition " + name_of(partition);
-  const auto bytes = where.where->entry_bytes(where.what.sequence, how);
-  if (!bytes && bytes.error().code == ec::damaged)
-    return failure{ec::damaged, name + " cannot be read: " + bytes.error().detail};
-  if (!bytes)
-    return bytes.error();
-  const auto place = name + " (sequence number " + std::to_string(where.what.sequence) + " in " +
-                     where.where->name() + ")";
-  auto decoded = decode_entry(*bytes);
-  if (!decoded)
-    return failure{ec::damaged, place + " is damaged: " + decoded.error().detail};
-  if (decoded->partition != partition || decoded->index != where.what.index ||
-      decoded->hash != where.what.hash)
-    return failure{ec::damaged, place + " is another entry than the index says"};
-  return decoded;
+  const auto damaged = [&](const std::string& what) {
+    where.where->note_damage();
+    return failure{ec::damaged, "entry " + std::to_string(where.what.index.value) +
+                                    " of partition " + name_of(partition) + " (sequence number " +
+                                    std::to_string(where.what.sequence) + " in " +
+                                    where.where->name() + ") " + what};
+  };
+  auto read = where.where->entry_bytes(where.what, how);
+  if (!read)
+    return read.error().code == ec::damaged ? damaged("cannot be read: " + read.error().detail)
+                                            : read.error();
+  const shared_bytes bytes{std::move(*read)};
+  if (const auto whole = check_entry(bytes.view()); !whole)
+    return damaged("is damaged: " + whole.error().detail);
+  auto found = read_entry_header(bytes.view());
+  if (found.partition != partition || found.index != where.what.index ||
+      found.hash != where.what.hash)
+    return damaged("is another entry than the index says");
+  found.body = bytes.slice(bytes.view().substr(entry_header_bytes));
+  return found;
 }
 
 result<std::vector<entry>> store_impl::read(partition_id partition, log_index from,

@@ -3,6 +3,7 @@
 
 #include "storage/model/assert.hpp"
 #include "storage/model/bytes.hpp"
+#include "storage/model/entry_header.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -62,6 +63,12 @@ table_entry describe(const entry& e, std::uint64_t sequence) {
           e.written,       e.first_offset,
           e.message_count, static_cast<std::uint32_t>(entry_header_bytes + e.body.size()),
           e.previous,      e.hash};
+}
+
+table_entry describe(std::string_view bytes, std::uint64_t sequence) {
+  auto described = describe(read_entry_header(bytes), sequence);
+  described.bytes = static_cast<std::uint32_t>(bytes.size());
+  return described;
 }
 
 std::string encode_page(std::span<const table_entry> entries) {

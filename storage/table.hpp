@@ -16,10 +16,13 @@
 
 namespace waybill {
 
+/// Where a generation's entries lie: as in format version 1, or as in version 2.
+enum class entries_in : std::uint8_t { database = 1, segments = 2 };
+
 /// All that must be known of an entry without reading it.
 struct table_entry {
   log_index index;
-  std::uint64_t sequence = 0; ///< its key in the generation's database
+  std::uint64_t sequence = 0; ///< its address in the journal
   epoch written;
   message_offset first_offset;
   std::uint32_t message_count = 0;
@@ -28,6 +31,8 @@ struct table_entry {
   hash128 hash;
 };
 [[nodiscard]] table_entry describe(const entry& e, std::uint64_t sequence);
+/// By an encoded entry's header, unchecked. @pre `bytes` holds a header's length
+[[nodiscard]] table_entry describe(std::string_view bytes, std::uint64_t sequence);
 [[nodiscard]] inline message_offset end_offset(const table_entry& e) {
   return message_offset{e.first_offset.value + e.message_count};
 }

@@ -30,6 +30,14 @@ bool overlaps_dropped(const dropped_books& books, const index_range& entries) {
 
 } // namespace
 
+/// Even packed entries take a header and a frame's padding. These blocks do not count, or a small
+/// generation would be emptied into the next one for ever.
+std::uint64_t sealed_generation::room() const {
+  constexpr auto unavoidable = 3 * journal_block_bytes;
+  const auto in_files = where->segments() ? end_sequence - first_sequence : 0;
+  return std::max(bytes + unavoidable, in_files) - unavoidable;
+}
+
 result<bool> store_impl::tidy() {
   if (auto fine = usable(); !fine)
     return fine.error();
@@ -41,6 +49,9 @@ result<bool> store_impl::tidy() {
     for (const auto& line : said)
       log(line);
   }
+  const auto frees_room = tidy_segments();
+  if (!frees_room)
+    return poison(frees_room.error());
   if (active_->is_hurt() && check_room(0)) {
     if (auto sealed = poisoned_by(seal_if_due()); !sealed)
       return sealed.error();
@@ -54,7 +65,8 @@ result<bool> store_impl::tidy() {
   std::lock_guard step{pins_->mutex};
   if (pins_->count > 0)
     return false; // a pin keeps the whole log
-  const bool is_scarce = options_.history_bytes > 0 && is_low(options_.history_free_min);
+  const bool is_scarce =
+      !*frees_room && options_.history_bytes > 0 && is_low(options_.history_free_min);
   const auto history = is_scarce ? active_->number() : first_of_history();
   const auto is_due = [history](const auto& each) {
     return each.first < history && each.second.check;
@@ -73,15 +85,27 @@ result<bool> store_impl::tidy() {
   return false;
 }
 
+/// Spares are the first to go when room is short: before history, an alarm or a refusal.
+result<bool> store_impl::tidy_segments() {
+  if (!segments_)
+    return false;
+  if (auto synced = segments_->sync_mark(); !synced)
+    return synced.error();
+  if (is_low(std::max(options_.history_free_min, 2 * reserved_bytes())))
+    return segments_->pool().give_up_spares();
+  segments_->pool().keep_spares();
+  return false;
+}
+
 /// The oldest generation that stays for history even when dead. Newer ones hold less than
 /// `history_bytes`.
 std::uint64_t store_impl::first_of_history() const {
   auto first = active_->number();
-  auto behind = active_bytes_;
+  auto behind = active_room();
   for (auto each = sealed_.rbegin(); each != sealed_.rend() && behind < options_.history_bytes;
        ++each) {
     first = each->first;
-    behind += each->second.bytes;
+    behind += each->second.room();
   }
   return first;
 }
@@ -160,7 +184,7 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
       if (auto judged = judge_page(index, part, summary, found); !judged)
         return judged.error();
       found.keep = found.live_bytes > 0 &&
-                   found.live_bytes * 100 >= generation.bytes * options_.empty_below_percent;
+                   found.live_bytes * 100 >= generation.room() * options_.empty_below_percent;
     }
   }
   return found;
@@ -200,32 +224,21 @@ result<void> store_impl::move_live(const sealed_generation& from,
                                    std::span<const std::pair<partition_id, table_entry>> live) {
   if (auto room = check_room(2 * step_bytes_max); !room)
     return room;
-  if (auto sealed = seal_if_due(); !sealed)
-    return sealed;
-  generation_batch batch;
-  std::vector<std::pair<partition_id, table_entry>> moved;
-  std::uint64_t bytes = 0;
-  auto sequence = next_sequence_;
+  std::vector<entry> moved;
   for (const auto& [id, e] : live) {
-    const auto content = fetch(id, {from.where, e});
+    auto content = fetch(id, {from.where, e});
     if (!content)
       return content.error();
-    std::string encoded;
-    encode_entry(*content, encoded);
-    bytes += encoded.size();
-    moved.emplace_back(id, describe(*content, sequence));
-    batch.put(sequence++, encoded);
+    moved.push_back(std::move(*content));
   }
-  next_sequence_ = sequence;
-  if (auto written = write_active(batch); !written)
-    return written;
+  if (auto room = prepare_commit(moved); !room)
+    return room;
+  const auto places = commit({std::nullopt, moved});
+  if (!places)
+    return places.error();
   std::lock_guard lock{mutex_};
-  for (const auto& [id, e] : moved)
-    partitions_.at(id).active.insert_moved(e);
-  active_bytes_ += bytes;
-  active_entries_ += moved.size();
-  ++counters_.syncs;
-  counters_.bytes_written += bytes;
+  for (auto place = places->begin(); const auto& e : moved)
+    partitions_.at(e.partition).active.insert_moved(describe(e, *place++));
   counters_.entries_rewritten += moved.size();
   return {};
 }
@@ -250,7 +263,7 @@ result<void> store_impl::destroy(sealed_generation& generation) {
   forget(number, std::move(books)); // `generation` is gone from here on
   // The record stays until a start finds no files: removed names may return after a power cut.
   worker_.run([this, where = std::move(where)] {
-    if (auto destroyed = where->destroy(); !destroyed) {
+    if (auto destroyed = where->destroy(segments_ ? &segments_->pool() : nullptr); !destroyed) {
       std::lock_guard lock{mutex_};
       worker_said_.push_back(destroyed.error().detail + "; the next start tries again");
     }

@@ -1,4 +1,4 @@
-// Drops a log's tail. A tail that lies only in the active generation goes in the same synced batch
+// Drops a log's tail. A tail that lies only in the active generation goes in the same commit
 // that writes its replacement. Otherwise the tail goes from the top down, each generation synced
 // before the next, and the replacement is written last. A crash leaves the old tail, a shorter one,
 // or the new one. Source: docs/storage.md.
@@ -30,9 +30,7 @@ result<void> store_impl::truncate(partition_id partition, log_index keep,
   for (const auto& e : replacement)
     WAYBILL_ASSERT(e.partition == partition);
   check_chain(replacement, {{partition, place->end}});
-  std::uint64_t bytes = 0;
-  for (const auto& e : replacement)
-    bytes += entry_header_bytes + e.body.size();
+  const auto bytes = frame_bytes({std::nullopt, replacement}) + journal_block_bytes; // and the cut
   if (auto room = check_room(bytes); !room)
     return room;
 
@@ -41,17 +39,17 @@ result<void> store_impl::truncate(partition_id partition, log_index keep,
     if (part->second.pages.back().entries.last > keep)
       reached.push_back(part->first);
   if (reached.empty())
-    return poisoned_by(cut_active(index, *place, replacement));
+    return cut_active(index, *place, replacement);
+  if (auto room = reserve(bytes); !room)
+    return room;
   end_log_at(index, *place); // readers see the tail no more
-  if (auto cut = poisoned_by(cut_active(index, *place, {})); !cut)
+  if (auto cut = past_return(cut_active(index, *place, {})); !cut)
     return cut;
   for (const auto number : reached)
     if (auto cut = cut_sealed(index, number, keep); !cut)
       return cut.error().code == ec::storage_failed ? poison(cut.error())
                                                     : give_up(index, cut.error());
-  if (replacement.empty())
-    return {};
-  return poisoned_by(cut_active(index, *place, replacement));
+  return past_return(cut_active(index, *place, replacement));
 }
 
 result<store_impl::cut_place> store_impl::place_of_cut(const partition_index& index,
@@ -91,24 +89,20 @@ failure store_impl::give_up(partition_index& index, const failure& why) {
 result<void> store_impl::cut_active(partition_index& index, const cut_place& place,
                                     std::span<const entry> replacement) {
   const auto keep = place.end.last.index;
-  const auto cut = std::ranges::count_if(index.active.fresh(),
-                                         [keep](const table_entry& e) { return e.index > keep; });
-  if (cut == 0 && replacement.empty())
+  frame_content content{std::nullopt, replacement};
+  if (const auto& fresh = index.active.fresh(); !fresh.empty() && fresh.back().index > keep)
+    content.cut = {index.id, keep, place.end.last.hash};
+  if (!content.cut && replacement.empty())
     return {};
-  generation_batch batch;
-  for (const auto& e : index.active.fresh())
-    if (e.index > keep)
-      batch.remove(e.sequence);
-  const auto first = put_entries(batch, replacement);
-  batch.put_last_sequence(next_sequence_ - 1);
-  if (auto written = write_active(batch); !written)
-    return written;
+  const auto places = commit(content);
+  if (!places)
+    return places.error();
   end_log_at(index, place);
   {
     std::lock_guard lock{mutex_};
     index.active.cut_after(keep);
   }
-  index_entries(replacement, first);
+  index_entries(replacement, *places);
   return {};
 }
 
@@ -134,7 +128,8 @@ result<void> store_impl::cut_sealed(partition_index& index, std::uint64_t number
     pages.pop_back();
     batch.remove_page(summary.number);
     for (; !entries->empty() && entries->back().index > keep; entries->pop_back()) {
-      batch.remove(entries->back().sequence);
+      if (!generation.where->segments()) // in segments only what the table lists counts
+        batch.remove(entries->back().sequence);
       bytes_cut += entries->back().bytes;
     }
     if (entries->empty())

@@ -31,20 +31,21 @@
 #include "storage/model/entry.hpp"
 
 #include "storage/model/assert.hpp"
+#include "storage/model/entry_header.hpp"
+#include "storage/model/little_endian.hpp"
 
 #include <xxhash.h>
 
 #include <algorithm>
 #include <array>
-#include <bit>
-#include <cstring>
 #include <limits>
 #include <memory>
 
 namespace waybill {
 namespace {
 
-static_assert(std::endian::native == std::endian::little, "the bytes on disk are little-endian");
+using little_endian::padded_to_8, little_endian::put, little_endian::put_hash, little_endian::take,
+    little_endian::take_hash;
 
 constexpr std::uint8_t entry_mark = 0x57;
 constexpr std::uint8_t entry_version = 1;
@@ -56,34 +57,9 @@ constexpr std::uint32_t changed_mark = 0x8000'0000;
 
 using header_bytes = std::array<char, entry_header_bytes>;
 
-template <class Integer>
-void put(char* at, Integer value) noexcept {
-  std::memcpy(at, &value, sizeof value);
-}
-
-template <class Integer>
-Integer take(const char* at) noexcept {
-  Integer value;
-  std::memcpy(&value, at, sizeof value);
-  return value;
-}
-
-void put_hash(char* at, const hash128& hash) noexcept {
-  put(at, hash.high);
-  put(at + 8, hash.low);
-}
-
-hash128 take_hash(const char* at) noexcept {
-  return {take<std::uint64_t>(at), take<std::uint64_t>(at + 8)};
-}
-
 std::uint32_t size32(std::size_t bytes) {
   WAYBILL_ASSERT(bytes <= std::numeric_limits<std::uint32_t>::max()); // limits are far below
   return static_cast<std::uint32_t>(bytes);
-}
-
-constexpr std::size_t padded_to_8(std::size_t bytes) noexcept {
-  return (bytes + 7) & ~std::size_t{7};
 }
 
 header_bytes header_of(const entry& e) {
@@ -142,17 +118,21 @@ hash128 hash_of(std::string_view bytes) {
   return {hash.high64, hash.low64};
 }
 
-void encode_entry(const entry& e, std::string& out) {
+header_bytes encode_entry_header(const entry& e) {
   const auto header = header_of(e);
+  WAYBILL_ASSERT(e.hash == hash_of_parts(header.data(), e.body.view()));
+  return header;
+}
+
+void encode_entry(const entry& e, std::string& out) {
+  const auto header = encode_entry_header(e);
   const auto body = e.body.view();
-  // Checked before the write as well as after the read: bytes that changed in memory stop here.
-  WAYBILL_ASSERT(e.hash == hash_of_parts(header.data(), body));
   out.reserve(out.size() + header.size() + body.size());
   out.append(header.data(), header.size());
   out.append(body);
 }
 
-result<entry> decode_entry(std::string_view bytes) {
+result<void> check_entry(std::string_view bytes) {
   if (bytes.size() < entry_header_bytes)
     return damaged("an entry of " + std::to_string(bytes.size()) +
                    " bytes is shorter than its header of " + std::to_string(entry_header_bytes));
@@ -167,14 +147,23 @@ result<entry> decode_entry(std::string_view bytes) {
     return damaged(place_of(h) + " should have a body of " +
                    std::to_string(take<std::uint32_t>(h + 4)) + " bytes and has one of " +
                    std::to_string(body.size()));
-  entry e;
-  e.hash = take_hash(h + 72);
-  if (e.hash != hash_of_parts(h, body))
-    return damaged(place_of(h) + " does not match its hash " + to_string(e.hash));
-  e.kind = static_cast<entry_kind>(take<std::uint8_t>(h + 2));
-  if (!is_known(e.kind) || take<std::uint8_t>(h + 3) != 0) // intact, so of a newer version
+  if (const auto hash = take_hash(h + 72); hash != hash_of_parts(h, body))
+    return damaged(place_of(h) + " does not match its hash " + to_string(hash));
+  const auto kind = static_cast<entry_kind>(take<std::uint8_t>(h + 2));
+  if (!is_known(kind) || take<std::uint8_t>(h + 3) != 0) // intact, so of a newer version
     return damaged(place_of(h) + " has kind " + std::to_string(take<std::uint8_t>(h + 2)) +
                    ", which is not known here");
+  return {};
+}
+
+std::size_t stated_entry_bytes(std::string_view bytes) {
+  return entry_header_bytes + take<std::uint32_t>(bytes.data() + 4);
+}
+
+entry read_entry_header(std::string_view bytes) {
+  const char* h = bytes.data();
+  entry e;
+  e.kind = static_cast<entry_kind>(take<std::uint8_t>(h + 2));
   e.partition = {topic_id{take<std::uint64_t>(h + 8)}, take<std::uint32_t>(h + 48)};
   e.index = log_index{take<std::uint64_t>(h + 16)};
   e.written = epoch{take<std::uint64_t>(h + 24)};
@@ -182,7 +171,15 @@ result<entry> decode_entry(std::string_view bytes) {
   e.stamped = wall_time{std::chrono::milliseconds{take<std::int64_t>(h + 40)}};
   e.message_count = take<std::uint32_t>(h + 52);
   e.previous = take_hash(h + 56);
-  e.body = shared_bytes{std::string{body}};
+  e.hash = take_hash(h + 72);
+  return e;
+}
+
+result<entry> decode_entry(std::string_view bytes) {
+  if (auto whole = check_entry(bytes); !whole)
+    return whole.error();
+  auto e = read_entry_header(bytes);
+  e.body = shared_bytes{std::string{bytes.substr(entry_header_bytes)}};
   return e;
 }
 

@@ -11,6 +11,7 @@ namespace waybill::test {
 namespace {
 
 constexpr std::uint64_t page_bytes = 4096;
+constexpr std::uint64_t disk_sector_bytes = 512;
 
 std::uint64_t draw(std::mt19937_64& random, std::uint64_t most) {
   return std::uniform_int_distribution<std::uint64_t>{0, most}(random);
@@ -64,7 +65,67 @@ void shape_tail(file_node& file, tail mode, std::mt19937_64& random) {
   }
 }
 
+/// As far as the file reaches: a test may have cut it by hand.
+void put_sector(std::string& data, std::uint64_t at, const std::string& bytes) {
+  if (at < data.size())
+    bytes.copy(&data[at], std::min(bytes.size(), data.size() - at));
+}
+
+void shape_sectors(file_node& file, tail mode, std::mt19937_64& random) {
+  auto reached = mode == tail::lost || mode == tail::pages ? 0
+                 : mode == tail::whole                     ? file.overwritten.size()
+                                                           : draw(random, file.overwritten.size());
+  for (auto [at, bytes] : file.overwritten) {
+    if (reached > 0) {
+      --reached;
+      continue;
+    }
+    if (at >= file.data.size() || file.data.compare(at, bytes.size(), bytes) == 0 ||
+        (mode == tail::pages && draw(random, 1) == 0))
+      continue;
+    if (mode == tail::zeros)
+      std::ranges::fill(bytes, '\0');
+    if (mode == tail::garbage)
+      std::ranges::generate(bytes, [&random] { return static_cast<char>(draw(random, 255)); });
+    put_sector(file.data, at, bytes);
+  }
+}
+
 } // namespace
+
+void file_node::write(std::uint64_t at, std::string_view bytes) {
+  const auto end = at + bytes.size();
+  for (auto sector = at / disk_sector_bytes * disk_sector_bytes; sector < std::min(end, synced);
+       sector += disk_sector_bytes) {
+    if (auto again = never_written.extract(sector))
+      overwritten.insert(std::move(again));
+    overwritten.try_emplace(sector, data, sector, std::min(disk_sector_bytes, synced - sector));
+  }
+  data.resize(std::max<std::uint64_t>(data.size(), end));
+  data.replace(at, bytes.size(), bytes);
+}
+
+void file_node::cut(std::uint64_t bytes) {
+  WAYBILL_ASSERT(bytes <= data.size());
+  if (bytes < synced)
+    cut_off.insert(0, data, bytes, synced - bytes);
+  data.resize(bytes);
+  synced = std::min(synced, bytes);
+}
+
+std::string file_node::unsynced() const {
+  std::string bytes;
+  for (const auto& [at, before] : overwritten)
+    if (at < synced)
+      bytes.append(data, at, before.size());
+  return bytes.append(data, synced);
+}
+
+void file_node::make_durable() {
+  synced = data.size();
+  overwritten.clear();
+  cut_off.clear();
+}
 
 std::string clean_path(const std::string& path) {
   std::string cleaned;
@@ -90,6 +151,8 @@ std::string name_of(const std::string& path) {
 
 file_kind kind_of(const std::string& path) {
   const auto name = name_of(path);
+  if (parent_of(path).ends_with("/entries"))
+    return file_kind::log;
   if (name == "CURRENT")
     return file_kind::current;
   if (name == "LOCK")
@@ -206,7 +269,7 @@ void fault_disk::make_names_durable(std::size_t operations) {
 }
 
 void fault_disk::sync(const std::string& path, const file_ptr& file) {
-  file->synced = file->data.size();
+  file->make_durable();
   if (kind_of(path) == file_kind::manifest)
     return make_names_durable(pending_.size());
   for (auto count = pending_.size(); count > 0; --count)
@@ -215,6 +278,12 @@ void fault_disk::sync(const std::string& path, const file_ptr& file) {
 }
 
 void fault_disk::sync_failed(const file_ptr& file) {
+  if (file->is_written_at_places) {
+    file->never_written.merge(file->overwritten);
+    for (auto at = file->synced; at < file->data.size(); at += disk_sector_bytes)
+      file->never_written.try_emplace(at, disk_sector_bytes, '\0');
+    file->make_durable();
+  }
   if (file->synced < file->data.size())
     file->in_doubt.emplace_back(file->synced, file->data.size());
 }
@@ -229,7 +298,7 @@ void fault_disk::lose(const std::string& path) {
 
 void fault_disk::sync_all() {
   for (const auto& [path, file] : now_.files)
-    file->synced = file->data.size();
+    file->make_durable();
   make_names_durable(pending_.size());
 }
 
@@ -243,13 +312,15 @@ cut_report fault_disk::power_cut(std::mt19937_64& random, tail mode) {
   now_ = durable_;
   for (const auto& [path, file] : now_.files) {
     const auto unsynced = file->data.size() - file->synced;
-    if (unsynced > 0) {
+    if (unsynced > 0 || !file->overwritten.empty()) {
       const auto chosen =
           mode == tail::drawn
               ? static_cast<tail>(draw(random, static_cast<std::uint64_t>(tail::drawn) - 1))
               : mode;
       file_loss loss{path, chosen, file->synced, unsynced, 0};
-      shape_tail(*file, chosen, random);
+      shape_sectors(*file, chosen, random);
+      if (unsynced > 0)
+        shape_tail(*file, chosen, random);
       loss.kept = file->data.size() - file->synced;
       report.files.push_back(loss);
     }
@@ -257,7 +328,11 @@ cut_report fault_disk::power_cut(std::mt19937_64& random, tail mode) {
       for (auto at = first; at < std::min<std::uint64_t>(end, file->data.size()); ++at)
         file->data[at] = '\0';
     file->in_doubt.clear();
-    file->synced = file->data.size();
+    if (unsynced == 0 && !file->cut_off.empty() && draw(random, 1) == 0)
+      file->data += file->cut_off;
+    for (const auto& [at, bytes] : std::exchange(file->never_written, {}))
+      put_sector(file->data, at, bytes);
+    file->make_durable();
   }
   return report;
 }

@@ -1,11 +1,14 @@
 // A disk in memory that remembers what was synced, and forgets the rest when its power is cut.
 //
 // The model, and why it is fair to a program that runs on ext4 or XFS:
-//   * Files grow at their end only (all that LevelDB's Env can ask for). What was in a file when it
-//   was
+//   * LevelDB's files grow at their end only. What was in a file when it was
 //     synced survives. A sector that holds synced bytes and is written again with more behind them
 //     keeps the synced ones: disks write sectors whole.
 //   * Bytes behind the last sync may survive in any shape: see `tail`.
+//   * The journal's files are also written over. Each sector of 512 bytes that was written since
+//   the
+//     last sync survives old or new, or on a careless disk as neither: see `tail`. A sector that
+//     was written with the bytes it had keeps them. An unsynced shortening may be undone.
 //   * Creating, renaming and removing a name (and a directory) go, in their order, through one
 //   journal,
 //     as on journalling file systems. A power cut keeps a prefix of it, of any length down to the
@@ -22,6 +25,7 @@
 //   empty.
 //   * After a sync that failed, the kernel may drop the pages and call them clean. So bytes that a
 //     failed sync left behind are in doubt for ever: a later sync of the file does not save them.
+//     Only writing them again does.
 // Not thread-safe: `fault_env` locks.
 #pragma once
 
@@ -31,23 +35,24 @@
 #include <random>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace waybill::test {
 
-/// What a power cut leaves of the bytes behind a file's last sync.
+/// What a power cut leaves of the bytes behind a file's last sync, and of overwritten sectors.
 enum class tail : std::uint8_t {
   lost,    ///< nothing
   whole,   ///< all of them
-  torn,    ///< a prefix that ends at a random byte, perhaps amid a record
+  torn,    ///< a prefix that ends at a random byte, perhaps amid a record; of sectors: whole ones
   zeros,   ///< a prefix, then zeros to the old end, or to the end of its page
   garbage, ///< a prefix, then random bytes to the old end, or to the end of its page
-  pages,   ///< each page of 4 KiB either as it was written or zeros
+  pages,   ///< each page of 4 KiB either as it was written or zeros; each sector old or new
   drawn,   ///< one of the above, drawn for each file
 };
 
-/// What LevelDB makes of a file by its name.
+/// What a file is, by its name. A segment of the journal is a `log`.
 enum class file_kind : std::uint8_t { any, log, table, manifest, current, lock, temporary, other };
 [[nodiscard]] file_kind kind_of(const std::string& path);
 
@@ -56,6 +61,18 @@ struct file_node {
   std::string data;
   std::uint64_t synced = 0; ///< bytes from the beginning that survive
   std::vector<std::pair<std::uint64_t, std::uint64_t>> in_doubt; ///< [first, end) of failed syncs
+  using sectors = std::map<std::uint64_t, std::string>; ///< by offset: what the disk itself holds
+  sectors overwritten;                                  ///< since the last sync
+  sectors never_written; ///< a failed sync left them, and no later one takes them
+  std::string cut_off;   ///< since the last sync
+  bool is_written_at_places = false;
+
+  /// Writes at any place; a gap reads as zeros.
+  void write(std::uint64_t at, std::string_view bytes);
+  void cut(std::uint64_t bytes);
+  /// What the next sync makes durable of a file that is written at places.
+  [[nodiscard]] std::string unsynced() const;
+  void make_durable();
 };
 using file_ptr = std::shared_ptr<file_node>;
 

@@ -15,7 +15,7 @@ using leveldb::Status;
 
 bool file_match::fits(const std::string& path) const {
   return (kind == file_kind::any || kind == kind_of(path)) &&
-         fnmatch(pattern.c_str(), path.c_str(), 0) == 0;
+         fnmatch(pattern.c_str(), path.c_str(), FNM_EXTMATCH) == 0;
 }
 
 void gate::pass() {
@@ -152,18 +152,19 @@ std::optional<fault> fault_env::meet_fault(lock& held, operation on, const std::
   return std::nullopt;
 }
 
-Status fault_env::append(const handle& to, const leveldb::Slice& data) {
+Status fault_env::write(const handle& to, std::optional<std::uint64_t> at,
+                        const leveldb::Slice& data) {
   lock held{mutex_};
   const auto met = meet_fault(held, operation::write, to.path);
   if (const auto alive = check_alive(to); !alive.ok())
     return alive;
-  return operate([&] { return write_bytes(to, data, met); });
+  return operate([&] { return write_bytes(to, at.value_or(to.file->data.size()), data, met); });
 }
 
-Status fault_env::write_bytes(const handle& to, const leveldb::Slice& data,
+Status fault_env::write_bytes(const handle& to, std::uint64_t offset, const leveldb::Slice& data,
                               const std::optional<fault>& met) {
   if (met && met->what == effect::misdirect)
-    return misdirect(to, data, *met);
+    return misdirect(to, offset, data, *met);
   auto fitting = static_cast<std::uint64_t>(data.size());
   std::string why;
   if (met) {
@@ -176,8 +177,7 @@ Status fault_env::write_bytes(const handle& to, const leveldb::Slice& data,
   }
   if (space_left_)
     *space_left_ -= fitting;
-  const auto offset = to.file->data.size();
-  to.file->data.append(data.data(), fitting);
+  to.file->write(offset, {data.data(), fitting});
   ++counters_.writes;
   counters_.bytes_written += fitting;
   if (fitting > 0)
@@ -188,9 +188,9 @@ Status fault_env::write_bytes(const handle& to, const leveldb::Slice& data,
   return Status::IOError(to.path, why);
 }
 
-Status fault_env::misdirect(const handle& from, const leveldb::Slice& data, const fault& met) {
-  const auto offset = from.file->data.size();
-  from.file->data.append(data.size(), '\0');
+Status fault_env::misdirect(const handle& from, std::uint64_t offset, const leveldb::Slice& data,
+                            const fault& met) {
+  from.file->data.resize(std::max<std::uint64_t>(from.file->data.size(), offset + data.size()));
   trace_.add(event_kind::misdirected, from.path, offset, data.size(), met.victim);
   if (const auto victim = disk_.find(clean_path(met.victim)))
     for (std::size_t i = 0; i < data.size() && met.victim_offset + i < victim->data.size(); ++i)
@@ -205,9 +205,9 @@ Status fault_env::sync(const handle& what) {
     return alive;
   return operate([&]() -> Status {
     if (!met) {
+      trace_.add_sync(what.path, what.file);
       disk_.sync(what.path, what.file);
       ++counters_.syncs;
-      trace_.add_sync(what.path, what.file);
       return Status::OK();
     }
     if (met->what == effect::lie) {
@@ -247,6 +247,7 @@ void fault_env::cut_file(const std::string& path, std::uint64_t size) {
   trace_.add(event_kind::damage, path, size, file->data.size() - size);
   file->data.resize(size);
   file->synced = std::min(file->synced, size);
+  file->cut_off.clear();
 }
 
 void fault_env::lose_file(const std::string& path) {

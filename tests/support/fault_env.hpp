@@ -1,6 +1,6 @@
-// A LevelDB Env that keeps all files in memory, on a `fault_disk`: it can cut the power, fail, hold
-// up or lie about a sync, fail and misdirect writes, run out of space and damage files; and it
-// keeps a trace that shows what was durable when.
+// A LevelDB Env and `journal_disk` that keeps all files in memory, on a `fault_disk`: it can cut
+// the power, fail, hold up or lie about a sync, fail and misdirect writes, run out of space and
+// damage files; and it keeps a trace that shows what was durable when.
 //
 // Use: open databases (or a store) with it; `power_cut`, or `cut_power_after`; destroy the
 // databases, which by then can do nothing any more; `reboot`; open them again. The Env must outlive
@@ -39,11 +39,13 @@
 //     up. After a failed sync of a log it refuses all later writes by itself.
 #pragma once
 
+#include "storage/segments/journal_disk.hpp"
 #include "tests/support/fault_disk.hpp"
 #include "tests/support/fault_trace.hpp"
 
 #include <leveldb/env.h>
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -70,7 +72,8 @@ enum class operation : std::uint8_t { create, write, sync, read, remove, rename 
 enum class effect : std::uint8_t {
   fail,      ///< an IOError with `message`; a failed write leaves a prefix of half its bytes
   lie,       ///< of a sync: answers well and makes nothing durable
-  misdirect, ///< of a write: the bytes go over those of `victim`; zeros stand where they should
+  misdirect, ///< of a write: the bytes go over those of `victim`; nothing new stands where they
+             ///< should
   call,      ///< calls `hook` before the operation, without a lock: it may wait for a `gate`
 };
 
@@ -120,7 +123,7 @@ struct fault_counters {
   std::uint64_t power_cuts = 0;
 };
 
-class fault_env final : public leveldb::Env {
+class fault_env final : public leveldb::Env, public journal_disk {
 public:
   explicit fault_env(trace_options options = {});
   ~fault_env() override;
@@ -144,6 +147,8 @@ public:
   /// After so many more bytes, writes fail with "No space left on device"; nothing: there is space.
   /// The write that crosses the end leaves what fitted.
   void limit_space(std::optional<std::uint64_t> bytes_left);
+  /// From now on the disk says that it is copy-on-write.
+  void copy_on_write() { writes_in_place_ = false; }
 
   // ---- damage by hand; durable at once, also while the power is off -----------------------------
   void flip_bit(const std::string& path, std::uint64_t bit);
@@ -167,6 +172,13 @@ public:
   [[nodiscard]] bool synced_before(std::uint64_t number, const std::string& pattern) const;
   /// Makes a directory and those above it, durably, as an administrator would have.
   void make_directories(const std::string& path);
+
+  // ---- journal_disk ----------------------------------------------------------------------------
+  leveldb::Status create(const std::string& name, std::uint64_t bytes, file_fill how) override;
+  leveldb::Status open(const std::string& name, file_use use,
+                       std::unique_ptr<journal_file>& file) override;
+  leveldb::Status sync_directory(const std::string& name) override;
+  [[nodiscard]] bool writes_in_place(const std::string&) const override { return writes_in_place_; }
 
   // ---- leveldb::Env ----------------------------------------------------------------------------
   leveldb::Status NewSequentialFile(const std::string& name,
@@ -207,6 +219,7 @@ private:
   class sequential;
   class random_access;
   class writable;
+  class placed;
   struct held_lock;
   struct planned_cut {
     std::uint64_t operations_left;
@@ -214,7 +227,7 @@ private:
   };
   using lock = std::unique_lock<std::mutex>;
 
-  // `append`, `sync`, `read`, `open_to_write` and `work` lock by themselves; all others @pre mutex_
+  // `write`, `sync`, `read`, `open_to_write` and `work` lock by themselves; all others @pre mutex_
   // is held, and those that take the lock let go of it while a hook runs.
   [[nodiscard]] leveldb::Status check_alive(const handle& which) const;
   [[nodiscard]] leveldb::Status check_on() const;
@@ -223,10 +236,13 @@ private:
   /// Does `action` and counts it; at the planned cut the power fails just before or after it.
   leveldb::Status operate(const std::function<leveldb::Status()>& action);
   cut_report cut_now(power_cut_options options);
-  leveldb::Status append(const handle& to, const leveldb::Slice& data);
-  leveldb::Status write_bytes(const handle& to, const leveldb::Slice& data,
+  /// @param at nothing: at the file's end
+  leveldb::Status write(const handle& to, std::optional<std::uint64_t> at,
+                        const leveldb::Slice& data);
+  leveldb::Status write_bytes(const handle& to, std::uint64_t offset, const leveldb::Slice& data,
                               const std::optional<fault>& met);
-  leveldb::Status misdirect(const handle& from, const leveldb::Slice& data, const fault& met);
+  leveldb::Status misdirect(const handle& from, std::uint64_t offset, const leveldb::Slice& data,
+                            const fault& met);
   leveldb::Status sync(const handle& what);
   leveldb::Status read(const handle& from, std::uint64_t offset, std::size_t bytes,
                        leveldb::Slice* result, char* scratch);
@@ -245,6 +261,7 @@ private:
   std::set<std::string> locks_;
   std::uint64_t boot_ = 1;
   bool off_ = false;
+  std::atomic<bool> writes_in_place_ = true;
   std::optional<planned_cut> planned_;
   cut_report last_cut_;
 

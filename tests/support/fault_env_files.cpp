@@ -1,5 +1,6 @@
-// What LevelDB calls of the fault Env: open files, names, locks, its background thread.
-// Errors are those of LevelDB's own Env: NotFound where POSIX says ENOENT, IOError for all else.
+// What LevelDB and the journal call of the fault Env: open files, names, locks, its background
+// thread. Errors are those of LevelDB's own Env: NotFound where POSIX says ENOENT, IOError for all
+// else.
 #include "tests/support/fault_env.hpp"
 
 #include <algorithm>
@@ -69,7 +70,9 @@ private:
 class fault_env::writable final : public leveldb::WritableFile {
 public:
   explicit writable(handle opened) : opened_{std::move(opened)} {}
-  Status Append(const leveldb::Slice& data) override { return opened_.env->append(opened_, data); }
+  Status Append(const leveldb::Slice& data) override {
+    return opened_.env->write(opened_, std::nullopt, data);
+  }
   Status Close() override { return Status::OK(); }
   Status Flush() override { return Status::OK(); } // to the page cache, where it is already
   Status Sync() override { return opened_.env->sync(opened_); }
@@ -77,6 +80,81 @@ public:
 private:
   handle opened_;
 };
+
+class fault_env::placed final : public journal_file {
+public:
+  explicit placed(handle opened) : opened_{std::move(opened)} {}
+  Status write(std::uint64_t at, std::span<const std::string_view> parts) override {
+    std::string bytes;
+    for (const auto part : parts)
+      bytes += part;
+    return opened_.env->write(opened_, at, bytes);
+  }
+  Status read(std::uint64_t at, std::size_t bytes, std::string& to) const override {
+    to.resize(bytes);
+    leveldb::Slice found;
+    auto status = opened_.env->read(opened_, at, bytes, &found, to.data());
+    to.resize(found.size());
+    return status;
+  }
+  Status sync() override { return opened_.env->sync(opened_); }
+  Status cut(std::uint64_t bytes) override {
+    const lock held{opened_.env->mutex_};
+    if (auto alive = opened_.env->check_alive(opened_); !alive.ok())
+      return alive;
+    return opened_.env->operate([&] {
+      opened_.file->cut(std::min<std::uint64_t>(bytes, opened_.file->data.size()));
+      return Status::OK();
+    });
+  }
+
+private:
+  handle opened_;
+};
+
+// ---- the journal's files -----------------------------------------------------------------------
+
+Status fault_env::create(const std::string& name, std::uint64_t bytes, file_fill how) {
+  lock held{mutex_};
+  handle made{this, clean_path(name), nullptr, boot_};
+  auto status = change_names(held, operation::create, made.path, [&]() -> Status {
+    if (!disk_.parent_exists(made.path))
+      return no_such_file(name);
+    made.file = disk_.create(made.path);
+    made.file->is_written_at_places = true;
+    made.file->data.resize(bytes);
+    trace_.add(event_kind::create, made.path);
+    return Status::OK();
+  });
+  held.unlock();
+  return status.ok() && how == file_fill::with_zeros ? sync(made) : status;
+}
+
+Status fault_env::open(const std::string& name, file_use /*use*/,
+                       std::unique_ptr<journal_file>& file) {
+  const lock held{mutex_};
+  if (auto on = check_on(); !on.ok())
+    return on;
+  const auto path = clean_path(name);
+  const auto node = disk_.find(path);
+  if (!node)
+    return no_such_file(name);
+  node->is_written_at_places = true;
+  file = std::make_unique<placed>(handle{this, path, node, boot_});
+  return Status::OK();
+}
+
+Status fault_env::sync_directory(const std::string& name) {
+  lock held{mutex_};
+  if (auto on = check_on(); !on.ok())
+    return on;
+  return operate([&] {
+    disk_.sync_directory();
+    ++counters_.syncs;
+    trace_.add(event_kind::sync, clean_path(name));
+    return Status::OK();
+  });
+}
 
 // ---- files -------------------------------------------------------------------------------------
 

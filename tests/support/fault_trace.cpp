@@ -58,13 +58,22 @@ std::uint64_t fault_trace::add(event_kind kind, const std::string& file, std::ui
 
 std::uint64_t fault_trace::add_sync(const std::string& path, const file_ptr& file) {
   const auto number = add(event_kind::sync, path, file->data.size());
-  if (options_.keep_log_contents && kind_of(path) == file_kind::log)
+  if (!options_.keep_log_contents || kind_of(path) != file_kind::log)
+    return number;
+  if (file->is_written_at_places)
+    frames_.emplace_back(number, file->unsynced());
+  else
     logs_[file].on_sync(number, file->data);
   return number;
 }
 
 std::optional<std::uint64_t> fault_trace::first_durable(std::string_view pattern) const {
   std::optional<std::uint64_t> first;
+  const auto frame = std::ranges::find_if(frames_, [pattern](const auto& each) {
+    return each.second.find(pattern) != std::string::npos;
+  });
+  if (frame != frames_.end())
+    first = frame->first;
   for (const auto& [file, log] : logs_)
     if (const auto number = log.first_durable(pattern); number && (!first || *number < *first))
       first = number;

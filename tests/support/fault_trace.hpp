@@ -72,7 +72,7 @@ public:
 
   std::uint64_t add(event_kind kind, const std::string& file, std::uint64_t offset = 0,
                     std::uint64_t bytes = 0, const std::string& target = {});
-  /// A sync that did what it says.
+  /// A sync that does what it says. @pre the file is not yet durable
   std::uint64_t add_sync(const std::string& path, const file_ptr& file);
   [[nodiscard]] std::vector<event> events() const { return {events_.begin(), events_.end()}; }
   [[nodiscard]] std::optional<std::uint64_t> first_durable(std::string_view pattern) const;
@@ -81,6 +81,7 @@ private:
   trace_options options_;
   std::uint64_t last_ = 0;
   std::deque<event> events_;
+  std::vector<std::pair<std::uint64_t, std::string>> frames_; ///< of segments, by their sync
   std::map<file_ptr, synced_log>
       logs_; // the pointers keep removed logs, so none is mistaken for another
 };

@@ -25,14 +25,18 @@ failure refusal(test::store_fixture& store) {
   return opened.error();
 }
 
-/// Two logs, turn by turn: sequence numbers 1, 3, 5 … are the first one's.
+/// Two logs, turn by turn: sequence numbers 1, 3, 5 … are the first one's. They are written in
+/// format version 1, whose entries a test changes by their keys, and opened as today.
+/// segment_damage_test.cpp has the same for segments.
 struct two_logs {
   test::store_fixture store{test::medium::disk};
   std::optional<test::log_maker> hurt;
   std::optional<test::log_maker> whole;
   explicit two_logs(std::uint64_t generation_entries, int rounds) {
     store.options.generation_entries = generation_entries;
+    store.use_format(1);
     store.open();
+    store.use_format(2);
     hurt = store.begin(1);
     whole = store.begin(2);
     for (int i = 0; i < rounds; ++i)
@@ -40,10 +44,13 @@ struct two_logs {
   }
   failure damage() {
     store.open();
+    const auto first = store->recovered().at(hurt->partition()).damage;
+    REQUIRE(first);
+    store.reopen(); // the generation is sealed by now
     CHECK_FALSE(store->recovered().at(whole->partition()).damage);
     check_equal(store.read_all(whole->partition()), whole->all());
     REQUIRE(store->recovered().at(hurt->partition()).damage);
-    return *store->recovered().at(hurt->partition()).damage;
+    return *first;
   }
 };
 
@@ -60,7 +67,7 @@ TEST_CASE("a directory of another version is refused", "[store][damage]") {
   test::store_fixture store{test::medium::disk};
   store.open();
   store.close();
-  std::ofstream{store.options.directory / "FORMAT"} << "waybill data directory, version 2\n";
+  std::ofstream{store.options.directory / "FORMAT"} << "waybill data directory, version 3\n";
   CHECK(refusal(store).code == ec::version_unsupported);
   std::ofstream{store.options.directory / "FORMAT"} << "something else\n";
   CHECK(refusal(store).code == ec::damaged);
@@ -74,8 +81,9 @@ TEST_CASE("a directory that has lost a part of itself is refused", "[store][dama
   for (int i = 0; i < 15; ++i)
     store.write({log.next()});
   store.close();
-  const auto lost = GENERATE("state", "FORMAT", "journal/000002", "state/CURRENT",
-                             "journal/000002/CURRENT", "journal");
+  const auto lost =
+      GENERATE("state", "FORMAT", "journal/000002", "state/CURRENT", "journal/000002/CURRENT",
+               "journal/000002/entries", "journal/SYNCED", "journal");
   INFO(lost);
   std::filesystem::remove_all(store.options.directory / lost);
   const auto why = refusal(store);
@@ -97,7 +105,7 @@ TEST_CASE("a sealed generation that is missing damages those who had entries in 
   for (int i = 0; i < 15; ++i)
     store.write({whole.next()});
   store.close();
-  const auto lost = GENERATE("", "CURRENT", "MANIFEST-000002");
+  const auto lost = GENERATE("", "CURRENT", "MANIFEST-000002", "entries");
   std::filesystem::remove_all(store.generation(1) / lost);
   store.open();
   CHECK_FALSE(store->recovered().at(whole.partition()).damage);

@@ -1,6 +1,7 @@
 // Temporary stores, and logs to put into them.
 #include "tests/unit/storage/store_fixture.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
@@ -58,7 +59,9 @@ message_offset log_maker::next_offset() const {
   return all_.empty() ? message_offset{} : offsets_of(all_.back()).end;
 }
 
-store_fixture::store_fixture(medium where) {
+store_fixture::store_fixture(medium where)
+    : files_{where == medium::memory ? &env : nullptr}, plain_{files_ ? files_
+                                                                      : leveldb::Env::Default()} {
   options.directory = directory.path() / "data";
   if (where == medium::memory) {
     env.make_directories(directory.path().string());
@@ -70,6 +73,8 @@ store_fixture::store_fixture(medium where) {
 }
 
 result<std::unique_ptr<store>> store_fixture::try_open() { return store::open(options); }
+
+void store_fixture::use_format(int version) { options.env = version == 1 ? &plain_ : files_; }
 
 void store_fixture::open() { store_ = must(try_open()); }
 
@@ -119,6 +124,17 @@ std::filesystem::path store_fixture::generation(std::uint64_t number) const {
   std::array<char, 32> name{};
   std::snprintf(name.data(), name.size(), "%06llu", static_cast<unsigned long long>(number));
   return options.directory / "journal" / name.data();
+}
+
+std::vector<std::string> store_fixture::segments(std::uint64_t number) const {
+  const auto folder = generation(number).string() + "/entries/";
+  std::vector<std::string> names;
+  plain_.target()->GetChildren(folder, &names);
+  std::erase_if(names, [](const std::string& name) { return name.starts_with('.'); });
+  std::ranges::sort(names);
+  for (auto& name : names)
+    name.insert(0, folder);
+  return names;
 }
 
 std::uint64_t store_fixture::disk_bytes() const {

@@ -67,6 +67,8 @@ class store_fixture {
 public:
   explicit store_fixture(medium where = medium::memory);
   void open();
+  /// From the next `open` on: 1 goes through a plain Env, which keeps format version 1.
+  void use_format(int version);
   result<std::unique_ptr<store>> try_open();
   void close() { store_.reset(); }
   void reopen() {
@@ -97,6 +99,8 @@ public:
   /// All entries that `read` gives, in pieces of about so many bytes.
   std::vector<entry> read_all(partition_id partition, std::size_t piece = 1000);
   [[nodiscard]] std::filesystem::path generation(std::uint64_t number) const;
+  /// A generation's segments, ascending.
+  [[nodiscard]] std::vector<std::string> segments(std::uint64_t generation) const;
   /// Bytes of all files of a store in memory.
   [[nodiscard]] std::uint64_t disk_bytes() const;
 
@@ -106,6 +110,8 @@ public:
   std::vector<std::string> said;
 
 private:
+  leveldb::Env* const files_; ///< null: the machine's
+  leveldb::EnvWrapper plain_;
   std::unique_ptr<store> store_;
 };
 

@@ -1,5 +1,5 @@
-// Tables that cannot be read, whatever the reason: cut short, empty, gone, a bad sector. That
-// concerns the partitions that lie there, and nobody else; the store goes on.
+// Tables and segments that cannot be read, whatever the reason: cut short, empty, gone, a bad
+// sector. That concerns the partitions that lie there, and nobody else; the store goes on.
 #include "tests/unit/storage/store_fixture.hpp"
 
 #include <algorithm>
@@ -11,14 +11,16 @@ using Catch::Matchers::Contains;
 using test::check_equal;
 using test::must;
 
-/// One log fills the first generation, in several tables; another one lies behind it.
+/// One log fills the first generation, in several files; another one lies behind it.
 struct two_generations {
   test::store_fixture store;
   std::optional<test::log_maker> hurt;
   std::optional<test::log_maker> whole;
 
-  explicit two_generations(test::medium where, std::uint64_t generation_entries = 40)
+  /// @param version of the format that they are written in
+  two_generations(test::medium where, int version, std::uint64_t generation_entries = 40)
       : store{where} {
+    store.use_format(version);
     store.options.generation_entries = generation_entries;
     store.options.write_buffer_bytes = 64u << 10;
     store.options.block_cache_bytes = 0; // each read is one of the disk
@@ -31,15 +33,20 @@ struct two_generations {
     for (int i = 0; i < 5; ++i)
       store.write({whole->next()});
     store.reopen(); // what lay in logs is in tables now
+    store.use_format(2);
+    if (generation_entries == 40) // the change of version would seal an active generation
+      store.reopen();
   }
 
-  /// The first generation's, the oldest entries first.
+  /// The first generation's segments and tables, the oldest entries first.
   [[nodiscard]] std::vector<std::filesystem::path> tables() const {
     std::vector<std::filesystem::path> found;
     for (const auto& each : std::filesystem::directory_iterator{store.generation(1)})
       if (each.path().extension() == ".ldb")
         found.push_back(each.path());
     std::ranges::sort(found);
+    const auto segments = store.segments(1);
+    found.insert(found.begin(), segments.begin(), segments.end());
     REQUIRE(found.size() > 2);
     return found;
   }
@@ -57,9 +64,9 @@ struct two_generations {
   }
 };
 
-/// Reads of the tables of one generation fail.
+/// Reads of the tables and segments of one generation fail.
 test::fault unread(const std::string& generation, std::string why = "Input/output error") {
-  return {.where = {test::file_kind::table, "*/" + generation + "/*"},
+  return {.where = {.pattern = "*/" + generation + "/@(*.ldb|entries/*)"},
           .on = test::operation::read,
           .message = std::move(why)};
 }
@@ -71,7 +78,7 @@ TEST_CASE("a table that was cut short, emptied or removed damages the partition 
   enum class harm { cut_short, emptied, removed };
   const auto how = GENERATE(harm::cut_short, harm::emptied, harm::removed);
   const bool is_all = GENERATE(false, true); // with the table of contents
-  two_generations s{test::medium::disk};
+  two_generations s{test::medium::disk, GENERATE(1, 2)};
   s.store.close();
   auto tables = s.tables();
   if (!is_all)
@@ -80,8 +87,10 @@ TEST_CASE("a table that was cut short, emptied or removed damages the partition 
     if (how == harm::removed)
       std::filesystem::remove(each);
     else
-      std::filesystem::resize_file(
-          each, how == harm::emptied ? 0 : std::filesystem::file_size(each) - 100);
+      std::filesystem::resize_file(each, how == harm::emptied ? 0
+                                         : each.has_extension()
+                                             ? std::filesystem::file_size(each) - 100
+                                             : 5'000);
   s.store.open();
   CHECK(s.reading(1) == ec::damaged);
   CHECK(s.store->read(s.hurt->partition(), log_index{1}, 1).error().code == ec::damaged);
@@ -95,7 +104,7 @@ TEST_CASE("a table that was cut short, emptied or removed damages the partition 
 
 TEST_CASE("a table that is cut while it is open is an answer, and no end of the process",
           "[store][damage]") {
-  two_generations s{test::medium::disk};
+  two_generations s{test::medium::disk, GENERATE(1, 2)};
   REQUIRE(s.reading(1) == ec::none);
   std::filesystem::resize_file(s.tables().front(), GENERATE(0u, 1'000u));
   CHECK(s.reading(1) == ec::damaged);
@@ -105,7 +114,7 @@ TEST_CASE("a table that is cut while it is open is an answer, and no end of the 
 
 TEST_CASE("what a disk refuses to read is damaged, and what the process lacks passes",
           "[store][damage]") {
-  two_generations s{test::medium::memory};
+  two_generations s{test::medium::memory, GENERATE(1, 2)};
   SECTION("a bad sector, a permission that is gone") {
     s.store.env.add(unread("000001", GENERATE("Input/output error", "Permission denied")));
     CHECK(s.reading(1) == ec::damaged);
@@ -125,7 +134,7 @@ TEST_CASE("a write that fails when a closed generation is opened to be read ends
           "there was no room",
           "[store][damage]") {
   const bool is_full = GENERATE(false, true);
-  two_generations s{test::medium::memory};
+  two_generations s{test::medium::memory, GENERATE(1, 2)};
   s.store.options.open_generations_max = 1;
   s.store.reopen();
   s.store.write({s.whole->next()}); // the newest generation is open, and no other
@@ -140,7 +149,7 @@ TEST_CASE("a write that fails when a closed generation is opened to be read ends
 }
 
 TEST_CASE("tidying leaves alone what it cannot read, and the store goes on", "[store][damage]") {
-  two_generations s{test::medium::memory};
+  two_generations s{test::medium::memory, GENERATE(1, 2)};
   const auto tidy_with_some_needed = [&] { // which ones, only the page tells
     s.store.checkpoint_at_end(*s.hurt, {{message_offset{3}, message_offset{4}}});
     s.store.tidy_all();
@@ -156,7 +165,7 @@ TEST_CASE("tidying leaves alone what it cannot read, and the store goes on", "[s
 }
 
 TEST_CASE("a log that cannot be truncated is damaged, and the others go on", "[store][damage]") {
-  two_generations s{test::medium::memory};
+  two_generations s{test::medium::memory, GENERATE(1, 2)};
   for (int i = 0; i < 80; ++i)
     s.store.write({s.hurt->next()});
   s.store.reopen();
@@ -180,7 +189,7 @@ TEST_CASE("a log that cannot be truncated is damaged, and the others go on", "[s
 
 TEST_CASE("an active generation that cannot be read is sealed, so that a start finds whose it was",
           "[store][damage]") {
-  two_generations s{test::medium::disk, 1'000};
+  two_generations s{test::medium::disk, 2, 1'000};
   std::filesystem::resize_file(s.tables().front(), 0);
   REQUIRE(s.store->statistics().generations == 1);
   CHECK(s.reading(1) == ec::damaged);
@@ -193,14 +202,14 @@ TEST_CASE("an active generation that cannot be read is sealed, so that a start f
 
 TEST_CASE("an active generation that cannot be read at a start is refused, with what to do",
           "[store][damage]") {
-  two_generations s{test::medium::disk, 1'000};
+  two_generations s{test::medium::disk, GENERATE(1, 2), 1'000};
   s.store.close();
   std::filesystem::resize_file(s.tables().front(), GENERATE(0u, 1'000u));
   const auto refused = s.store.try_open();
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == ec::damaged);
   CHECK_THAT(refused.error().detail,
-             Contains("generation 000001") && Contains("is damaged") && Contains("put it aside"));
+             Contains("journal/000001") && Contains("is damaged") && Contains("put it aside"));
 }
 
 } // namespace waybill

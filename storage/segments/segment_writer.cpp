@@ -1,0 +1,178 @@
+// Beginning and leaving segments, and the commit.
+#include "storage/segments/segment_writer.hpp"
+
+#include "storage/disk_reads.hpp"
+#include "storage/model/assert.hpp"
+
+#include <leveldb/env.h>
+#include <leveldb/status.h>
+
+#include <algorithm>
+#include <array>
+#include <random>
+
+namespace waybill {
+namespace {
+
+/// Segments begin small and grow with use, so an idle node takes next to no room.
+constexpr std::uint64_t smallest_segment_bytes = 64u << 10;
+constexpr std::uint64_t largest_segment_bytes = 64u << 20;
+constexpr std::uint64_t segment_growth = 4;
+/// Below this a frame's sync costs more than its bytes, so zeros written ahead pay.
+constexpr std::uint64_t small_frame_bytes = 32u << 10;
+
+std::uint64_t draw_salt() {
+  std::random_device source;
+  return (std::uint64_t{source()} << 32) | source();
+}
+
+} // namespace
+
+segment_writer::segment_writer(const level_context& levels, const std::string& journal,
+                               synced_mark mark, std::uint64_t generation_bytes,
+                               std::function<std::uint64_t()> room)
+    : levels_{levels}, segment_bytes_max_{std::clamp(padded_to_block(generation_bytes / 16),
+                                                     smallest_segment_bytes,
+                                                     largest_segment_bytes)},
+      mark_{std::move(mark)}, pool_{levels,
+                                    {journal + "/spare", segment_bytes_max_ / segment_growth,
+                                     generation_bytes, std::move(room)}} {}
+
+void segment_writer::begin(segment_files& files, std::uint64_t first_sequence) {
+  WAYBILL_ASSERT(first_sequence % journal_block_bytes == 0 && first_sequence >= end_);
+  leave_segment();
+  files_ = &files;
+  end_ = first_sequence;
+}
+
+result<void> segment_writer::resume(segment_files& files, segment_end found) {
+  files_ = &files;
+  end_ = found.end;
+  present_.header.first_sequence = files.names().back();
+  present_.path = files.path_of(present_.header.first_sequence);
+  auto status = levels_.disk()->open(present_.path, file_use::write, present_.file);
+  if (status.ok())
+    status = levels_.env()->GetFileSize(present_.path, &present_.bytes);
+  if (!status.ok())
+    return write_failure(status, present_.path);
+  if (mark_.value() < end_) {
+    if (auto written = write_again({found.last_frame, found.end}); !written)
+      return written;
+    if (auto synced = levels_.sync_directory(files.folder()); !synced)
+      return synced;
+    if (auto marked = mark_.advance(end_); !marked)
+      return marked;
+  }
+  leave_segment(); // sectors of a torn frame could complete a later one
+  return {};
+}
+
+/// After a failed sync the kernel calls the pages clean, so another sync alone would write nothing.
+result<void> segment_writer::write_again(sequence_range frame) {
+  const auto at = frame.first - present_.header.first_sequence;
+  std::string bytes;
+  if (const auto status = present_.file->read(at, frame.end - frame.first, bytes); !status.ok())
+    return unreadable_file(status, present_.path);
+  bytes.resize(frame.end - frame.first); // a file may end within the padding
+  if (const auto status = present_.file->write(at, std::array{std::string_view{bytes}});
+      !status.ok())
+    return write_failure(status, present_.path);
+  return levels_.sync_file(*present_.file, present_.path);
+}
+
+void segment_writer::leave_segment() {
+  // The cut only frees room, so it may fail, and a power cut may undo it.
+  if (present_.file && used() < present_.bytes - present_.bytes / 8)
+    static_cast<void>(present_.file->cut(used()));
+  present_ = {};
+}
+
+result<void> segment_writer::reserve(std::uint64_t bytes) {
+  if (present_.file && used() + bytes <= present_.bytes)
+    return {};
+  const auto needed = journal_block_bytes + bytes;
+  const auto blank = pool_.take(
+      {std::clamp(segment_growth * needed, smallest_segment_bytes, segment_bytes_max_), needed});
+  if (!blank)
+    return blank.error();
+  return begin_segment(*blank);
+}
+
+result<void> segment_writer::write_header(const blank_segment& blank,
+                                          const segment_header& header) {
+  std::unique_ptr<journal_file> file;
+  const auto bytes = encode_segment_header(header);
+  auto status = levels_.disk()->open(blank.path, file_use::write, file);
+  if (status.ok())
+    status = file->write(0, std::array{std::string_view{bytes}});
+  if (status.ok())
+    return levels_.sync_file(*file, blank.path);
+  pool_.discard(blank.path);
+  if (!pool_.writes_in_place() && is_any_of(lack_of_room, status))
+    return no_room_for(status, blank.path);
+  return write_failure(status, blank.path);
+}
+
+/// The header is durable before the name, and the name before the first frame. So every segment has
+/// a whole header, and its name is the proof of where the one before ends.
+result<void> segment_writer::begin_segment(const blank_segment& blank) {
+  open_segment next{nullptr,
+                    files_->path_of(end_),
+                    {files_->generation(), end_, draw_salt(), blank.was_used},
+                    blank.bytes};
+  if (auto written = write_header(blank, next.header); !written)
+    return written;
+  auto status = levels_.env()->RenameFile(blank.path, next.path);
+  if (status.ok())
+    status = levels_.disk()->open(next.path, file_use::write, next.file);
+  if (!status.ok())
+    return write_failure(status, next.path);
+  if (auto synced = levels_.sync_directory(files_->folder()); !synced)
+    return synced;
+  leave_segment();
+  files_->add(end_);
+  present_ = std::move(next);
+  end_ += journal_block_bytes;
+  return {};
+}
+
+result<std::vector<std::uint64_t>> segment_writer::write(const frame_content& content) {
+  const auto bytes = frame_bytes(content);
+  if (auto room = reserve(bytes); !room)
+    return room.error();
+  const auto parts = encoder_.encode(content, {end_, present_.header.salt});
+  if (const auto status = present_.file->write(used(), parts); !status.ok())
+    return take_back(status);
+  if (auto synced = levels_.sync_file(*present_.file, present_.path); !synced)
+    return synced.error();
+  end_ += bytes;
+  ++present_.frames;
+  if (auto marked = mark_.advance(end_); !marked)
+    return marked.error();
+  prepare_next();
+  return encoder_.sequences();
+}
+
+/// Only a growing file may find the disk full. The refused frame must not come back after a crash.
+failure segment_writer::take_back(const leveldb::Status& status) {
+  if (pool_.writes_in_place() || !is_any_of(lack_of_room, status))
+    return write_failure(status, present_.path);
+  if (const auto cut = present_.file->cut(used()); !cut.ok())
+    return write_failure(cut, present_.path);
+  if (auto synced = levels_.sync_file(*present_.file, present_.path); !synced)
+    return synced.error();
+  return no_room_for(status, present_.path);
+}
+
+void segment_writer::prepare_next() {
+  if (2 * used() < present_.bytes)
+    return;
+  // Zeros cost a second write of each byte, which bulk traffic cannot afford.
+  const bool is_small = used() / present_.frames < small_frame_bytes;
+  const auto most = is_small ? std::max(segment_bytes_max_ / segment_growth, smallest_segment_bytes)
+                             : segment_bytes_max_;
+  pool_.prepare({padded_to_block(std::min(segment_growth * present_.bytes, most)),
+                 2 * journal_block_bytes, is_small ? file_fill::with_zeros : file_fill::allocated});
+}
+
+} // namespace waybill
