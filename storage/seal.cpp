@@ -99,7 +99,7 @@ void store_impl::prepare_next() {
     return;
   auto promise = std::make_shared<std::promise<result<generation_ptr>>>();
   next_ = promise->get_future();
-  worker_.run([this, promise, number = active_->number() + 1] {
+  preparer_.run([this, promise, number = active_->number() + 1] {
     promise->set_value(generation::create(levels_, open_, directory_->journal(), number));
   });
 }

@@ -287,7 +287,10 @@ private:
   std::future<result<generation_ptr>> next_;
   std::optional<failure> poisoned_;
 
-  worker worker_; ///< last, so that its thread ends before the members it uses
+  // Last, so that their threads end before the members they use. A destruction waits for readers
+  // and for the disk, so the next generation must not wait behind it.
+  worker preparer_;
+  worker remover_;
 };
 
 /// The failure that tells people where a chain breaks off.

@@ -262,7 +262,7 @@ result<void> store_impl::destroy(sealed_generation& generation) {
   auto where = generation.where;
   forget(number, std::move(books)); // `generation` is gone from here on
   // The record stays until a start finds no files: removed names may return after a power cut.
-  worker_.run([this, where = std::move(where)] {
+  remover_.run([this, where = std::move(where)] {
     if (auto destroyed = where->destroy(segments_ ? &segments_->pool() : nullptr); !destroyed) {
       std::lock_guard lock{mutex_};
       worker_said_.push_back(destroyed.error().detail + "; the next start tries again");

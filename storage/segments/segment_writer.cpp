@@ -153,12 +153,12 @@ result<std::vector<std::uint64_t>> segment_writer::write(const frame_content& co
   return encoder_.sequences();
 }
 
-/// Only a growing file may find the disk full. The refused frame must not come back after a crash.
+/// A write that stops amid a sector would look like damage, so its remains are cut. Only a growing
+/// file may find the disk full; the refused frame must not come back after a crash then.
 failure segment_writer::take_back(const leveldb::Status& status) {
-  if (pool_.writes_in_place() || !is_any_of(lack_of_room, status))
+  if (!present_.file->cut(used()).ok() || pool_.writes_in_place() ||
+      !is_any_of(lack_of_room, status))
     return write_failure(status, present_.path);
-  if (const auto cut = present_.file->cut(used()); !cut.ok())
-    return write_failure(cut, present_.path);
   if (auto synced = levels_.sync_file(*present_.file, present_.path); !synced)
     return synced.error();
   return no_room_for(status, present_.path);

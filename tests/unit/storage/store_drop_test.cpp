@@ -144,14 +144,14 @@ TEST_CASE("so much of what is dead stays as history, and goes first when the dis
   test::store_fixture store;
   store.options.generation_entries = 10;
   store.options.empty_below_percent = 20;
-  store.options.history_bytes = 4'000;
+  store.options.history_bytes = 88'000;
   store.options.history_free_min = 100 << 20;
   std::uint64_t free = 1ull << 40;
   store.options.disk_free = [&] { return free; };
   store.open();
   auto log = store.begin(1);
   for (int i = 0; i < 55; ++i)
-    store.write({log.next()}); // 188 bytes each
+    store.write({log.next(1, 3'900)}); // a block each
   store.checkpoint_at_end(log, {{message_offset{2}, message_offset{3}}});
   store.tidy_all();
   // Behind the fourth and the fifth generation, the newest that are sealed, lies less.

@@ -47,7 +47,7 @@ struct leader {
     data.open();
     log = data.begin(1);
     for (std::size_t i = 0; i < entries; ++i)
-      data.write({log.next(i % 4 == 3 ? 0 : 2)});
+      data.write({log.next(i % 4 == 3 ? 0 : 2, 2'000)}); // smaller ones would be packed
     up_to.state.at = log.last();
     up_to.state.next_offset = log.next_offset();
     up_to.state.last_stamp = log.all().back().stamped;

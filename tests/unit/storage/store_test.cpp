@@ -100,10 +100,10 @@ TEST_CASE("every sync is counted: of the journal, of the small store, of an open
   CHECK(store->statistics().sync_calls == store.env.counters().syncs);
   const auto before = store->statistics().sync_calls;
   auto log = store.begin(1);
-  for (int round = 0; round < 30; ++round)
+  for (int round = 0; round < 6; ++round) // nor is a segment
     store.write(log.next_many(3));
   store.checkpoint_at_end(log);
-  CHECK(store->statistics().sync_calls == before + 1 + 30 + 1);
+  CHECK(store->statistics().sync_calls == before + 1 + 2 + 6 + 1); // 2: a segment's header and name
   CHECK(store->statistics().sync_calls == store.env.counters().syncs);
   store.close();
   const auto first_process = store.env.counters().syncs;

@@ -176,7 +176,7 @@ TEST_CASE("a log that cannot be truncated is damaged, and the others go on", "[s
     CHECK_FALSE(must(s.store->current(id)).damage);
   }
   SECTION("amid it") {
-    s.store.env.add(unread("000002"));
+    s.store.env.add(unread("00000[23]")); // the change of version has sealed the second early
     CHECK(s.store->truncate(id, log_index{30}, {}).error().code == ec::damaged);
     CHECK(must(s.store->current(id)).damage);
   }
