@@ -102,6 +102,13 @@ def processor_seconds(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def bytes_written(pid):
+    """What a process has handed to the disk so far, without what it deleted before that was written."""
+    with open(f"/proc/{pid}/io") as lines:
+        counts = {name: int(value) for name, value in (line.split(":") for line in lines)}
+    return counts["write_bytes"] - counts["cancelled_write_bytes"]
+
+
 class Costs:
     """What processes cost while a `waybill bench` runs, which by itself asks one node alone:
     `with Costs(pids) as costs: row = …`, then `costs.put_into(row)`."""

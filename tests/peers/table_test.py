@@ -85,6 +85,16 @@ class Table(unittest.TestCase):
         self.assertIn("| W2-latency, p50 ms | 1 | 0.50 | 0.25 | 2.00 | 0.00 |", text)
         self.assertNotIn("beside the other one", tables_of(*here))
 
+    def test_two_builds_are_compared_by_cost_tail_and_bytes_written(self):
+        rows = [ours(cpu_s_client=0.1), ours(workload="W3-paced-5000/s", p99_ms=1.0),
+                ours(workload="W5-bytes-written", written_per_byte=1.0)]
+        text = tables_of(*rows, *(each | {"peer": "waybill-beside", "cpu_s_client": 0.4, "p99_ms": 5.0, "written_per_byte": 2.0}
+                                  for each in rows))
+        self.assertIn("| W1-publish-1KiB, client CPU us a message | 1 | 1,000.00 | 4,000.00 | 0.25 |", text)
+        self.assertIn("| W3-paced-5000/s, p99 ms | 1 | 1.00 | 5.00 | 0.20 |", text)
+        self.assertIn("| W5-bytes-written, for each byte of bodies | 1 | 1.00 | 2.00 | 0.50 |", text)
+        self.assertIn("| W1-publish-1KiB (the other build) | 1 |", text)
+
     def test_a_noisy_row_is_marked(self):
         self.assertIn("100*", tables_of(row(noise=0.5)))
         self.assertNotIn("*", tables_of(row()))
