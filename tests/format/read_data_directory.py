@@ -1,15 +1,15 @@
 #!/usr/bin/python3
 """A second reader of a node's data directory, written from docs/format.md alone.
 
-Reads the small store and every generation of the journal, checks frames, tables, pages, entries and
-every partition's chain, and prints what it found. It shares no code with the node, so where the two
-agree, docs/format.md is exact enough.
+Reads the small store and every generation of the journal, of version 1 or 2, checks frames, tables,
+pages, entries and every partition's chain, and prints what it found. It shares no code with the node,
+so where the two agree, docs/format.md is exact enough.
 
 Opening a LevelDB database may rewrite its log, so give it a copy of a directory that no node uses:
 
     cp -a waybill-data /var/tmp/copy && tests/format/read_data_directory.py /var/tmp/copy
 
-With --json: one object, with the totals of each partition and the faults. Needs Debian's
+With --json: one object, with the generations, the totals of each partition and the faults. Needs Debian's
 python3-plyvel, python3-xxhash and python3-zstandard. Exit status: 0 all is whole, 1 something is not, 2 usage.
 """
 
@@ -20,24 +20,21 @@ import sys
 from pathlib import Path
 
 import plyvel
-import xxhash
-import zstandard
 
-Entry = collections.namedtuple(
-    "Entry", "partition index epoch kind first_offset messages stamp previous hash body sequence")
-KINDS = {1: "epoch start", 2: "messages", 3: "delivery", 4: "group", 5: "producer", 6: "redrive",
-         7: "retention", 8: "transfer", 9: "history"}
+sys.dont_write_bytecode = True
+import segments  # noqa: E402  (beside this file)
+from bodies import check_body  # noqa: E402
+from entries import read_entry, xxh3  # noqa: E402
+from flat_array import Capnp  # noqa: E402
+from segments import Record  # noqa: E402
+
+Generation = collections.namedtuple("Generation", "state first end in_segments")
+BEGUN, GONE = 1, 3
 faults = []
 
 
 def fault(text):
     faults.append(text)
-
-
-def xxh3(data):
-    """XXH3-128, seed 0, as (high, low)."""
-    both = xxhash.xxh3_128_intdigest(data)
-    return both >> 64, both & (1 << 64) - 1
 
 
 class Reader:
@@ -104,164 +101,6 @@ def unframe(key, frame):
     return content
 
 
-class Capnp:
-    """As much of Cap'n Proto as a flat array of storage/format.capnp needs."""
-
-    def __init__(self, data):
-        count = struct.unpack_from("<I", data)[0] + 1
-        sizes = struct.unpack_from(f"<{count}I", data, 4)
-        at = (4 + 4 * count + 7) // 8 * 8
-        self.segments = []
-        for size in sizes:
-            self.segments.append(data[at:at + 8 * size])
-            at += 8 * size
-        if at != len(data):
-            raise ValueError("not one whole flat array")
-
-    def root(self):
-        return self.follow(0, 0)
-
-    def follow(self, segment, word):
-        """What the pointer at a word leads to: ("struct", …), ("list", …) or None."""
-        pointer = struct.unpack_from("<Q", self.segments[segment], 8 * word)[0]
-        if pointer == 0:
-            return None
-        kind = pointer & 3
-        if kind == 2:  # far
-            target, pad = pointer >> 32, (pointer >> 3) & (1 << 29) - 1
-            if not pointer & 4:
-                return self.follow(target, pad)
-            landing, tag = struct.unpack_from("<QQ", self.segments[target], 8 * pad)
-            return self.object(landing >> 32, (landing >> 3) & (1 << 29) - 1, tag)
-        offset = (pointer >> 2) & (1 << 30) - 1
-        if offset >> 29:
-            offset -= 1 << 30
-        return self.object(segment, word + 1 + offset, pointer)
-
-    def object(self, segment, word, tag):
-        if tag & 3 == 0:
-            return "struct", segment, word, (tag >> 32) & 0xFFFF, tag >> 48
-        return "list", segment, word, (tag >> 32) & 7, tag >> 35
-
-    def integer(self, of, byte, form="<Q"):
-        _, segment, word, words, _ = of
-        if byte + struct.calcsize(form) > 8 * words:
-            return 0
-        return struct.unpack_from(form, self.segments[segment], 8 * word + byte)[0]
-
-    def pointer(self, of, number):
-        _, segment, word, words, pointers = of
-        return self.follow(segment, word + words + number) if number < pointers else None
-
-    def structs(self, of):
-        """The elements of a list of structs."""
-        if of is None:
-            return []
-        _, segment, word, _, _ = of
-        tag = struct.unpack_from("<Q", self.segments[segment], 8 * word)[0]
-        words, pointers, count = (tag >> 32) & 0xFFFF, tag >> 48, (tag >> 2) & (1 << 30) - 1
-        return [("struct", segment, word + 1 + i * (words + pointers), words, pointers)
-                for i in range(count)]
-
-    def integers(self, of):
-        """The elements of a list of 64-bit integers."""
-        if of is None:
-            return []
-        _, segment, word, _, count = of
-        return list(struct.unpack_from(f"<{count}Q", self.segments[segment], 8 * word))
-
-    def data(self, of):
-        if of is None:
-            return b""
-        _, segment, word, _, count = of
-        return bytes(self.segments[segment][8 * word:8 * word + count])
-
-
-def read_entry(sequence, value):
-    """Section 4."""
-    if len(value) < 88:
-        raise ValueError("shorter than its header")
-    mark, version, kind, zero, body_bytes = struct.unpack_from("<BBBBI", value)
-    topic, index, epoch, first, stamp, number, count = struct.unpack_from("<QQQQqII", value, 8)
-    previous, digest = struct.unpack_from("<QQ", value, 56), struct.unpack_from("<QQ", value, 72)
-    if (mark, version, zero) != (0x57, 1, 0) or kind not in KINDS or body_bytes != len(value) - 88:
-        raise ValueError("not an entry of version 1")
-    if xxh3(value[:72] + value[88:]) != digest:
-        raise ValueError("its hash does not match")
-    return Entry((topic, number), index, epoch, kind, first, count, stamp, previous, digest,
-                 value[88:], sequence)
-
-
-def plain_batch(batch):
-    """Section 5: what a compressed batch holds; a plain one as it is."""
-    if batch[:4] != b"\x28\xb5\x2f\xfd":
-        return batch
-    try:
-        head = zstandard.get_frame_parameters(batch)
-        if head.content_size > 32 << 20 or head.dict_id != 0:
-            raise ValueError("a frame without a size, with one beyond 32 MiB, or with a dictionary")
-        frame = zstandard.ZstdDecompressor().decompressobj()
-        plain = frame.decompress(batch)
-    except zstandard.ZstdError as why:
-        raise ValueError(f"a frame that is not whole: {why}") from None
-    if not frame.eof or frame.unused_data or len(plain) != head.content_size:
-        raise ValueError("a frame that is cut short, is not alone, or has another size")
-    return plain
-
-
-def check_body(e):
-    """Section 5: as many messages as the header says, and a publish body that is one."""
-    batch = b""
-    if e.kind == 2:
-        name, size = struct.unpack_from("<II", e.body, 24)
-        changed, name = name >> 31, name & 0x7fffffff
-        at = 32 + (name + 7) // 8 * 8 + 16 * changed
-        if len(e.body) - at != size:
-            raise ValueError("the batch has another size than its body says")
-        batch = plain_batch(e.body[at:])
-    elif e.kind == 6:
-        record = Capnp(e.body)
-        batch = record.data(record.pointer(record.root(), 2))
-    elif e.kind == 8:
-        record = Capnp(e.body)
-        check_transfer(record, record.root(), e)
-    elif e.kind == 9:
-        check_history(Capnp(e.body), e)
-    elif e.kind != 1:
-        Capnp(e.body)
-    if batch:
-        message = Capnp(batch)
-        found = len(message.structs(message.pointer(message.root(), 0)))
-        if found != e.messages:
-            raise ValueError(f"{found} messages in the batch, {e.messages} in the header")
-
-
-def check_transfer(record, root, e):
-    """Section 5: one that begins names dead letters before it; a later one, an entry before it."""
-    action, begun, what = record.integer(root, 0, "<B"), record.integer(root, 8), record.pointer(root, 1)
-    if action not in (1, 2, 3, 4) or e.messages != 0:
-        raise ValueError("no transfer")
-    if action != 1:
-        if not 0 < begun < e.index:
-            raise ValueError("a transfer that goes on and has not begun")
-    elif any(offset >= e.first_offset for offset in record.integers(record.pointer(what, 0))):
-        raise ValueError("a transfer of messages that are not there yet")
-
-
-def check_history(record, e):
-    """Section 5: it tells of what was before it, and names the consumers that it speaks of."""
-    root = record.root()
-    consumers = len(record.structs(record.pointer(root, 1)))
-    for each in record.structs(record.pointer(root, 0)):
-        steps = record.structs(record.pointer(each, 1))
-        if record.integer(each, 0) + sum(record.integer(step, 0, "<I") for step in steps) >= e.index:
-            raise ValueError("a history of entries that come after it")
-    for each in record.structs(record.pointer(root, 2)):
-        if (record.integer(each, 0) + record.integer(each, 8, "<I") > e.first_offset
-                or record.integer(each, 20, "<H") >= consumers or record.integer(each, 22, "<B") not in (1, 2)):
-            raise ValueError("a history of messages or consumers that are not there")
-
-
 def transfers_of(record, group):
     """(the entry that began it, target, dead letters, in doubt) of each of a group's transfers."""
     return [(record.integer(t, 0),
@@ -316,6 +155,15 @@ def read_table(data):
     return last_sequence, partitions
 
 
+def read_generation_record(r):
+    state, first, end = r.u8(), r.varint(), r.varint()
+    for _ in range(r.varint()):
+        r.partition(), r.varint(), r.varint()
+    if r.rest() not in (b"", b"\x02"):
+        raise ValueError("a generation of an unknown kind")
+    return Generation(state, first, end, not r.done())
+
+
 def read_state(path):
     """Section 7: the small store, by kind."""
     state = collections.defaultdict(dict)
@@ -329,7 +177,7 @@ def read_state(path):
                 partition = name.partition()
                 state[kind][partition] = max(state[kind].get(partition, 0), r.u64())
             elif kind == "g":
-                state[kind][name.u64()] = (r.u8(), r.varint(), r.varint())
+                state[kind][name.u64()] = read_generation_record(r)
             elif kind == "s":
                 state[kind] = r.u64()
             elif kind == "l":
@@ -349,42 +197,99 @@ def read_state(path):
     return state
 
 
-def read_generation(path, number, record, first_of, logs):
-    where = f"generation {number:06}"
-    names = plyvel.DB(str(path))
-    sequences = {}
-    for key, value in names.iterator(stop=b"\xff"):
-        sequence = struct.unpack(">Q", key)[0]
+def listed_in(names, table):
+    """Section 6: (partition, index, sequence, bytes, previous, hash) of each entry that a table lists."""
+    for partition, pages in table.items():
+        for page in pages:
+            data = names.get(b"\xffP" + struct.pack(">I", page["number"])) or b""
+            for index, sequence, _, _, _, size, previous, digest in read_page(data, page):
+                yield partition, index, sequence, size, previous, digest
+
+
+def checked(where, records):
+    """The entries that are whole, and that no cut takes away."""
+    found = []
+    for each in records:
         try:
-            e = read_entry(sequence, value)
-            check_body(e)
+            if each.is_cut():
+                partition, last = each.cuts()
+                found = [e for e in found if e.partition != partition or e.index <= last]
+            else:
+                e = read_entry(*each)
+                check_body(e)
+                found.append(e)
         except (ValueError, struct.error) as why:
-            fault(f"{where}: sequence number {sequence}: {why}")
-            continue
-        if sequence >= first_of(e.partition):
-            sequences[sequence] = e
-            logs[e.partition].append(e)
+            fault(f"{where}: sequence number {each.sequence}: {why}")
+    return found
+
+
+def read_generation(path, record, first_of, synced):
+    """@returns the entries that count, the highest sequence number that it knows of, and whether it is sealed"""
+    where = f"generation {path.name}"
+    names, files = plyvel.DB(str(path)), segments.segments_of(path)
     table = names.get(b"\xffT")
-    if table is None:
-        return f"{where}: {len(sequences)} entries, active"
-    try:
-        listed = set()
-        for partition, pages in read_table(table)[1].items():
-            for page in pages:
-                data = names.get(b"\xffP" + struct.pack(">I", page["number"])) or b""
-                for index, sequence, _, _, _, _, previous, digest in read_page(data, page):
-                    e = sequences.get(sequence)
-                    if sequence < first_of(partition):
-                        continue
-                    listed.add(sequence)
-                    if e is None or (e.partition, e.index, e.previous, e.hash) != (
-                            partition, index, previous, digest):
-                        fault(f"{where}: sequence number {sequence} is not what the table says")
-        for sequence in sequences.keys() - listed:
-            fault(f"{where}: sequence number {sequence} is missing in the table")
-    except ValueError as why:
-        fault(f"{where}: {why}")
-    return f"{where}: {len(sequences)} entries, sealed"
+    highest, pages = read_table(table) if table else (0, {})
+    listed = [each for each in listed_in(names, pages) if each[2] >= first_of(each[0])]
+    if not table and record.state != BEGUN:
+        raise ValueError("it has lost its table")
+    if not record.in_segments:
+        records = [Record(struct.unpack(">Q", key)[0], value) for key, value in names.iterator(stop=b"\xff")]
+        truncated = names.get(b"\xffL")
+        highest = max(highest, Reader(unframe(b"\xffL", truncated)).u64() if truncated else 0,
+                      *(each.sequence for each in records))
+    elif table:
+        records = [Record(sequence, segments.bytes_at(files, sequence, size)) for _, _, sequence, size, _, _ in listed]
+    else:
+        if files and files[0].first != record.first:
+            fault(f"{where}: its first segment is missing")
+        records, end = segments.read_active(files, int(path.name), synced, lambda text: fault(f"{where}: {text}"))
+        highest = end - 1
+    found = {e.sequence: e for e in checked(where, records) if e.sequence >= first_of(e.partition)}
+    for partition, index, sequence, _, previous, digest in listed:
+        e = found.get(sequence)
+        if e is None or (e.partition, e.index, e.previous, e.hash) != (partition, index, previous, digest):
+            fault(f"{where}: sequence number {sequence} is not what the table says")
+    for sequence in found.keys() - {each[2] for each in listed} if table else ():
+        fault(f"{where}: sequence number {sequence} is missing in the table")
+    return list(found.values()), highest, bool(table)
+
+
+def read_journal(root, state, first_of, begun):
+    """Section 8, steps 1 and 7. `begun`: the highest sequence number in a record of a copy.
+    @returns the entries of each partition, and what is told of each generation"""
+    synced = state.get("s", 0) + 1
+    if any(each.state == BEGUN and each.in_segments for each in state["g"].values()):
+        synced = max(synced, begun)
+    version = (root / "FORMAT").read_text()
+    if version == "waybill data directory, version 2\n":
+        try:
+            synced = max(synced, segments.read_synced(root / "journal" / "SYNCED"))
+        except ValueError as why:
+            fault(str(why))
+    elif version != "waybill data directory, version 1\n":
+        fault("FORMAT is of another version")
+    logs, generations, highest = collections.defaultdict(list), [], 0
+    for number, record in sorted(state["g"].items()):
+        highest = max(highest, record.first - 1, record.end - 1)
+        path = root / "journal" / f"{number:06}"
+        if record.state == GONE:
+            continue  # whatever is left of it
+        if not (path / "CURRENT").exists():
+            fault(f"generation {path.name} is missing")
+            continue
+        try:
+            found, last, is_sealed = read_generation(path, record, first_of, synced)
+        except ValueError as why:
+            fault(f"generation {path.name}: {why}")
+            continue
+        for e in found:
+            logs[e.partition].append(e)
+        highest = max(highest, last)
+        generations.append({"name": path.name, "entries": len(found), "state": "sealed" if is_sealed else "active",
+                            "in": "segments" if record.in_segments else "its database"})
+    if highest < synced - 1:
+        fault(f"the end of the journal is lost: it reaches {highest}, and {synced - 1} was synced")
+    return logs, generations
 
 
 def read_dropped(reader):
@@ -517,6 +422,7 @@ def read_partition(id, copy, logs, state, say):
                if key.startswith("known-topics/")}
     return {"topic": topics.get(id[0], f"{id[0]:016x}"), "partition": id[1], "live": live,
             "dropped": gone, "confirmed": confirmed, "last_index": last, "closed": bool(closings),
+            "batch_bytes": sum({e.index: len(e.body) for e in logs[id] if e.kind == 2}.values()),
             "dead_letters": collections.Counter(group for group, _ in letters)}
 
 
@@ -528,8 +434,6 @@ def main():
         return 2
     say = (lambda text: None) if as_json else print
     root = Path(arguments[0])
-    if (root / "FORMAT").read_text() != "waybill data directory, version 1\n":
-        fault("FORMAT is of another version")
     state = read_state(root / "state")
     copies = {id: (r.u64(), r.u64()) for id, r in state["c"].items()}
 
@@ -538,15 +442,11 @@ def main():
             return 1 << 64  # half a copy is none
         return copies[partition][1] if partition in copies else state["x"].get(partition, 0)
 
-    logs = collections.defaultdict(list)
-    for number, record in sorted(state["g"].items()):
-        path = root / "journal" / f"{number:06}"
-        if record[0] == 3:
-            continue  # gone: whatever is left of it
-        if not (path / "CURRENT").exists():
-            fault(f"generation {number:06} is missing")
-            continue
-        say(read_generation(path, number, record, first_of, logs))
+    fillings = [(r.u64(), r.u64()) for r in state["f"].values()]
+    begun = max([first for _, first in [*copies.values(), *fillings]] + [0, *state["x"].values()])
+    logs, generations = read_journal(root, state, first_of, begun)
+    for each in generations:
+        say("generation {name}: {entries} entries in {in}, {state}".format_map(each))
     for key, (version, record) in sorted(state["r"].items()):
         say(f"record {key}, version {version}: {json.dumps(record)}")
     for topic, number in sorted(state["f"]):
@@ -556,7 +456,7 @@ def main():
     for each in faults:
         say(f"FAULT {each}")
     if as_json:
-        print(json.dumps({"partitions": totals, "faults": faults}))
+        print(json.dumps({"generations": generations, "partitions": totals, "faults": faults}))
     return 1 if faults else 0
 
 

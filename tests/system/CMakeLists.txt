@@ -47,20 +47,13 @@ add_executable(waybill-scrape-bench scrape_bench.cpp)
 target_link_libraries(waybill-scrape-bench PRIVATE waybill_figures waybill_http CLI11::CLI11)
 target_compile_options(waybill-scrape-bench PRIVATE -O2)
 
-# Entries that are taken out by hand; and a second reader of the directory, which shares no code
-# with the node.
-add_executable(waybill-tamper tamper.cpp)
-target_link_libraries(waybill-tamper PRIVATE waybill_options leveldb::leveldb CLI11::CLI11
-                      nlohmann_json::nlohmann_json)
-add_test(NAME tampered_store COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tampered_store.py
-         --bin ${PROJECT_BINARY_DIR}/apps --tamper $<TARGET_FILE:waybill-tamper>)
-waybill_label(tampered_store LABELS system)
-add_test(NAME tampered_replica COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tampered_replica.py
-         --bin ${PROJECT_BINARY_DIR}/apps --tamper $<TARGET_FILE:waybill-tamper>)
-waybill_label(tampered_replica LABELS system)
-add_test(NAME lost COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lost_test.py
-         --bin ${PROJECT_BINARY_DIR}/apps --tamper $<TARGET_FILE:waybill-tamper>)
-waybill_label(lost LABELS system)
+# Entries and files that are damaged by hand; and a second reader of the directory, which shares no
+# code with the node.
+foreach(subject IN ITEMS tampered_store tampered_replica)
+  add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}.py
+           --bin ${PROJECT_BINARY_DIR}/apps)
+  waybill_label(${subject} LABELS system)
+endforeach()
 
 waybill_program_test(extending
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/extending_test.py --bin ${PROJECT_BINARY_DIR}/apps
@@ -70,7 +63,7 @@ add_executable(waybill-bulk bulk.cpp) # slow_line's
 target_link_libraries(waybill-bulk PRIVATE waybill_client CLI11::CLI11)
 foreach(subject IN ITEMS command_line administration alarms bench service compressed
                          cluster_command cut_log cut_table rolling_restart partition_away operations ends
-                         restored streams trace waiting adopt backlog
+                         restored streams trace waiting adopt backlog lost journal_end first_format
   metrics
   daily_use
   browse amqp_command

@@ -19,17 +19,10 @@ LINES = [f"2026-01-31T08:{n // 60 % 60:02}:{n % 60:02}Z order {n * 7919} taken: 
          for n in range(30_000)]
 
 
-def journal_bytes(data):
-    return sum(file.stat().st_size for file in (data / "journal").rglob("*.log"))
-
-
-def publish(cli, data, topic, *words):
-    """@returns how many bytes the journal took for it"""
+def publish(cli, topic, *words):
     cli.call("topic", "create", topic, "--partitions", "2")
-    before = journal_bytes(data)
     found = json.loads(cli.call("publish", topic, *words, "--json", lines=LINES).splitlines()[-1])
     must(f"every line of {topic} is confirmed", found["confirmed"] == len(LINES), found)
-    return journal_bytes(data) - before
 
 
 def wrong_words(cli):
@@ -63,11 +56,9 @@ def main():
         node.start()
         try:
             cli = programs.CommandLine(binaries, port)
-            plain = publish(cli, work / "data", "plain")
-            small = publish(cli, work / "data", "small", "--compress")
-            smaller = publish(cli, work / "data", "smaller", "--compress=19")
-            must("compressed takes less than a third", 0 < small < plain / 3, (plain, small))
-            must("and a high level no more", smaller < small * 1.1, (small, smaller))
+            publish(cli, "plain")
+            publish(cli, "small", "--compress")
+            publish(cli, "smaller", "--compress=19")
             wrong_words(cli)
             node.kill()
             node.start()
@@ -83,6 +74,10 @@ def main():
             must("the second reader finds no fault", (status, faults) == (0, []), faults)
             must("and the same totals", programs.differences(books, totals) == [],
                  programs.differences(books, totals))
+            plain, small, smaller = (sum(totals[topic, number]["batch_bytes"] for number in range(2))
+                                     for topic in ("plain", "small", "smaller"))
+            must("compressed takes less than a third", 0 < small < plain / 3, (plain, small))
+            must("and a high level no more", smaller < small * 1.1, (small, smaller))
             say(f"{len(LINES):,} lines: {plain:,} bytes in the journal, {small:,} with --compress, {smaller:,} with "
                 "--compress=19; each seen once, also after a kill")
         finally:

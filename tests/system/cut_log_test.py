@@ -2,8 +2,8 @@
 """A cluster loses its power, and the log of the leader is cut short on its disk: nobody loses what was confirmed.
 
 Three nodes have a replica each of one partition. All are killed at once, before a checkpoint tells how far the leader's
-log went, and the newest file of its journal is cut in the middle, which LevelDB does not notice. They start again: every
-receipt is proved, by all three replicas.
+log went. Its journal loses its second half, and SYNCED goes back with it, as on a disk that has lied: the node cannot
+notice. They start again: every receipt is proved, by all three replicas.
 
 Then a partition with two members: one is gone, and the other was started again. Nobody can say whether its log is whole, so
 it leads only when a person says so.
@@ -43,15 +43,6 @@ def lose_power(cluster):
         os.kill(pid, signal.SIGKILL)
     until("all are dead", lambda: not any(map(letter_of, pids)))
     cluster.end(signal.SIGKILL)
-
-
-def cut_journal(directory):
-    """The newest log of the active generation loses its second half."""
-    generation = max((directory / "journal").iterdir(), key=lambda each: int(each.name))
-    log = max(generation.glob("*.log"), key=lambda each: int(each.stem))
-    size = log.stat().st_size
-    must("there is something to cut", size > BATCHES * 1_000, (log, size))
-    os.truncate(log, size // 2)
 
 
 def nobody_can_tell(cluster):
@@ -94,7 +85,7 @@ def main():
             leader = partition(cli)["leader"]
             must("all three have them", all_in_sync(cli))
             lose_power(cluster)
-            cut_journal(cluster.directory / f"node-{leader}")
+            programs.tamper(cluster.directory / f"node-{leader}", "active", "forget")
             say(f"three nodes have lost their power, and node {leader}, which led, the end of its log")
             cluster.up(*options)
             must("the cluster is there again", set(cluster.processes()) == set(EVERYBODY))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tables of a journal are cut short under a node that has them open: nobody's work ends but that which lies there.
+"""Segments of a journal are cut short under a node that has them open: nobody's work ends but that which lies there.
 
 In a cluster the node is the leader. A group that is far behind wants what was cut: another member leads, the group gets
 every message, and the damaged copy is filled again. On a node by itself that partition is offline by name, the process
@@ -18,12 +18,11 @@ from cluster_command_test import Cluster, until  # noqa: E402
 
 say, must = programs.say, programs.must
 LINES = [f"{number:05} " + 1_000 * "." for number in range(5_000)]
-SETTINGS = ["storage.generation-bytes=1MiB", "storage.write-buffer-bytes=64KiB", "storage.block-cache-bytes=64KiB",
-            "storage.tail-bytes-max=0"]
+SETTINGS = ["storage.generation-bytes=1MiB", "storage.tail-bytes-max=0"]
 
 
 def fill(cli, *words):
-    """A group has read it all, so its tables are open; another one has read nothing."""
+    """A group has read it all, so its segments are open; another one has read nothing."""
     cli.call("topic", "create", "orders", *words)
     for group in ("ahead", "behind"):
         cli.call("group", "set", "orders", group)
@@ -31,11 +30,11 @@ def fill(cli, *words):
     cli.call("consume", "orders", "--group", "ahead", "--max", str(len(LINES)))
 
 
-def cut_tables(directory):
-    """Of the oldest generation; what the first of them said of itself is in memory."""
-    tables = sorted((directory / "journal" / "000001").glob("*.ldb"))
-    must("there are tables to cut", tables)
-    for each in tables:
+def cut_segments(directory):
+    """Of the oldest generation; its table of contents stays."""
+    segments = sorted((directory / "journal" / "000001" / "entries").iterdir())
+    must("there are segments to cut", segments)
+    for each in segments:
         os.truncate(each, 1_000)
 
 
@@ -51,7 +50,7 @@ def in_a_cluster(binaries, work):
         until("all three are in sync, and the preferred one leads: it stays so", lambda: len(partition()["in_sync"]) == 3
               and partition()["leader"] == partition()["replicas"][0])
         leader = partition()["leader"]
-        cut_tables(cluster.directory / f"node-{leader}")
+        cut_segments(cluster.directory / f"node-{leader}")
         came = cli.call("consume", "orders", "--group", "behind", "--max", str(len(LINES))).splitlines()
         must("the group gets every message", set(came) == set(LINES), len(came))
         until("the damaged copy is given up, and told of", lambda: "copy-renewed" in
@@ -60,8 +59,8 @@ def in_a_cluster(binaries, work):
               and cli.try_call("audit", "orders", "--deep")[0] == 0)
         cluster.do("stop", leader)
         cluster.do("start", leader)
-        until("its node starts, with the cut tables still there", lambda: len(partition()["in_sync"]) == 3)
-        say(f"the leader's tables were cut: {len(came)} messages came, and its copy was filled again")
+        until("its node starts, with the cut segments still there", lambda: len(partition()["in_sync"]) == 3)
+        say(f"the leader's segments were cut: {len(came)} messages came, and its copy was filled again")
     finally:
         cluster.end_if_alive()
 
@@ -73,7 +72,7 @@ def alone(binaries, work):
     node.start()
     try:
         fill(cli)
-        cut_tables(work / "data")
+        cut_segments(work / "data")
         cli.try_call("--timeout", "2s", "consume", "orders", "--group", "behind", "--idle-exit", "1")
         until("an alarm names the partition",
               lambda: "partition-offline (orders/0)" in programs.in_one_line(cli.try_call("alarms")[1]))

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """What is lost is listed: by a copy that is given up because it is damaged, and by one that nobody can replace.
 
-Example: tests/system/lost_test.py --bin build/release/apps --tamper build/release/tests/system/waybill-tamper
+Example: tests/system/lost_test.py --bin build/release/apps
 """
-import argparse
 import json
 import pathlib
 import re
@@ -17,7 +16,6 @@ import programs  # noqa: E402  (beside this file)
 from cluster_command_test import Cluster, until  # noqa: E402
 
 say, must = programs.say, programs.must
-SMALL = {"storage.generation-bytes": "128KiB", "storage.write-buffer-bytes": "64KiB"}
 
 
 def lines_of(count, name, size=100):
@@ -84,7 +82,7 @@ def a_damaged_copy_is_given_up(binaries, work):
         cli.call("publish", "fast", lines=["new"])
         cluster.do("stop", leader)
         data = cluster.directory / f"node-{leader}"
-        shutil.rmtree(sorted((data / "journal").iterdir())[1])
+        shutil.rmtree(programs.generations(data)[1])
         cluster.do("start", leader)
         until("it follows, with another copy", lambda: len(part()["in_sync"]) == 3)
         _, said = cli.try_call("verify", "--file", work / "alone", "--json")
@@ -98,25 +96,25 @@ def a_damaged_copy_is_given_up(binaries, work):
         cluster.end_if_alive()
 
 
-def the_only_copy_is_damaged(arguments, work):
+def the_only_copy_is_damaged(binaries, work):
     port = programs.free_port()
-    node = programs.Node(arguments.bin, work / "data", port, work / "log", "--storage.disk-free-min=0",
-                         *(f"--{k}={v}" for k, v in SMALL.items()))
-    cli = programs.CommandLine(arguments.bin, port)
+    node = programs.Node(binaries, work / "data", port, work / "log", "--storage.disk-free-min=0",
+                         "--storage.generation-bytes=256KiB")
+    cli = programs.CommandLine(binaries, port)
     node.start()
     try:
         cli.call("topic", "create", "hurt", "--partitions", "1")
         receipts = sum((publish(cli, "hurt", work / f"hurt-{i}", 200) for i in range(20)), [])
-        receipts += sum((publish(cli, "hurt", work / f"end-{i}", 2) for i in range(12)), [])
+        there = programs.written_generations(work / "data")
+        while programs.written_generations(work / "data") == there:  # so that the active one has room for the next
+            receipts += publish(cli, "hurt", work / f"more-{len(receipts)}", 2)
+        receipts += sum((publish(cli, "hurt", work / f"end-{i}", 2) for i in range(5)), [])
         topic = cli.objects("topic", "describe", "hurt")[0]["id"]
         node.stop()
         shutil.copytree(work / "data", work / "whole")
 
         def take(kind):
-            done = subprocess.run([arguments.tamper, work / "data", "--from", kind, "--topic", str(topic)],
-                                  stdout=subprocess.PIPE, text=True)
-            must("there is an entry to take out", done.returncode == 0)
-            entry = json.loads(done.stdout)
+            entry = programs.tamper(work / "data", kind, "take", "--topic", topic)
             return entry["first_offset"], entry["first_offset"] + entry["messages"] - 1
         taken = take("sealed")
         place, found = is_told(cli, node, work, receipts)
@@ -126,7 +124,7 @@ def the_only_copy_is_damaged(arguments, work):
         place, found = is_told(cli, node, work, receipts)
         must("of an entry that is in no table the place is told", place == taken and not found, (place, taken, found))
         begin_again(work)
-        shutil.rmtree(sorted((work / "data" / "journal").iterdir())[1])
+        shutil.rmtree(programs.generations(work / "data")[1])
         place, _ = is_told(cli, node, work, receipts, {"lost", "unknown"})
         must("a generation has several entries", place[1] - place[0] > 200, place)
         begin_again(work)
@@ -201,14 +199,11 @@ def a_loss_stands(cli, node, work):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
-    parser.add_argument("--tamper", type=pathlib.Path, required=True, help="waybill-tamper")
-    arguments = parser.parse_args()
+    binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-lost-") as directory:
         work = pathlib.Path(directory)
-        the_only_copy_is_damaged(arguments, work)
-        a_damaged_copy_is_given_up(arguments.bin, work)
+        the_only_copy_is_damaged(binaries, work)
+        a_damaged_copy_is_given_up(binaries, work)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ import urllib.error
 import urllib.request
 
 READER = pathlib.Path(__file__).resolve().parent.parent / "format" / "read_data_directory.py"
+TAMPER = READER.with_name("tamper.py")
 PORTS = range(20_000, 30_000)
 
 
@@ -180,6 +181,21 @@ def read_directory(directory):
     found = json.loads(done.stdout)
     return (done.returncode, {(each["topic"], each["partition"]): each for each in found["partitions"]},
             found["faults"])
+
+
+def tamper(directory, kind, how, *words):
+    """Damages a `sealed` or the `active` generation, as tests/format/tamper.py says. @returns what it tells"""
+    return json.loads(run(TAMPER, directory, "--from", kind, "--how", how, *words))
+
+
+def generations(directory):
+    """The folders of a node's journal, the oldest first. The last one may be only prepared."""
+    return sorted((directory / "journal").glob("[0-9]*"))
+
+
+def written_generations(directory):
+    """Those that have a segment."""
+    return [each for each in generations(directory) if any(each.glob("entries/*"))]
 
 
 def differences(books, totals):

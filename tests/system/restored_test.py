@@ -17,8 +17,8 @@ from cluster_command_test import Cluster, until  # noqa: E402
 
 say, must = programs.say, programs.must
 # So that what is settled is soon dropped, and only epochs can tell whose place it was.
-FLAGS = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.write-buffer-bytes=64KiB",
-         "--storage.tail-bytes-max=0", "--partitions.checkpoint-interval=100ms", "--storage.disk-free-min=0"]
+FLAGS = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.tail-bytes-max=0",
+         "--partitions.checkpoint-interval=100ms", "--storage.disk-free-min=0"]
 
 
 def lines_of(name, count):
@@ -47,8 +47,7 @@ def what_is_lost_is_found(cli, work, receipts, later):
     must("the old directory is as it was", as_it_lies(old) == before)
     status, said = cli.try_call("lost", work / "data")
     must("a directory in use is refused", status == 1 and "in use by a node" in said, said)
-    written = [each for each in sorted((old / "journal").iterdir())
-               if any(file.stat().st_size > 0 for file in each.iterdir() if file.suffix in (".log", ".ldb"))]
+    written = programs.written_generations(old)
     (written[-1] / "CURRENT").unlink()
     shutil.rmtree(written[-2])
     shutil.rmtree(old / "state")

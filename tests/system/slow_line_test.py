@@ -54,7 +54,7 @@ def third_gets(w: World, what: str, megabytes: int, command: str = ":") -> None:
 
 
 def journal_megabytes(w: World, number: int) -> int:
-    return int(w.try_sh(f"du -sm {w.files(number)}/lib/waybill/journal 2> /dev/null")[1].split()[0])
+    return int(w.try_sh(f"du -sm --exclude=spare {w.files(number)}/lib/waybill/journal 2> /dev/null")[1].split()[0])
 
 
 def test(w: World) -> None:

@@ -7,13 +7,11 @@ has changed places with the next. It starts and follows again. `waybill audit` r
 a replica contradicts. Whichever was asked: once it has answered, the damaged copy is begun anew and filled from its
 leader, and then all balances and is proved.
 
-Example: tests/system/tampered_replica.py --bin build/release/apps --tamper build/release/tests/system/waybill-tamper
+Example: tests/system/tampered_replica.py --bin build/release/apps
 """
-import argparse
 import json
 import pathlib
 import re
-import subprocess
 import sys
 import tempfile
 
@@ -60,17 +58,15 @@ def a_whole_cluster(cluster, work):
     return receipts
 
 
-def damage(arguments, cluster, node, how):
+def damage(cluster, node, how):
     """@returns the entry that is missing there now"""
     cli = cluster.cli
     topic = cli.objects("topic", "describe", "orders")[0]["id"]
     cluster.do("stop", node)
-    done = subprocess.run([arguments.tamper, cluster.directory / f"node-{node}", "--from", "sealed", "--topic",
-                           str(topic), "--how", how], stdout=subprocess.PIPE, text=True)
-    must("there is an entry to damage", done.returncode == 0)
+    entry = programs.tamper(cluster.directory / f"node-{node}", "sealed", how, "--topic", topic)
     cluster.do("start", node)
     until("it follows again", lambda: len(partition(cli)["in_sync"]) == 3)
-    return json.loads(done.stdout)
+    return entry
 
 
 def tells_an_audit(cli, node, entry, _):
@@ -95,21 +91,18 @@ def is_filled_again(cluster, node, receipt):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
-    parser.add_argument("--tamper", type=pathlib.Path, required=True, help="waybill-tamper")
-    arguments = parser.parse_args()
+    binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-replica-") as directory:
         work = pathlib.Path(directory)
-        cluster = Cluster(arguments.bin, work / "cluster")
+        cluster = Cluster(binaries, work / "cluster")
         try:
             cluster.up("--set", "partitions.checkpoint-interval=200ms", "--set", "partitions.audit-interval=0ms",
-                       "--set", "storage.generation-bytes=128KiB", "--set", "storage.write-buffer-bytes=64KiB")
+                       "--set", "storage.generation-bytes=512KiB")
             cli, receipts = cluster.cli, a_whole_cluster(cluster, work)
             followers = [n for n in NODES if n != partition(cli)["leader"]]
             for node, how, tells, words in zip(followers, ("take", "swap"), (tells_an_audit, tells_its_receipt),
                                                ("an entry is gone", "two have changed places")):
-                entry = damage(arguments, cluster, node, how)
+                entry = damage(cluster, node, how)
                 receipt = receipts[entry["first_offset"]]
                 status, said = cli.try_call("audit", "orders")
                 must("the leader's copy is whole", status == 0, said)

@@ -3,18 +3,18 @@
 
 A node with small generations takes messages, some of them are consumed and dropped; it stops. The second reader
 (tests/format/read_data_directory.py) must find the same totals as `waybill audit`. Then, each on a copy: one entry is
-taken out of a sealed generation, one out of the active one, one bit of a sealed entry's body is changed, two change
-places, and one is there twice, in the next one's place. Each time the node starts, `audit` exits with 1 and names the entry, the other partitions balance and serve, and the second
-reader finds the damage too.
+taken out of a sealed generation, one out of the active one, one bit of an entry's body is changed in either, a sealed one
+is forged with its own hashes right, two change places, and one is there twice, in the next one's place. Each time the
+node starts, `audit` exits with 1 and names the entry, the other partitions balance and serve, and the second reader
+finds the damage too.
 
-Example: tests/system/tampered_store.py --bin build/release/apps --tamper build/release/tests/system/waybill-tamper
+Example: tests/system/tampered_store.py --bin build/release/apps
 """
 import argparse
 import json
 import pathlib
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -25,8 +25,8 @@ from programs import say
 KEPT, DRAINED, GROUP = "kept", "drained", "readers"
 PARTITIONS = 3
 BROKEN = 1  # the partition that is damaged
-FLAGS = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.write-buffer-bytes=64KiB",
-         "--storage.tail-bytes-max=0", "--partitions.checkpoint-interval=100ms"]
+FLAGS = ["--storage.generation-bytes=1MiB", "--storage.history-bytes=0", "--storage.tail-bytes-max=0",
+         "--partitions.checkpoint-interval=100ms"]
 
 
 class Failed(Exception):
@@ -45,13 +45,13 @@ def node_on(arguments, directory, *flags):
     return node, programs.CommandLine(arguments.bin, port)
 
 
-def fill(waybill, journal):
+def fill(waybill, directory):
     """Two topics: one whose messages all stay, one that is consumed as it fills, so that entries are dropped."""
     for topic in (KEPT, DRAINED):
         waybill.call("topic", "create", topic, "--partitions", str(PARTITIONS))
         waybill.call("group", "set", topic, GROUP)
     for part in range(4):
-        drain(waybill, [f"early {part}.{number} " + 80 * "." for number in range(1_500)])
+        drain(waybill, [f"early {part}.{number} " + 500 * "." for number in range(1_500)])
     deadline = time.monotonic() + 20
     while all(each["dropped"] == 0 for each in waybill.audit()[1].values()):
         require(time.monotonic() < deadline, "nothing was dropped")
@@ -60,9 +60,9 @@ def fill(waybill, journal):
         keep(waybill, 50)
         drain(waybill, [f"{part}.{number}" for number in range(50)])
     waybill.call("consume", KEPT, "--group", GROUP, "--max", "90")  # not so far as what is damaged later
-    # The next generation's directory is made when the active one is half full: from there on a few more fit.
-    there = len(list(journal.iterdir()))
-    while len(list(journal.iterdir())) <= there:
+    # Until the next generation begins: then a few more fit into the active one.
+    newest = programs.written_generations(directory)[-1]
+    while programs.written_generations(directory)[-1] == newest:
         keep(waybill, 20)
     for _ in range(3):
         keep(waybill, 1)
@@ -82,7 +82,7 @@ def make_whole(arguments, base):
     """@returns the books as they were before the stop, and the id of the topic that is kept"""
     node, waybill = node_on(arguments, base)
     try:
-        fill(waybill, base / "journal")
+        fill(waybill, base)
         topic = waybill.objects("topic", "describe", KEPT)[0]["id"]
         status, books = waybill.audit()
         require(status == 0, f"the audit of a whole directory exits with {status}")
@@ -103,13 +103,10 @@ def make_whole(arguments, base):
 class Case:
     """A copy of the whole directory, damaged in one place."""
 
-    def __init__(self, arguments, base, name, *words):
+    def __init__(self, arguments, base, name, topic, kind, how):
         self.directory = base.parent / name / "data"
         shutil.copytree(base, self.directory)
-        done = subprocess.run([arguments.tamper, self.directory, "--partition", str(BROKEN), *words],
-                              stdout=subprocess.PIPE, text=True)
-        require(done.returncode == 0, "the tool found no entry to damage")
-        self.entry = json.loads(done.stdout)
+        self.entry = programs.tamper(self.directory, kind, how, "--topic", topic, "--partition", BROKEN)
         self.arguments, self.name = arguments, name
 
     def named_in(self, text):
@@ -209,7 +206,7 @@ class Case:
 
 def is_found_unasked(arguments, base, topic):
     """Nobody audits: the node does, and its alarm says whose messages, and which."""
-    case = Case(arguments, base, "unasked", "--topic", str(topic), "--from", "sealed")
+    case = Case(arguments, base, "unasked", topic, "sealed", "take")
     first, last = case.entry["first_offset"], case.entry["first_offset"] + case.entry["messages"] - 1
     node, waybill = node_on(arguments, case.directory, "--partitions.audit-interval=200ms")
     try:
@@ -232,19 +229,15 @@ def is_found_unasked(arguments, base, topic):
 def run(arguments, work):
     base = work / "data"
     books, topic = make_whole(arguments, base)
-    for name, words, may_lead in (("sealed", ["--from", "sealed"], True),
-                                  ("active", ["--from", "active"], False),
-                                  ("changed", ["--from", "sealed", "--how", "flip"], True),
-                                  ("swapped", ["--from", "sealed", "--how", "swap"], True),
-                                  ("doubled", ["--from", "sealed", "--how", "twice"], True)):
-        Case(arguments, base, name, "--topic", str(topic), *words).check(books, may_lead)
+    for kind, ways in (("sealed", ("take", "flip", "forge", "swap", "twice")), ("active", ("take", "flip"))):
+        for how in ways:
+            Case(arguments, base, f"{kind}-{how}", topic, kind, how).check(books, may_lead=kind == "sealed")
     is_found_unasked(arguments, base, topic)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
-    parser.add_argument("--tamper", type=pathlib.Path, required=True, help="waybill-tamper")
     parser.add_argument("--keep", action="store_true", help="keep the working directory")
     arguments = parser.parse_args()
     work = pathlib.Path(tempfile.mkdtemp(prefix="waybill-tampered-"))
@@ -255,7 +248,7 @@ def main():
     finally:
         if not arguments.keep:
             shutil.rmtree(work, ignore_errors=True)
-    say("  every entry that was taken out, changed, swapped or covered by another was missed, and named")
+    say("  every entry that was taken out, changed, forged, swapped or covered by another was missed, and named")
 
 
 if __name__ == "__main__":

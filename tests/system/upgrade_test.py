@@ -5,11 +5,13 @@ publishes: docs/security.md, "From open to closed".
 Example: sudo tests/system/upgrade_test.py --bin build/release/apps
 """
 import itertools
+import json
 import pathlib
 import shutil
 import subprocess
 import sys
 import threading
+from typing import Any
 
 sys.dont_write_bytecode = True
 import programs  # noqa: E402  (beside this file)
@@ -64,6 +66,28 @@ def await_in_sync(w: World, options: str) -> None:
     until("every replica is in sync", is_whole)
 
 
+def second_reader(data: pathlib.Path, copy: str) -> dict[tuple[str, int], Any]:
+    """@returns its totals of a directory that no node uses"""
+    status, totals, faults = programs.read_directory(shutil.copytree(data, pathlib.Path(copy)))
+    must(f"the second reader finds no fault in {data}", status == 0, faults)
+    return totals
+
+
+def the_mixed_data_are_whole(w: World) -> None:
+    said = map(json.loads, w.sh(f"waybill audit --json {AS_ANNA}").splitlines())
+    confirmed = {(each["topic"], each["partition"]): each["confirmed"] for each in said
+                 if each.get("topic") in ("orders", "steady")}
+    must("the audit tells of both topics", len({topic for topic, _ in confirmed}) == 2, confirmed)
+    for number in NODES:
+        w.stop(number)
+        data = w.files(number) / "lib" / "waybill"
+        must("it is of version 2", (data / "FORMAT").read_text() == "waybill data directory, version 2\n")
+        totals = second_reader(data, f"mixed-{number}")
+        must("the second reader agrees with the audit", all(totals[place]["live"] == confirmed[place] for place in confirmed),
+             (totals, confirmed))
+    say("each directory is of version 2 now, and the second reader agrees on its old and new generations")
+
+
 def the_old_data_are_whole(w: World) -> None:
     shutil.copytree(SAMPLE / "zookeeper", w.folder / "zookeeper" / "data")
     w.start_zookeeper()
@@ -74,6 +98,11 @@ def the_old_data_are_whole(w: World) -> None:
         w.start(number, configuration(number, "true"))
     await_in_sync(w, SERVERS)
     w.sh(f"waybill verify --file {SAMPLE}/receipts.txt {SERVERS}; waybill audit {SERVERS}")
+    confirmed = json.loads(w.sh(f"waybill audit orders --json {SERVERS}").splitlines()[0])["confirmed"]
+    for number in NODES:
+        totals = second_reader(SAMPLE / f"node-{number}", f"old-{number}")
+        must("the second reader finds as many in the old directory", [each["live"] for each in totals.values()] == [confirmed],
+             totals)
     rest = w.sh(f"waybill consume orders --group billing --max 6 {SERVERS} 2> /dev/null | sort -n")
     must("the group goes on where it was", rest == "5 6 7 8 9 10", rest)
     must("its dead letter is there", "orders/0/3" in w.sh(f"waybill dlq list orders --group billing {SERVERS}"))
@@ -113,6 +142,7 @@ def test(w: World) -> None:
     consumed = pathlib.Path("consumed").read_text().split()
     must("nothing is lost or doubled", sorted(consumed) == sorted(published), (len(consumed), len(published)))
     say(f"closed node by node: {len(published)} messages meanwhile, each once")
+    the_mixed_data_are_whole(w)
 
 
 if __name__ == "__main__":

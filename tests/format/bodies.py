@@ -1,0 +1,78 @@
+"""Checks the bodies of entries: docs/format.md, section 5."""
+import struct
+from typing import Any
+
+import zstandard  # type: ignore
+
+from entries import Entry
+from flat_array import Capnp
+
+
+def plain_batch(batch: bytes) -> bytes:
+    """Section 5: what a compressed batch holds; a plain one as it is."""
+    if batch[:4] != b"\x28\xb5\x2f\xfd":
+        return batch
+    try:
+        head = zstandard.get_frame_parameters(batch)
+        if head.content_size > 32 << 20 or head.dict_id != 0:
+            raise ValueError("a frame without a size, with one beyond 32 MiB, or with a dictionary")
+        frame = zstandard.ZstdDecompressor().decompressobj()
+        plain = frame.decompress(batch)
+    except zstandard.ZstdError as why:
+        raise ValueError(f"a frame that is not whole: {why}") from None
+    if not frame.eof or frame.unused_data or len(plain) != head.content_size:
+        raise ValueError("a frame that is cut short, is not alone, or has another size")
+    return plain
+
+
+def check_body(e: Entry) -> None:
+    """Section 5: as many messages as the header says, and a publish body that is one."""
+    batch = b""
+    if e.kind == 2:
+        name, size = struct.unpack_from("<II", e.body, 24)
+        changed, name = name >> 31, name & 0x7fffffff
+        at = 32 + (name + 7) // 8 * 8 + 16 * changed
+        if len(e.body) - at != size:
+            raise ValueError("the batch has another size than its body says")
+        batch = plain_batch(e.body[at:])
+    elif e.kind == 6:
+        record = Capnp(e.body)
+        batch = record.data(record.pointer(record.root(), 2))
+    elif e.kind == 8:
+        record = Capnp(e.body)
+        check_transfer(record, record.root(), e)
+    elif e.kind == 9:
+        check_history(Capnp(e.body), e)
+    elif e.kind != 1:
+        Capnp(e.body)
+    if batch:
+        message = Capnp(batch)
+        found = len(message.structs(message.pointer(message.root(), 0)))
+        if found != e.messages:
+            raise ValueError(f"{found} messages in the batch, {e.messages} in the header")
+
+
+def check_transfer(record: Capnp, root: Any, e: Entry) -> None:
+    """Section 5: one that begins names dead letters before it; a later one, an entry before it."""
+    action, begun, what = record.integer(root, 0, "<B"), record.integer(root, 8), record.pointer(root, 1)
+    if action not in (1, 2, 3, 4) or e.messages != 0:
+        raise ValueError("no transfer")
+    if action != 1:
+        if not 0 < begun < e.index:
+            raise ValueError("a transfer that goes on and has not begun")
+    elif any(offset >= e.first_offset for offset in record.integers(record.pointer(what, 0))):
+        raise ValueError("a transfer of messages that are not there yet")
+
+
+def check_history(record: Capnp, e: Entry) -> None:
+    """Section 5: it tells of what was before it, and names the consumers that it speaks of."""
+    root = record.root()
+    consumers = len(record.structs(record.pointer(root, 1)))
+    for each in record.structs(record.pointer(root, 0)):
+        steps = record.structs(record.pointer(each, 1))
+        if record.integer(each, 0) + sum(record.integer(step, 0, "<I") for step in steps) >= e.index:
+            raise ValueError("a history of entries that come after it")
+    for each in record.structs(record.pointer(root, 2)):
+        if (record.integer(each, 0) + record.integer(each, 8, "<I") > e.first_offset
+                or record.integer(each, 20, "<H") >= consumers or record.integer(each, 22, "<B") not in (1, 2)):
+            raise ValueError("a history of messages or consumers that are not there")
