@@ -13,6 +13,7 @@ import time
 import typing
 
 from cluster import ZOOKEEPER
+from unsynced import forget_unsynced
 
 ALL = "all"  # nodes
 GROUP = "billing"  # the one whose leases are short: see workload.hpp
@@ -95,21 +96,23 @@ def lying_sync(scene, nodes, line):
 
 
 def cut_table(scene, nodes, _line):
-    """one of its tables is 100 bytes short; whoever reads it finds out, and its copies are filled again"""
-    if not await_all_in_sync(scene, "after the faults before a table is cut"):
+    """a sealed segment loses the second half of what it holds; whoever reads it finds out, and its copies are filled again"""
+    if not await_all_in_sync(scene, "after the faults before a segment is cut"):
         return "left out"
     for node in nodes:
-        generations = sorted((scene.cluster.data(node) / "journal").iterdir())
-        # The last ones take entries, or soon will: a node whose newest tables are damaged does not start.
-        tables = [table for each in generations[:-2] for table in each.glob("*.ldb")]
-        if not tables:
+        generations = sorted((scene.cluster.data(node) / "journal").glob("[0-9]*"))
+        # The last ones take entries, or soon will: a node whose newest segments are cut does not start.
+        # A segment holds what lies between its name and the next one's.
+        held = {one: int(following.name, 16) - int(one.name, 16) for each in generations[:-2]
+                for one, following in itertools.pairwise(sorted(each.glob("entries/*")))}
+        if not held:
             return "left out: it has sealed nothing yet"
         scene.cluster.processes[node].kill()  # what it has in memory it does not read
-        longest = max(tables, key=lambda table: table.stat().st_size if table.exists() else 0)
+        longest = max(held, key=lambda segment: held[segment] if segment.exists() else 0)
         with contextlib.suppress(FileNotFoundError):  # it was dropped just now
-            os.truncate(longest, longest.stat().st_size - 100)
+            os.truncate(longest, held[longest] // 2)
         scene.cluster.processes[node].start()
-    if await_all_in_sync(scene, f"after a table of {' and '.join(nodes)} was cut"):
+    if await_all_in_sync(scene, f"after a segment of {' and '.join(nodes)} was cut"):
         scene.cluster.waybill("audit", "--deep", patience="60s")  # reads all of it, the access log too
         await_all_in_sync(scene, f"after an audit had found what was cut of {' and '.join(nodes)}")
     return ""
@@ -129,20 +132,6 @@ def failing_sync(scene, nodes, _line):
             process.kill()
         scene.cluster.have_syncs(node, 0, 0)
         process.start()
-
-
-def forget_unsynced(directory):
-    """Leaves of each file what it had when it was last synced: sync_faults.cpp. Names, and what was written over, are
-    as they are: to lose those as well would take a disk of our own."""
-    for path in filter(pathlib.Path.is_file, directory.rglob("*")):
-        try:
-            synced = int(os.getxattr(path, "user.waybill.synced"))
-        except OSError as error:
-            if error.errno != errno.ENODATA:
-                raise
-            synced = 0
-        if synced < path.stat().st_size:
-            os.truncate(path, synced)
 
 
 def power_cut(scene, nodes, line):

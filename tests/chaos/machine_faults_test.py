@@ -12,6 +12,8 @@ import sys
 import tempfile
 import unittest
 
+from unsynced import forget_unsynced
+
 LIBRARY = sys.argv.pop() if len(sys.argv) > 1 else ""
 SYNC = """
 import os, time
@@ -35,8 +37,8 @@ class MachineFaults(unittest.TestCase):
     def run_hurt(self, program):
         """@returns the numbers that a Python program prints which suffers what the files say"""
         done = subprocess.run([sys.executable, "-c", program], cwd=self.work, check=True, stdout=subprocess.PIPE,
-                              text=True, env=dict(os.environ, LD_PRELOAD=LIBRARY, WAYBILL_SYNC_FAULTS="syncs",
-                                                  WAYBILL_CLOCK_SHIFT="clock"))
+                              text=True, env=dict(os.environ, LD_PRELOAD=LIBRARY, WAYBILL_CLOCK_SHIFT="clock",
+                                                  WAYBILL_SYNC_FAULTS=str(self.work / "syncs")))
         return [float(each) for each in done.stdout.split()]
 
     def sync(self, order):
@@ -72,6 +74,23 @@ print(time.time() - wall, time.monotonic() - steady)
             self.synced()
         self.assertEqual(self.sync("0 0\n")[0], 0)
         self.assertEqual(self.synced(), b"12")
+
+    def test_a_power_cut_takes_back_what_was_written_over_since_the_last_sync(self):
+        (self.work / "disk").mkdir()
+        self.run_hurt("""
+import ctypes, os
+file = os.open("disk/data", os.O_CREAT | os.O_RDWR)
+def write(text, at):
+    ctypes.CDLL(None).pwrite(file, text, ctypes.c_size_t(len(text)), ctypes.c_long(at))
+write(b"........", 0)
+write(b"kept", 0)
+os.fdatasync(file)
+write(b"lost", 2)
+write(b"also lost", 4)
+""")
+        self.assertEqual((self.work / "disk" / "data").read_bytes(), b"keloalso lost")
+        forget_unsynced(self.work / "disk")
+        self.assertEqual((self.work / "disk" / "data").read_bytes(), b"kept....")
 
 
 if __name__ == "__main__":
