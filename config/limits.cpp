@@ -34,19 +34,22 @@ void add_storage_sizes(keys& to) {
   using m = storage_limits;
   to.push_back(count<g, &m::generation_bytes>(
       "storage.generation-bytes", "bytes", {64 * kib, 64 * gib},
-      "How large one generation of the journal grows.",
+      "How large the files of one generation of the journal grow. As much again may wait in spare "
+      "files.",
       "The generation is sealed and the next one takes over.", none));
   to.push_back(count<g, &m::generation_entries>(
       "storage.generation-entries", "entries", {16, 100'000'000},
       "How many entries one generation of the journal holds.",
       "The generation is sealed and the next one takes over.", none));
-  to.push_back(count<g, &m::write_buffer_bytes>("storage.write-buffer-bytes", "bytes",
-                                                {64 * kib, gib},
-                                                "LevelDB's write buffer, for each open generation.",
-                                                "LevelDB writes the buffer out as a table.", none));
+  to.push_back(count<g, &m::write_buffer_bytes>(
+      "storage.write-buffer-bytes", "bytes", {64 * kib, gib},
+      "LevelDB's write buffer, for each open generation: for its table of contents, and entries of "
+      "format version 1.",
+      "LevelDB writes the buffer out as a table.", none));
   to.push_back(count<g, &m::block_cache_bytes>(
       "storage.block-cache-bytes", "bytes", {64 * kib, 64 * gib},
-      "LevelDB's cache of blocks, for all generations together.",
+      "LevelDB's cache of blocks, for all generations together: tables of contents, and entries of "
+      "format version 1.",
       "The block used longest ago leaves the cache and is read again when needed.", none));
   to.push_back(count<g, &m::open_generations_max>(
       "storage.open-generations-max", "generations", {1, 10'000},
