@@ -156,7 +156,7 @@ private:
       is_whole = is_whole && !e.damage;
       return result<void>{};
     };
-    const auto cut = [&found](const log_cut& at) {
+    const auto cut = [&found](const log_cut& at, std::uint64_t) {
       std::erase_if(found[at.partition], [&at](const table_entry& e) { return e.index > at.keep; });
     };
     const auto pass_over = [&is_whole](const failure&) {

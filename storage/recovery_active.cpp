@@ -32,7 +32,9 @@ result<void> recovery::load_active(const generation_ptr& where, const generation
       known_synced(),
       {.entry = [this, &scan](const found_entry& found) { return visit_active(scan, found); },
        .cut =
-           [&scan](const log_cut& cut) {
+           [this, &scan](const log_cut& cut, std::uint64_t sequence) {
+             if (sequence < first_sequence_of(cut.partition))
+               return; // of a copy that has ended
              std::erase_if(scan.entries[cut.partition],
                            [&cut](const table_entry& e) { return e.index > cut.keep; });
              scan.last[cut.partition] = {cut.keep, {}, cut.hash};

@@ -127,7 +127,7 @@ private:
   result<bool> visit(const frame_head& head, const frame_records& found) {
     for (const auto& each : found.records) {
       if (each.cut) {
-        visitor_.cut(*each.cut);
+        visitor_.cut(*each.cut, at_ + each.at);
         continue;
       }
       const bool is_sound = found.headers_fit || !each.damage;

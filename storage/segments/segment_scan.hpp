@@ -22,7 +22,7 @@ struct found_entry {
 /// A failure that a visit returns ends the scan.
 struct journal_visitor {
   std::function<result<void>(const found_entry&)> entry;
-  std::function<void(const log_cut&)> cut;
+  std::function<void(const log_cut&, std::uint64_t sequence)> cut;
   /// Damage that has no owner. After a success the scan goes on at the next whole head.
   std::function<result<void>(const failure&)> gap;
 };

@@ -51,20 +51,23 @@ result<void> segment_writer::resume(segment_files& files, segment_end found) {
   present_.header.first_sequence = files.names().back();
   present_.path = files.path_of(present_.header.first_sequence);
   auto status = levels_.disk()->open(present_.path, file_use::write, present_.file);
-  if (status.ok())
-    status = levels_.env()->GetFileSize(present_.path, &present_.bytes);
   if (!status.ok())
     return write_failure(status, present_.path);
-  if (mark_.value() < end_) {
-    if (auto written = write_again({found.last_frame, found.end}); !written)
-      return written;
-    if (auto synced = levels_.sync_directory(files.folder()); !synced)
-      return synced;
-    if (auto marked = mark_.advance(end_); !marked)
-      return marked;
-  }
-  leave_segment(); // sectors of a torn frame could complete a later one
-  return {};
+  const bool is_marked = mark_.value() >= end_;
+  if (auto written = is_marked ? result<void>{} : write_again({found.last_frame, found.end});
+      !written)
+    return written;
+  // What this start has not found must not turn up at a later one.
+  if (const auto cut = present_.file->cut(used()); !cut.ok())
+    return write_failure(cut, present_.path);
+  if (auto synced = levels_.sync_file(*present_.file, present_.path); !synced)
+    return synced;
+  present_ = {}; // sectors of a torn frame could complete a later one
+  if (is_marked)
+    return {};
+  if (auto synced = levels_.sync_directory(files.folder()); !synced)
+    return synced;
+  return mark_.advance(end_);
 }
 
 /// After a failed sync the kernel calls the pages clean, so another sync alone would write nothing.
@@ -77,7 +80,7 @@ result<void> segment_writer::write_again(sequence_range frame) {
   if (const auto status = present_.file->write(at, std::array{std::string_view{bytes}});
       !status.ok())
     return write_failure(status, present_.path);
-  return levels_.sync_file(*present_.file, present_.path);
+  return {};
 }
 
 void segment_writer::leave_segment() {

@@ -81,6 +81,23 @@ TEST_CASE("what a start finds in memory alone is synced before anybody hears of 
   s.check_whole(s.one);
 }
 
+TEST_CASE("a frame that a start has not found does not turn up after a power cut",
+          "[segments][crash]") {
+  for (std::uint64_t seed = 0; seed < 16; ++seed) {
+    CAPTURE(seed);
+    journal_scene s;
+    s.store.write({s.one.next()});
+    s.store.env.add({.where = test::all_segments, .on = test::operation::write});
+    CHECK_FALSE(s.try_write({s.one.next()})); // the half that was written holds the whole entry
+    s.kill();
+    s.store.open();
+    REQUIRE(s.end_of(s.one) == 1);
+    s.lose_power(tail::whole, seed);
+    s.store.open();
+    CHECK(s.end_of(s.one) == 1);
+  }
+}
+
 TEST_CASE("a start whose sync of the last frame fails too does not serve", "[segments][crash]") {
   journal_scene s;
   s.store.write({s.one.next()});

@@ -53,6 +53,21 @@ TEST_CASE("a flipped bit in an entry damages its partition alone", "[segments][d
   s.check_whole(s.other);
 }
 
+TEST_CASE("a cut of a copy that has ended says nothing of the next copy", "[segments][damage]") {
+  written_journal s{9};
+  s.store.open();
+  const auto id = s.one.partition();
+  test::must(s.store->truncate(id, log_index{8}, {}));
+  test::must(s.store->end_copy(id));
+  test::must(s.store->begin_copy(id, copy_id{77}));
+  s.one = test::log_maker{id};
+  s.store.write(s.one.next_many(2, 1, 50));
+  s.store.close();
+  const auto place = s.place_of(s.one.at(2));
+  s.store.env.flip_bit(place.file, (place.at + 100) * 8);
+  CHECK_THAT(s.damage(), Contains("the entry with sequence number"));
+}
+
 TEST_CASE("a flipped bit whose owner nobody knows refuses the directory, with its place",
           "[segments][damage]") {
   written_journal s{5};

@@ -62,7 +62,7 @@ struct segment_image {
       found.is_damaged = true;
       return result<void>{};
     };
-    const auto cut = [&found](const log_cut& each) { found.cuts.push_back(each); };
+    const auto cut = [&found](const log_cut& each, std::uint64_t) { found.cuts.push_back(each); };
     found.end =
         test::must(scan_segment({"segment", 1, first_address, bytes.size(), {}, synced, read},
                                 {take, cut, gap}))
