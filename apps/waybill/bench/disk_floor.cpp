@@ -95,7 +95,7 @@ std::vector<disk_floor> mean_of(const std::vector<disk_floor>& one,
 }
 
 std::optional<double> share_of_floor(double speed, double floor) {
-  if (!(floor > 0 && speed <= floor))
+  if (!(floor > 0 && speed <= 2 * floor))
     return std::nullopt;
   return speed / floor;
 }

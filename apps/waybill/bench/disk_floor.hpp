@@ -28,8 +28,9 @@ struct disk_floor {
 /// The mean of two equally long measurements of the same sizes, taken before and after a run.
 [[nodiscard]] std::vector<disk_floor> mean_of(const std::vector<disk_floor>& one,
                                               const std::vector<disk_floor>& other);
-/// The share of the floor's speed that was reached. Nothing if `speed` is above the floor: then the
-/// floor was measured badly.
+/// The share of the floor's speed that was reached. The floor appends, so a journal that writes
+/// larger pieces into prepared files may pass it. Nothing beyond twice the floor: then that was
+/// measured badly.
 [[nodiscard]] std::optional<double> share_of_floor(double speed, double floor);
 [[nodiscard]] std::string floor_text(const std::vector<disk_floor>& floors);
 [[nodiscard]] json floor_json(const std::vector<disk_floor>& floors);

@@ -147,8 +147,8 @@ std::vector<std::string> doubts(const row& r) {
   std::vector<std::string> found;
   const auto reached = is_about_latency(r) ? times_small_floor(r) : of_large_floor(r);
   if (!reached && r.messages > 0 && !r.floors.empty())
-    found.push_back("These figures are above the floor of the disk, which no broker can pass that "
-                    "syncs before it confirms: the machine was too busy while the floor was "
+    found.push_back("These figures are far above the floor of the disk: the machine was too busy "
+                    "while the floor was "
                     "measured for it to mean something. Measure again when nothing else works.");
   if (const auto noise = noise_of(r.spent, r.cores); noise && *noise > noise_max)
     found.push_back("Others took " + fixed(100 * *noise, 0) +

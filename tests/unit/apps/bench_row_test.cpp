@@ -92,14 +92,14 @@ TEST_CASE("figures that cannot be believed say so", "[row]") {
   auto r = some_row(workload::publish);
   CHECK(doubts(r).empty());
   SECTION("faster than the disk") {
-    r.floors[2].megabytes_per_second = 5;
+    r.floors[2].megabytes_per_second = 2.5;
     CHECK(doubts(r).size() == 1);
     CHECK(row_json(r, "1")["ratio_to_floor_256k"].is_null());
   }
   SECTION("a confirm in less than a sync takes") {
     r = some_row(workload::latency);
     CHECK(doubts(r).empty());
-    r.floors[0].median = 2ms;
+    r.floors[0].median = 3ms;
     CHECK(doubts(r).size() == 1);
   }
   SECTION("others at work") {

@@ -52,11 +52,12 @@ TEST_CASE("the longest span has its bucket", "[histogram]") {
   CHECK(h.percentile(0.5) == 0ns);
 }
 
-TEST_CASE("a speed above the floor says that the floor was measured badly", "[disk_floor]") {
+TEST_CASE("a speed far above the floor says that the floor was measured badly", "[disk_floor]") {
   CHECK(share_of_floor(50, 200) == 0.25);
   CHECK(share_of_floor(200, 200) == 1.0);
   CHECK(share_of_floor(0, 200) == 0.0);
-  CHECK_FALSE(share_of_floor(201, 200));
+  CHECK(share_of_floor(300, 200) == 1.5);
+  CHECK_FALSE(share_of_floor(401, 200));
   CHECK_FALSE(share_of_floor(1, 0));
 }
 
