@@ -38,7 +38,7 @@ result<void> hosted_node::try_start() {
     const std::lock_guard lock{notes->guard};
     notes->said.push_back(line);
   };
-  options.env = how_.env;
+  options.env = how_.wrapper ? how_.wrapper : how_.env;
   options.disk_free = how_.disk_free;
   auto started = node::start(*config, options);
   if (!started)

@@ -24,6 +24,7 @@ struct hosting {
   std::function<void(node_config&)> extend{};
   /// Limits by key, beside the flags: out of their range if need be.
   std::vector<std::pair<std::string, limit_value>> bounds{};
+  leveldb::Env* wrapper = nullptr; ///< of `env`; the node gets it in its place
 };
 
 class hosted_node {

@@ -56,8 +56,9 @@ void generation_entries() {
 }
 
 void write_buffer() {
-  small_house house{
-      {.flags = {flag("storage.write-buffer-bytes", 64 * kib)}, .others_may_wait = true}};
+  small_house house{{.flags = {flag("storage.write-buffer-bytes", 64 * kib)},
+                     .others_may_wait = true,
+                     .keeps_format_1 = true}};
   add_topic(house);
   const file_match tables{.kind = file_kind::table, .pattern = "*/journal/*"};
   CHECK(house.env().files(tables).empty());
@@ -69,7 +70,8 @@ void write_buffer() {
 /// Reads of tables that the second group costs, when the first one has read them all.
 std::uint64_t table_reads(const std::string& setting) {
   small_house house{{.flags = {flag("storage.write-buffer-bytes", 64 * kib),
-                               flag("storage.tail-bytes-max", 0), setting}}};
+                               flag("storage.tail-bytes-max", 0), setting},
+                     .keeps_format_1 = true}};
   add_topic(house);
   const auto ids = house.send_at_once("orders", many_messages, large_message);
   house.expect_messages("orders", "first", ids);
@@ -89,11 +91,10 @@ void block_cache() {
 
 void tail_bytes() {
   const auto reads_of = [](std::uint64_t tail) {
-    small_house house{{.flags = {flag("storage.write-buffer-bytes", 64 * kib),
-                                 flag("storage.tail-bytes-max", tail)}}};
+    small_house house{{.flags = {flag("storage.tail-bytes-max", tail)}}};
     add_topic(house);
     const auto ids = house.send_at_once("orders", 200, 4 * kib);
-    const auto reads = count_reads(house, {.kind = file_kind::table, .pattern = "*/journal/*"});
+    const auto reads = count_reads(house, {.pattern = "*/entries/*"});
     house.expect_messages("orders", "first", ids);
     const auto count = reads->load();
     house.finish();

@@ -119,7 +119,8 @@ small_house::small_house(house_plan plan)
                                      .flags = plan_.flags,
                                      .disk_free = plan_.disk_free,
                                      .extend = plan_.extend,
-                                     .bounds = plan_.bounds}} {
+                                     .bounds = plan_.bounds,
+                                     .wrapper = plan_.keeps_format_1 ? &plain_ : nullptr}} {
   node_.start();
   admin_.emplace(node_.server(), patient_and_quiet());
   other_.emplace(node_.server());

@@ -74,6 +74,7 @@ struct house_plan {
   std::function<std::uint64_t()> disk_free{};
   std::function<void(node_config&)> extend{}; ///< what the program adds to its node
   bool others_may_wait = false; ///< the limit is the node's: others meet it too, and repeat
+  bool keeps_format_1 = false;  ///< entries lie in LevelDB, as in a directory that is old
 };
 
 /// A node over files in memory, with a bystander and somebody who administers.
@@ -117,6 +118,7 @@ public:
 
 private:
   fault_env env_;
+  leveldb::EnvWrapper plain_{&env_}; ///< has no segments
   house_plan plan_;
   hosted_node node_;
   std::shared_ptr<gate> gate_;

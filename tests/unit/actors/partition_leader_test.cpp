@@ -382,7 +382,7 @@ TEST_CASE("a replica that was slow to store the last entry hears that it is comm
 TEST_CASE("a leader that cannot read what a replica lacks gives its copy up") {
   enum class lacking { is_read, comes_with_checkpoint, is_its_end }; // the damaged entry
   const auto way = GENERATE(lacking::is_read, lacking::comes_with_checkpoint, lacking::is_its_end);
-  store_fixture hurt{medium::disk};
+  store_fixture hurt;
   hurt.options.generation_entries = 10;
   hurt.open();
   auto log = hurt.begin(partition.topic.value);
@@ -391,9 +391,12 @@ TEST_CASE("a leader that cannot read what a replica lacks gives its copy up") {
   hurt.checkpoint_at_end(log, {{message_offset{0}, log.next_offset()}});
   hurt.close();
   auto forged = log.at(2);
-  forged.body = shared_bytes{std::string{"x"}};
+  forged.body = shared_bytes{std::string(forged.body.size(), 'x')};
   forged.hash = chain_hash(forged);
-  raw(hurt.generation(1))->Put({}, key_of(2), encoded(forged));
+  const auto segment = hurt.segments(1).front();
+  const auto at = hurt.env.contents(segment).find(encoded(log.at(2)));
+  REQUIRE(at != std::string::npos);
+  hurt.env.overwrite(segment, at, encoded(forged));
   hurt.open();
 
   scene s{*hurt, way == lacking::comes_with_checkpoint ? late_reader({}) : reader_of(*hurt)};

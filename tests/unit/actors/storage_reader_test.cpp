@@ -187,12 +187,12 @@ TEST_CASE("what the process lacks for reading is no fault of the books, and what
   for (int i = 0; i < 6; ++i)
     REQUIRE(data->write({.entries = {log.next(epoch{1})}, .records = {}, .promises = {}}));
   data.reset();
-  data = open_store(env); // what lay in logs is in tables now
+  data = open_store(env); // nothing is in memory now
   audited_scene s{*data, log_index{6}};
   s.asker->send(s.copy, atom::tick_v);
   const auto audit_when_reading_says = [&](const std::string& why) {
     env.clear_faults();
-    env.add({.where = {.kind = file_kind::table}, .on = operation::read, .message = why});
+    env.add({.where = {.pattern = "*/entries/*"}, .on = operation::read, .message = why});
     auto said = s.ask(0);
     while (said && !said->books)
       said = s.ask(said->number);
