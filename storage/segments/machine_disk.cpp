@@ -1,6 +1,8 @@
 // `journal_disk` by system calls.
 #include "storage/segments/journal_disk.hpp"
 
+#include "storage/segments/frame.hpp"
+
 #include <leveldb/status.h>
 
 #include <fcntl.h>
@@ -22,6 +24,8 @@ namespace {
 
 using leveldb::Status;
 
+/// The disk begins with so many bytes of a frame while the next ones are copied.
+constexpr std::size_t call_bytes_max = 256u << 10;
 /// Zeros reach the disk in such pieces, so that a commit waits behind one at the most.
 constexpr std::size_t zeros_piece_bytes = 128u << 10;
 
@@ -53,14 +57,17 @@ public:
       if (!part.empty())
         pieces_.push_back({const_cast<char*>(part.data()), part.size()});
     for (std::span rest{pieces_}; !rest.empty();) {
-      const auto count = static_cast<int>(std::min<std::size_t>(rest.size(), IOV_MAX));
-      const auto written = ::pwritev(descriptor_, rest.data(), count, as_offset(at));
+      choose_call(rest);
+      const auto written =
+          ::pwritev(descriptor_, call_.data(), static_cast<int>(call_.size()), as_offset(at));
       if (written < 0 && errno == EINTR)
         continue;
       if (written < 0)
         return last_error(path_);
-      at += static_cast<std::uint64_t>(written);
       rest = behind(rest, static_cast<std::size_t>(written));
+      if (!rest.empty()) // only a hint: the sync that follows reports errors
+        ::sync_file_range(descriptor_, as_offset(at), written, SYNC_FILE_RANGE_WRITE);
+      at += static_cast<std::uint64_t>(written);
     }
     return Status::OK();
   }
@@ -126,6 +133,22 @@ public:
   }
 
 private:
+  /// Every call but the last takes whole blocks: a sector that reached the disk half filled would
+  /// look like damage.
+  void choose_call(std::span<const iovec> rest) {
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    for (; count < rest.size() && count < IOV_MAX && bytes <= call_bytes_max; ++count)
+      bytes += rest[count].iov_len;
+    if ((count < rest.size() || bytes > call_bytes_max) && bytes >= journal_block_bytes)
+      bytes = std::min(bytes, call_bytes_max) / journal_block_bytes * journal_block_bytes;
+    call_.clear();
+    for (auto piece = rest.begin(); bytes > 0; ++piece) {
+      call_.push_back({piece->iov_base, std::min(piece->iov_len, bytes)});
+      bytes -= call_.back().iov_len;
+    }
+  }
+
   /// What is left of `pieces` after so many bytes.
   static std::span<iovec> behind(std::span<iovec> pieces, std::size_t bytes) {
     for (; !pieces.empty() && pieces.front().iov_len <= bytes; pieces = pieces.subspan(1))
@@ -143,6 +166,7 @@ private:
   const std::string path_;
   const int descriptor_;
   std::vector<iovec> pieces_;
+  std::vector<iovec> call_;
 };
 
 class machine_files final : public journal_disk {

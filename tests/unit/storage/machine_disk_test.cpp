@@ -13,12 +13,15 @@
 namespace {
 std::atomic<bool> writes_are_short = false;
 std::atomic<int> short_writes = 0;
+std::atomic<int> writes_amid_blocks = 0;
 } // namespace
 
 /// Takes the C library's place in this program: every other call is interrupted or writes a little.
 extern "C" ssize_t pwritev(int file, const iovec* pieces, int count, off_t at) {
-  if (!writes_are_short)
+  if (!writes_are_short) {
+    writes_amid_blocks += at % 4'096 == 0 ? 0 : 1;
     return ::syscall(SYS_pwritev, file, pieces, count, at, 0);
+  }
   if (++short_writes % 2 == 0) {
     errno = EINTR;
     return -1;
@@ -46,6 +49,7 @@ TEST_CASE("a commit of any shape is one frame, and is read again byte for byte",
     CHECK(short_writes > 100);
   }
   CHECK(store->counters().syncs == 2);
+  CHECK(writes_amid_blocks == 0);
   store.reopen();
   test::check_equal(store.read_all(log.partition()), log.all());
 }
