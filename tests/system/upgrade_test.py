@@ -73,11 +73,17 @@ def second_reader(data: pathlib.Path, copy: str) -> dict[tuple[str, int], Any]:
     return totals
 
 
+def audited(w: World, topic: str, options: str) -> dict[tuple[str, int], int]:
+    """@returns how many messages each of its partitions has confirmed"""
+    w.sh(f"waybill audit {topic} --json {options} > audit.json")
+    said = map(json.loads, pathlib.Path("audit.json").read_text().splitlines())
+    confirmed = {(topic, each["partition"]): each["confirmed"] for each in said if "topic" in each}
+    must(f"the audit tells of {topic}", confirmed)
+    return confirmed
+
+
 def the_mixed_data_are_whole(w: World) -> None:
-    said = map(json.loads, w.sh(f"waybill audit --json {AS_ANNA}").splitlines())
-    confirmed = {(each["topic"], each["partition"]): each["confirmed"] for each in said
-                 if each.get("topic") in ("orders", "steady")}
-    must("the audit tells of both topics", len({topic for topic, _ in confirmed}) == 2, confirmed)
+    confirmed = audited(w, "orders", AS_ANNA) | audited(w, "steady", AS_ANNA)
     for number in NODES:
         w.stop(number)
         data = w.files(number) / "lib" / "waybill"
@@ -98,7 +104,7 @@ def the_old_data_are_whole(w: World) -> None:
         w.start(number, configuration(number, "true"))
     await_in_sync(w, SERVERS)
     w.sh(f"waybill verify --file {SAMPLE}/receipts.txt {SERVERS}; waybill audit {SERVERS}")
-    confirmed = json.loads(w.sh(f"waybill audit orders --json {SERVERS}").splitlines()[0])["confirmed"]
+    confirmed = audited(w, "orders", SERVERS)["orders", 0]
     for number in NODES:
         totals = second_reader(SAMPLE / f"node-{number}", f"old-{number}")
         must("the second reader finds as many in the old directory", [each["live"] for each in totals.values()] == [confirmed],
