@@ -1,6 +1,7 @@
 // Writes and reads structs member by member. Adds what CAF 0.17 lacks: optional values, checked
 // enumerators, and shared values.
 #include "actors/figures/summary.hpp"
+#include "actors/links/bytes_source.hpp"
 #include "actors/messages.hpp"
 #include "actors/tie_members.hpp"
 
@@ -65,6 +66,10 @@ struct enum_member {
   T& value;
 };
 
+struct bytes_member {
+  shared_bytes& value;
+};
+
 /// A member as CAF is to see it.
 template <class T>
 decltype(auto) as_crossing(T& x) {
@@ -77,6 +82,13 @@ decltype(auto) as_crossing(T& x) {
 template <class T>
 optional_member<T> as_crossing(std::optional<T>& x) {
   return {x};
+}
+bytes_member as_crossing(shared_bytes& x) { return {x}; }
+
+caf::error inspect(caf::serializer& to, bytes_member& x) { return to(x.value); }
+caf::error inspect(caf::deserializer& from, bytes_member& x) {
+  auto* const source = dynamic_cast<bytes_source*>(&from);
+  return source ? source->read(x.value) : from(x.value);
 }
 
 template <class T>

@@ -279,7 +279,7 @@ caf::strong_actor_ptr far_actors::find(caf::actor_id number) {
   return registry_.get_or_put(peer_, number);
 }
 
-std::optional<std::string> far_actors::take(std::string_view message) {
+std::optional<std::string> far_actors::take(std::string_view message, const shared_bytes& owner) {
   caf::binary_deserializer from{&context_, message.data(), message.size()};
   head what;
   if (from(what))
@@ -299,7 +299,7 @@ std::optional<std::string> far_actors::take(std::string_view message) {
     return std::nullopt;
   }
   case kind::message:
-    return deliver(what, from);
+    return deliver(what, from, owner);
   }
   return "what came is no message between actors";
 }
@@ -329,7 +329,8 @@ bool far_actors::was_asked(const head& what) {
   return open_.erase({what.to, what.id}) > 0;
 }
 
-std::optional<std::string> far_actors::deliver(const head& what, caf::binary_deserializer& rest) {
+std::optional<std::string> far_actors::deliver(const head& what, caf::binary_deserializer& rest,
+                                               const shared_bytes& owner) {
   const caf::message_id id{what.id};
   if (id.is_stream_message())
     return "a message of a kind came that nodes do not send";
@@ -340,7 +341,7 @@ std::optional<std::string> far_actors::deliver(const head& what, caf::binary_des
   caf::message content;
   auto why = receiver ? caf::error{} : caf::make_error(caf::sec::request_receiver_down);
   if (receiver) {
-    far_reader from{&context_, *this, rest_of(rest)};
+    far_reader from{&context_, *this, rest_of(rest), owner};
     why = content.load(from);
     for (const auto& [node, number] : std::exchange(strays_, {})) {
       registry_.erase(node, number); // CAF keeps an empty entry

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"
+#include "storage/model/types.hpp"
 
 #include <caf/all.hpp>
 #include <caf/proxy_registry.hpp>
@@ -68,8 +69,11 @@ public:
   /// The other node's actor with this number. Null: there are too many.
   [[nodiscard]] caf::strong_actor_ptr find(caf::actor_id number);
 
-  /// Takes an incoming message. One thread. @returns why to cut the line; none: it goes on
-  [[nodiscard]] std::optional<std::string> take(std::string_view message);
+  /// Takes an incoming message. One thread.
+  /// @param owner holds `message`, so that its large part need not be copied; or empty
+  /// @returns why to cut the line; none: it goes on
+  [[nodiscard]] std::optional<std::string> take(std::string_view message,
+                                                const shared_bytes& owner = {});
   /// The line has ended. Monitors of its actors get a down message, and open questions get an
   /// error. Runs on the thread of `take`.
   void end();
@@ -109,7 +113,8 @@ private:
   void ended(caf::actor_id number, const caf::error& why);
   void tell(link_lane lane, const head& what, const caf::error* why = nullptr);
   void give_all_within(const std::vector<char>& bytes, const std::vector<std::size_t>& places);
-  std::optional<std::string> deliver(const head& what, caf::binary_deserializer& rest);
+  std::optional<std::string> deliver(const head& what, caf::binary_deserializer& rest,
+                                     const shared_bytes& owner);
   void down(caf::actor_id number, caf::error why);
   [[nodiscard]] bool was_asked(const head& what);
 

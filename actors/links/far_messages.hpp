@@ -2,6 +2,7 @@
 // every handle, length and type is checked.
 #pragma once
 
+#include "actors/links/bytes_source.hpp"
 #include "actors/links/far_actors.hpp"
 
 #include <caf/all.hpp>
@@ -79,10 +80,25 @@ private:
 
 /// Reads a message from the line. Errors: a type that does not cross, a length beyond the bytes, or
 /// a local actor whose handle the other node was not given.
-class far_reader final : public caf::deserializer {
+class far_reader final : public caf::deserializer, public bytes_source {
 public:
-  far_reader(caf::execution_unit* context, far_actors& from, std::string_view bytes)
-      : deserializer{context}, from_{from}, inner_{context, bytes.data(), bytes.size()} {}
+  /// @param owner holds `bytes`; empty: they are valid only while this reads
+  far_reader(caf::execution_unit* context, far_actors& from, std::string_view bytes,
+             shared_bytes owner = {})
+      : deserializer{context}, from_{from}, owner_{std::move(owner)}, inner_{context, bytes.data(),
+                                                                             bytes.size()} {}
+
+  /// A value shares the message only if it is nearly all of it, since it keeps the whole alive.
+  caf::error read(shared_bytes& x) override {
+    std::size_t size = 0;
+    if (auto why = begin_sequence(size))
+      return why;
+    const std::string_view value{reinterpret_cast<const char*>(inner_.remainder().data()), size};
+    const bool is_shared = owner_.size() > 0 && size >= owner_.size() / 8 * 7;
+    x = is_shared ? owner_.slice(value) : shared_bytes{std::string{value}};
+    inner_.skip(size);
+    return end_sequence();
+  }
 
   caf::error begin_object(std::uint16_t& number, std::string& types) override {
     if (auto why = inner_.begin_object(number, types))
@@ -119,6 +135,7 @@ protected:
 
 private:
   far_actors& from_;
+  const shared_bytes owner_;
   caf::binary_deserializer inner_;
   std::uint64_t last_ = 0;
 };

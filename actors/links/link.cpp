@@ -157,7 +157,7 @@ std::optional<std::string> link::greeted(std::string_view message) {
 }
 
 std::optional<std::string> link::take(std::string_view message) {
-  return actors_ ? actors_->take(message) : greeted(message);
+  return actors_ ? actors_->take(message, gathering_.joined()) : greeted(message);
 }
 
 bool link::line_ended() {

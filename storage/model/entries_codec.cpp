@@ -48,6 +48,11 @@ shared_bytes encode_entries(std::span<const entry> entries) {
 }
 
 result<std::vector<entry>> decode_entries(std::string_view bytes, std::uint32_t count) {
+  return decode_entries_in_place(shared_bytes{std::string{bytes}}, count);
+}
+
+result<std::vector<entry>> decode_entries_in_place(const shared_bytes& all, std::uint32_t count) {
+  auto bytes = all.view();
   // Checks `count` against the size before allocating for the entries.
   if (bytes.size() / (length_bytes + entry_header_bytes) < count)
     return failure{ec::damaged, std::to_string(bytes.size()) + " bytes cannot hold " +
@@ -59,7 +64,7 @@ result<std::vector<entry>> decode_entries(std::string_view bytes, std::uint32_t 
     if (bytes.size() < length_bytes || bytes.size() - length_bytes < length)
       return failure{ec::damaged, "of " + std::to_string(count) + " entries, number " +
                                       std::to_string(entries.size() + 1) + " is cut off"};
-    auto next = decode_entry(bytes.substr(length_bytes, length));
+    auto next = decode_entry(all.slice(bytes.substr(length_bytes, length)));
     if (!next)
       return next.error();
     if (!entries.empty())

@@ -20,5 +20,8 @@ namespace waybill {
 /// fits. @errors `damaged`: the detail names the entry
 [[nodiscard]] result<std::vector<entry>> decode_entries(std::string_view bytes,
                                                         std::uint32_t count);
+/// Likewise, without a copy: each body keeps `all` alive.
+[[nodiscard]] result<std::vector<entry>> decode_entries_in_place(const shared_bytes& all,
+                                                                 std::uint32_t count);
 
 } // namespace waybill

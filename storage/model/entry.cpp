@@ -152,7 +152,8 @@ void encode_entry(const entry& e, std::string& out) {
   out.append(body);
 }
 
-result<entry> decode_entry(std::string_view bytes) {
+/// Checks all, and fills in all but the body.
+static result<entry> decode_head(std::string_view bytes) {
   if (bytes.size() < entry_header_bytes)
     return damaged("an entry of " + std::to_string(bytes.size()) +
                    " bytes is shorter than its header of " + std::to_string(entry_header_bytes));
@@ -182,7 +183,20 @@ result<entry> decode_entry(std::string_view bytes) {
   e.stamped = wall_time{std::chrono::milliseconds{take<std::int64_t>(h + 40)}};
   e.message_count = take<std::uint32_t>(h + 52);
   e.previous = take_hash(h + 56);
-  e.body = shared_bytes{std::string{body}};
+  return e;
+}
+
+result<entry> decode_entry(std::string_view bytes) {
+  auto e = decode_head(bytes);
+  if (e)
+    e->body = shared_bytes{std::string{bytes.substr(entry_header_bytes)}};
+  return e;
+}
+
+result<entry> decode_entry(const shared_bytes& bytes) {
+  auto e = decode_head(bytes.view());
+  if (e)
+    e->body = bytes.slice(bytes.view().substr(entry_header_bytes));
   return e;
 }
 

@@ -59,6 +59,8 @@ void encode_entry(const entry& e, std::string& out);
 /// @errors `damaged`: too short, an unknown version, sizes that disagree, or a hash that does not
 /// match; the detail says which
 [[nodiscard]] result<entry> decode_entry(std::string_view bytes);
+/// Likewise, without a copy: the body keeps all of `bytes` alive.
+[[nodiscard]] result<entry> decode_entry(const shared_bytes& bytes);
 
 /// The body of a `messages` entry: the producer, and the batch as it came.
 struct publish_body {

@@ -41,15 +41,17 @@ std::optional<std::string> link_gathering::add(const link_frame& head, std::stri
     gathered_ += head.message;
   }
   // Memory follows the bytes that have arrived, not the size that was announced.
-  if (all.bytes.capacity() < head.message && all.bytes.size() >= head.message / 8)
+  if (all.bytes.capacity() < head.message && all.bytes.size() + piece.size() >= head.message / 8)
     all.bytes.reserve(head.message);
   all.bytes += piece;
   if (all.bytes.size() < head.message)
     return std::nullopt;
-  const auto whole = std::move(all.bytes);
+  joined_ = shared_bytes{std::move(all.bytes)};
   gathered_ -= head.message;
   parts_.erase(at);
-  return take(whole);
+  auto why = take(joined_.view());
+  joined_ = {};
+  return why;
 }
 
 link_gathering::outcome link_gathering::read(std::string_view bytes, const taker& take) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"
+#include "storage/model/types.hpp"
 
 #include <functional>
 #include <map>
@@ -30,6 +31,8 @@ public:
   /// Reads all complete frames in `bytes`, and passes each message that they finish to `take`.
   [[nodiscard]] outcome read(std::string_view bytes, const taker& take);
 
+  /// During a call of the taker: the message, if it came in pieces. Its parts may be kept.
+  [[nodiscard]] const shared_bytes& joined() const noexcept { return joined_; }
   /// The announced bytes of the unfinished messages.
   [[nodiscard]] std::uint64_t gathered() const noexcept { return gathered_; }
 
@@ -44,6 +47,7 @@ private:
   bounds bounds_;
   std::uint64_t gathered_ = 0;
   std::map<link_lane, part> parts_;
+  shared_bytes joined_;
 };
 
 } // namespace waybill

@@ -59,7 +59,7 @@ void follower::replicate(const replication& message, const moment& now) {
   time_.set(now);
   if (!state() || promising_ > 0)
     return; // the leader's next call finds where the logs match
-  auto came = decode_entries(message.entries.view(), message.count);
+  auto came = decode_entries_in_place(message.entries, message.count);
   if (!came)
     return answer(message, replica_answer::kind::earlier, log_.end()); // the leader sends it again
   const auto verdict =

@@ -1,6 +1,7 @@
 // Actors of two systems, and what goes between them handed over by hand: so a test sees each
 // message, and may damage or lose it.
 #include "actors/links/far_actors.hpp"
+#include "actors/links/far_messages.hpp"
 #include "actors/links/link_hub.hpp"
 #include "tests/unit/actors/named_system.hpp"
 
@@ -185,6 +186,23 @@ TEST_CASE("an actor that was given out answers, also with large messages, and it
   all.stop();
   CHECK_FALSE(all.near.why);
   CHECK_FALSE(all.far.why);
+}
+
+TEST_CASE("a value that is nearly all of a message is not copied, and a small one is") {
+  two_sides all;
+  publish_request sent, read;
+  const bool is_large = GENERATE(true, false);
+  sent.body = shared_bytes{std::string(is_large ? 100'000 : 10, 'b')};
+  std::vector<char> bytes;
+  REQUIRE_FALSE(caf::binary_serializer{all.near.system, bytes}(sent));
+  const shared_bytes message{std::string{bytes.begin(), bytes.end()}};
+  const auto text = message.view();
+  caf::scoped_execution_unit context{&all.far.system};
+  REQUIRE_FALSE(far_reader{&context, *all.far.far, text, message}(read));
+  CHECK((read.body == sent.body));
+  const auto* const at = read.body.view().data();
+  CHECK((std::less<>{}(text.data(), at) && std::less<>{}(at, &text.back())) == is_large);
+  CHECK(far_reader{&context, *all.far.far, text.substr(0, text.size() / 2), message}(read));
 }
 
 TEST_CASE("an actor that was never given out is reached neither by its number nor by a handle") {
