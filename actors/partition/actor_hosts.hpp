@@ -163,19 +163,19 @@ public:
                                         [](const recovered_ptr& found) { return *found; }));
   }
 
-  void append(const entry& e, host_answer<log_index> then) override {
+  void append(entries what, host_answer<log_index> then) override {
     // Entries of all partitions wait for one disk: the leader that sees the edge first tells.
     const near_limit most{node_.bounds.storage.pending_bytes_max};
-    const auto pending = node_.pending_bytes += entry_header_bytes + e.body.size();
+    const auto pending = count_pending(what);
     if (most.is_tight(pending) && !node_.pending_near.exchange(true))
       raise_alarm(*self_, near_alarm("storage.pending-bytes-max", {}, most.limit(), pending));
-    when_answered<log_index>(self_->request(writer_, caf::infinite, atom::append_v, entries{e}),
-                             gate_(std::move(then)));
+    when_answered<log_index>(
+        self_->request(writer_, caf::infinite, atom::append_v, std::move(what)),
+        gate_(std::move(then)));
   }
 
   void replicate(follower_write write, host_answer<log_index> then) override {
-    for (const auto& e : write.what)
-      node_.pending_bytes += entry_header_bytes + e.body.size();
+    count_pending(write.what);
     when_answered<log_index>(
         self_->request(writer_, caf::infinite, atom::replicate_v, std::move(write)),
         gate_(std::move(then)));
@@ -204,6 +204,14 @@ public:
   }
 
 private:
+  /// @returns the bytes that wait for the node's disk, with these
+  std::uint64_t count_pending(const entries& more) {
+    std::uint64_t bytes = 0;
+    for (const auto& e : more)
+      bytes += entry_header_bytes + e.body.size();
+    return node_.pending_bytes += bytes;
+  }
+
   Self self_;
   node_context& node_;
   partition_id partition_;

@@ -61,7 +61,7 @@ struct lone_copy final : disk_host, record_host, copy_host {
   [[nodiscard]] const store& data() const override { return disk; }
   void read(log_index, std::uint64_t, host_answer<entry_list>) override { FAIL(); }
   void promise(epoch, host_answer<recovered_partition>) override { FAIL(); }
-  void append(const entry&, host_answer<log_index>) override { FAIL(); }
+  void append(entries, host_answer<log_index>) override { FAIL(); }
   void replicate(follower_write, host_answer<log_index>) override { FAIL(); }
   void write_checkpoint(checkpoint, host_answer<void>) override { FAIL(); }
   void write_letters(letter_changes) override { FAIL(); }

@@ -119,14 +119,14 @@ void node_disk::write_log(host::writing write, log_index value, bool is_hasty,
   });
 }
 
-void node_disk::append(const entry& e, host_answer<log_index> then) {
+void node_disk::append(entries what, host_answer<log_index> then) {
   write_log(
-      [is_fenced = e.written < at_.fenced(), e](model_store& disk) -> result<void> {
+      [is_fenced = what.front().written < at_.fenced(), what](model_store& disk) -> result<void> {
         if (is_fenced)
           return fenced;
-        return disk.write({.entries = {e}, .records = {}, .promises = {}});
+        return disk.write({.entries = what, .records = {}, .promises = {}});
       },
-      e.index, scene_.makes(mistake::confirms_before_sync), std::move(then));
+      what.back().index, scene_.makes(mistake::confirms_before_sync), std::move(then));
 }
 
 void node_disk::replicate(follower_write write, host_answer<log_index> then) {

@@ -57,7 +57,7 @@ public:
   [[nodiscard]] const store& data() const override { return *at_.disk; }
   void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) override;
   void promise(epoch leading, host_answer<recovered_partition> then) override;
-  void append(const entry& e, host_answer<log_index> then) override;
+  void append(entries what, host_answer<log_index> then) override;
   void replicate(follower_write write, host_answer<log_index> then) override;
   void write_checkpoint(checkpoint made, host_answer<void> then) override;
   void write_letters(letter_changes letters) override;

@@ -51,9 +51,9 @@ public:
 
   /// Writes of lower epochs are refused from this call on. Answers where the log stands.
   virtual void promise(epoch leading, host_answer<recovered_partition> then) = 0;
-  /// A leader's entry. Answers the last index on the disk. @errors `not_leader`, `disk_full`,
-  /// `storage_failed`
-  virtual void append(const entry& e, host_answer<log_index> then) = 0;
+  /// A leader's entries, one at least. Answers the last index on the disk. @errors `not_leader`,
+  /// `disk_full`, `storage_failed`
+  virtual void append(entries what, host_answer<log_index> then) = 0;
   /// A follower's entries; answers and errors as for `append`.
   virtual void replicate(follower_write write, host_answer<log_index> then) = 0;
   virtual void write_checkpoint(checkpoint made, host_answer<void> then) = 0;

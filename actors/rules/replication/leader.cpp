@@ -112,14 +112,22 @@ log_index leader::append(entry_kind kind, std::uint32_t messages, shared_bytes b
   commits_->appended(position_of(e));
   waits_.push_back({known, std::move(then)});
   tell(&leader_observer::appended, e);
-  disk_.append(e, time_.on_answer([this, index = e.index](const result<log_index>& up_to) {
-    WAYBILL_ASSERT(!up_to || *up_to >= index); // the answer covers the entry that was handed over
+  unwritten_.push_back(e);
+  if (!is_gathering_)
+    write();
+  return e.index;
+}
+
+void leader::write() {
+  WAYBILL_ASSERT(!unwritten_.empty());
+  const auto written = [this, last = unwritten_.back().index](const result<log_index>& up_to) {
+    WAYBILL_ASSERT(!up_to || *up_to >= last); // the answer covers what was handed over
     stored(up_to);
-  }));
-  followers_.replicate();        // the followers write the entry at the same time
+  };
+  disk_.append(std::exchange(unwritten_, {}), time_.on_answer(written));
+  followers_.replicate();        // the followers write the entries at the same time
   if (!followers_.all().empty()) // a follower that never answers brings no event
     look_at(time_.steady() + pace().look_interval);
-  return e.index;
 }
 
 void leader::stored(const result<log_index>& up_to) {

@@ -66,6 +66,14 @@ public:
   /// @param messages how many the body carries @returns the entry's index @pre `has_begun`
   log_index append(entry_kind kind, std::uint32_t messages, shared_bytes body, on_commit then = {},
                    const own_entry& known = {});
+  /// The entries that `appends` appends go to the disk, and to each follower, as one.
+  template <class Appends>
+  void append_together(Appends appends) {
+    is_gathering_ = true;
+    appends();
+    is_gathering_ = false;
+    write();
+  }
   /// Makes sure of a tick at that time of the steady clock.
   void wake_at(milliseconds when);
   /// The last step of each turn: a checkpoint if one is due, or the end of a leader that stops.
@@ -119,6 +127,7 @@ private:
 
   void begin(const recovered_partition& found);
   [[nodiscard]] std::optional<failure> loss_in(const recovered_partition& found) const;
+  void write();
   void stored(const result<log_index>& up_to);
   /// The commit index has moved.
   void commit();
@@ -155,6 +164,8 @@ private:
   std::optional<replicated_state> state_;
   std::optional<deliveries> leases_;
   std::deque<waiting> waits_; ///< one for each entry that is not committed
+  entries unwritten_;         ///< appended, and not handed to the disk
+  bool is_gathering_ = false;
   bool is_checkpointing_ = false;
   std::optional<milliseconds> wakes_at_, looks_at_;
 

@@ -82,6 +82,7 @@ void consumer_desk::leave(consumer_id who, leaving how) {
 void consumer_desk::forget(consumer_id who) {
   consumers_.erase(who);
   borrowers_.erase(who);
+  gatherers_.erase(who);
   std::erase_if(sole_, [who](const auto& each) { return each.second == who; });
   if (const auto waiting = takes_.extract(who))
     waiting.mapped()(failure{ec::not_leader, "the consumer has left its group; repeat"});
@@ -192,9 +193,26 @@ void consumer_desk::settle(const settle_request& request, settlement_to answer) 
   auto done = settling_of(request);
   if (request.kind != settle_kind::extend && request.kind != settle_kind::give_back)
     context_.leases().worked(request.consumer, context_.time().wall);
+  if (may_wait(request))
+    rides_.wait(context_.time().steady);
+  else
+    rides_.hurry(context_.time().steady);
   end_if_spent(request.consumer);
   answer_when_committed(request.question, std::move(done), std::move(answer));
   context_.turn();
+}
+
+/// Only acks wait, and only in a group that keeps up. A consumer that acknowledges one by one may
+/// be waiting for each answer, so its acks go at once while it has more to do.
+bool consumer_desk::may_wait(const settle_request& request) {
+  if (request.kind != settle_kind::ack || !rides_.is_stream(context_.time().steady))
+    return false;
+  const auto& leases = context_.leases();
+  const auto who = request.consumer;
+  if (offset_set{request.ranges}.count() > 1)
+    gatherers_.insert(who);
+  return leases.count_of(leases.group_of(who))->ready == 0 &&
+         (gatherers_.contains(who) || leases.held_by(who).empty());
 }
 
 settling consumer_desk::settling_of(const settle_request& request) {
@@ -271,16 +289,26 @@ void consumer_desk::pass_time() {
 
 void consumer_desk::propose() {
   auto& leases = context_.leases();
+  if (const auto until = rides_.held_until(context_.time().steady);
+      until && context_.lead().is_leading() && takes_.empty())
+    return context_.lead().wake_at(*until);
   while (proposals_waiting_ < proposals_max && leases.may_propose()) {
     if (!filling_)
       filling_ = leases.propose(context_.time(), context_.draw());
-    if (!filling_ || !fill_letters())
+    if (!filling_)
+      return rides_.left();
+    if (!fill_letters())
       return;
     const auto next = *std::exchange(filling_, std::nullopt);
     ++proposals_waiting_;
     context_.lead().append(entry_kind::delivery, 0, shared_bytes{encode(next.record)}, {},
                            {.proposal = next.number});
   }
+}
+
+void consumer_desk::ride_with_batch(std::uint64_t bytes) {
+  if (rides_.batch_appended(bytes, context_.time().steady))
+    propose();
 }
 
 /// A dead letter carries its message. @returns whether all letters have theirs
@@ -346,7 +374,9 @@ void consumer_desk::read(message_offset offset) {
 
 // ---- Committed entries --------------------------------------------------------------------------
 
-void consumer_desk::applied(const entry&, const applied_entry& changes, const own_entry& known) {
+void consumer_desk::applied(const entry& e, const applied_entry& changes, const own_entry& known) {
+  if (e.kind == entry_kind::messages)
+    rides_.batch_committed(context_.time().steady);
   if (const auto* const group = std::get_if<group_record>(&changes.record))
     applied_group(*group);
   if (const auto* const dropped = std::get_if<retention_record>(&changes.record);

@@ -2,6 +2,7 @@
 // Source: docs/delivery.md.
 #pragma once
 
+#include "actors/rules/serving/ack_rides.hpp"
 #include "actors/rules/serving/desk_context.hpp"
 #include "actors/rules/serving/group_desk.hpp"
 
@@ -56,6 +57,9 @@ public:
   void propose();
   void deliver();
 
+  /// A batch of so many bytes was appended: acks that wait for one are appended too.
+  void ride_with_batch(std::uint64_t bytes);
+
 private:
   friend struct planted_mistakes; // defined by the simulation alone
 
@@ -77,6 +81,7 @@ private:
   void answer_take(consumer_id who, std::optional<message_offset> offset);
   [[nodiscard]] settling settling_of(const settle_request& request);
   void answer_when_committed(std::uint64_t question, settling done, settlement_to answer);
+  [[nodiscard]] bool may_wait(const settle_request& request);
   [[nodiscard]] bool fill_letters();
   void read(message_offset offset);
   void applied_group(const group_record& record);
@@ -87,12 +92,14 @@ private:
   message_host& messages_;
   std::set<consumer_id> consumers_;
   std::set<consumer_id> borrowers_;         ///< are among `consumers_`
+  std::set<consumer_id> gatherers_;         ///< have acknowledged several messages in one call
   std::map<std::string, consumer_id> sole_; ///< by group
   std::map<consumer_id, answer_to<taken_message>> takes_;
   std::multimap<proposal_number, settlement> settlements_; ///< wait for their proposal's commit
   std::optional<proposal> filling_;   ///< waits for the messages of its dead letters
   std::size_t proposals_waiting_ = 0; ///< appended and not committed
   std::set<message_offset> reading_;
+  ack_rides rides_;
 };
 
 } // namespace waybill

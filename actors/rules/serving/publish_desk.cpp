@@ -106,10 +106,13 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   if (const auto why = objection_to(request))
     return refuse(*why);
   timed_appended_ += request.timed;
-  const auto index = lead.append(entry_kind::messages, request.messages, request.body, {},
-                                 {{}, request.hash, request.timed});
-  waiting_.emplace_hint(waiting_.end(), index, std::move(from));
-  note_appended(request, index);
+  lead.append_together([&] {
+    const auto index = lead.append(entry_kind::messages, request.messages, request.body, {},
+                                   {{}, request.hash, request.timed});
+    waiting_.emplace_hint(waiting_.end(), index, std::move(from));
+    note_appended(request, index);
+    consumers_.ride_with_batch(request.body.size());
+  });
 }
 
 /// Only a new batch is asked this: a repeat keeps its first answer.

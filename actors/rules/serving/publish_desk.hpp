@@ -1,6 +1,7 @@
 // A leader's desk for producers: openings, batches, and receipts. Source: docs/publishing.md.
 #pragma once
 
+#include "actors/rules/serving/consumer_desk.hpp"
 #include "actors/rules/serving/desk_context.hpp"
 #include "actors/rules/serving/retention_watch.hpp"
 
@@ -22,8 +23,9 @@ struct opening_request {
 
 class publish_desk final : public partition_observer {
 public:
-  publish_desk(const desk_context& context, const retention_watch& retention, client_host& clients)
-      : context_{context}, retention_{retention}, clients_{clients} {}
+  publish_desk(const desk_context& context, const retention_watch& retention,
+               consumer_desk& consumers, client_host& clients)
+      : context_{context}, retention_{retention}, consumers_{consumers}, clients_{clients} {}
 
   /// Answers once the opening is committed. A request over HTTP needs none; with `take_over` it
   /// claims its key. @errors as `producers::judge_opening`, `request_keys::judge_claim`
@@ -52,6 +54,7 @@ private:
 
   const desk_context& context_;
   const retention_watch& retention_;
+  consumer_desk& consumers_;
   client_host& clients_;
   /// By the entry that holds their batch. The first one has sent it, and the others repeat it.
   std::multimap<log_index, publisher> waiting_;

@@ -9,11 +9,11 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
                                    const limits& bounds, hosts with)
     : clients_{with.clients}, leader_{std::move(terms), bounds, with.replication,
                                       [this] { turn(); }},
-      context_{leader_, bounds, with.node, [this] { turn(); }}, retention_{context_, retention},
-      history_{context_}, producers_{context_, retention_, with.clients}, groups_{context_,
-                                                                                  with.messages},
+      context_{leader_, bounds, with.node, [this] { turn(); }},
+      retention_{context_, retention}, history_{context_}, groups_{context_, with.messages},
       consumers_{context_, groups_, {with.clients, with.messages}},
-      letters_{context_, with.messages}, transfers_{context_, letters_, with.transfers} {
+      producers_{context_, retention_, consumers_, with.clients}, letters_{context_, with.messages},
+      transfers_{context_, letters_, with.transfers} {
   observe(history_);
   observe(producers_);
   observe(consumers_);

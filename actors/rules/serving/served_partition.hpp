@@ -57,9 +57,9 @@ private:
   desk_context context_;
   retention_watch retention_;
   history_writer history_;
-  publish_desk producers_;
   group_desk groups_;
   consumer_desk consumers_;
+  publish_desk producers_;
   letter_desk letters_;
   transfer_desk transfers_;
   close_desk closing_{context_};
