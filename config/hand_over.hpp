@@ -7,8 +7,11 @@
 // (docs/extending.md), or the actor that it has just given work waits too.
 #pragma once
 
+#include "config/lent_thread.hpp"
+
 #include <caf/policy/unprofiled.hpp>
 #include <caf/scheduler/coordinator.hpp>
+#include <caf/scoped_execution_unit.hpp>
 
 #include <condition_variable>
 #include <cstddef>
@@ -26,7 +29,8 @@ public:
   static constexpr unsigned in_a_row_max = 8;
 
   struct coordinator_data {
-    explicit coordinator_data(caf::scheduler::abstract_coordinator*) {}
+    explicit coordinator_data(caf::scheduler::abstract_coordinator* of) : lent{&of->system()} {}
+    caf::scoped_execution_unit lent; ///< of actors on lent threads
     std::mutex lock;
     std::condition_variable awaited;
     std::deque<job> queue;
@@ -43,6 +47,8 @@ public:
   template <class Coordinator>
   void central_enqueue(Coordinator* self, job what) {
     auto& all = d(self);
+    if (lent_thread::borrow(what, all.lent))
+      return;
     bool wake = false;
     {
       const std::lock_guard lock{all.lock};

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t reading_bytes = 256 * 1'024; ///< at once
 constexpr int batches_of_a_turn = 4;               ///< then the other links have their turn
+constexpr std::size_t little_bytes = 64 * 1'024;
 constexpr milliseconds check_again{250};
 
 } // namespace
@@ -22,6 +23,12 @@ link_bell::link_bell() : socket_{eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} {}
 link_bell::~link_bell() { close(socket_); }
 
 void link_bell::ring_now() { static_cast<void>(eventfd_write(socket_, 1)); }
+
+void link_bell::run() {
+  if (const std::unique_lock lock{links_guard_, std::try_to_lock}; lock && write_ && write_())
+    return;
+  ring();
+}
 
 void link_bell::wakes_up(bool has_rung) {
   is_asleep_ = false;
@@ -45,7 +52,8 @@ void link_outlet::push(link_lane lane, link_message what) {
       return;
     lanes_.push(lane, std::move(what));
   }
-  bell_->ring();
+  if (!bell_->is_asleep() || !lent_thread::leave(bell_))
+    bell_->ring();
 }
 
 void link_outlet::take(link_batch& to) {
@@ -188,6 +196,7 @@ bool link::read_once(milliseconds now) {
       return refuse(*std::move(why));
     }
   there_ += *count;
+  const lent_thread here{there_ + gathering_.gathered()};
   const auto done = gathering_.read({came_.data(), there_},
                                     [this](std::string_view message) { return take(message); });
   if (done.why)
@@ -218,6 +227,12 @@ bool link::write(milliseconds now) {
     batch_.written(*taken);
   }
   return true;
+}
+
+bool link::write_little(milliseconds now) {
+  if (!has_output())
+    return true;
+  return !is_blocked_ && outlet_->bytes() <= little_bytes && write(now) && !has_output();
 }
 
 bool link::look(milliseconds now, milliseconds polled) {

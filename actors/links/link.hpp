@@ -1,5 +1,5 @@
-// One connection between this node and another, from its greeting to its end. It belongs to the
-// hub's thread, except for the messages that wait to be sent.
+// One connection between this node and another, from its greeting to its end. It belongs to whoever
+// holds the bell's lock, except for the messages that wait to be sent.
 #pragma once
 
 #include "actors/links/far_actors.hpp"
@@ -7,6 +7,7 @@
 #include "actors/rules/links/link_gathering.hpp"
 #include "actors/rules/links/link_lanes.hpp"
 #include "actors/rules/links/link_silence.hpp"
+#include "config/lent_thread.hpp"
 
 #include <atomic>
 #include <future>
@@ -14,8 +15,8 @@
 
 namespace waybill {
 
-/// Wakes the hub's thread, if it sleeps.
-class link_bell {
+/// Wakes the hub's thread, if it sleeps. A lent thread lets it sleep, and writes in its place.
+class link_bell final : public lent_thread::errand {
 public:
   link_bell();
   ~link_bell();
@@ -26,7 +27,16 @@ public:
     if (is_asleep_.exchange(false))
       ring_now();
   }
+  /// Writes what waits, if that is little. Else rings. Not on the hub's thread.
+  void run() override;
+  [[nodiscard]] bool is_asleep() const noexcept { return is_asleep_; }
+
   // ---- The hub's thread -------------------------------------------------------------------------
+  /// Guards all links. The thread holds it except while it sleeps.
+  [[nodiscard]] std::mutex& links_guard() noexcept { return links_guard_; }
+  /// @param write answers whether nothing is left for the thread; none: nobody else may write
+  /// @pre `links_guard` is held
+  void let_others_write(std::function<bool()> write) { write_ = std::move(write); }
   /// From now on the thread must be woken. It misses no work if it looks for work after this call.
   void falls_asleep() { is_asleep_ = true; }
   /// @param has_rung whether the socket is readable: the waker may write to it only later
@@ -37,6 +47,8 @@ private:
   void ring_now();
   const int socket_;
   std::atomic<bool> is_asleep_{false};
+  std::mutex links_guard_;
+  std::function<bool()> write_;
 };
 
 /// The messages that wait to be sent over one link. Actors put them here, and some outlive the
@@ -84,6 +96,8 @@ public:
   [[nodiscard]] bool read(milliseconds now);
   /// Writes the waiting messages, as far as the line takes them.
   [[nodiscard]] bool write(milliseconds now);
+  /// Likewise, if they are few. @returns whether nothing is left to write, or to end
+  [[nodiscard]] bool write_little(milliseconds now);
   /// Checks the time that has passed.
   /// @param polled all bytes that had come by then were read, so a long sleep makes no node seem
   ///   silent

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include <poll.h>
+#include <pthread.h>
 
 namespace waybill {
 
@@ -109,6 +110,12 @@ public:
 
 private:
   void run() {
+    ::pthread_setname_np(::pthread_self(), "links");
+    std::unique_lock held{bell_->links_guard()};
+    bell_->let_others_write([this] {
+      const auto now = steady_now();
+      return std::ranges::all_of(links_, [now](link& each) { return each.write_little(now); });
+    });
     while (!look_at_wishes()) {
       const auto now = steady_now();
       for (auto each = links_.begin(); each != links_.end();)
@@ -116,10 +123,11 @@ private:
                    ? std::next(each)
                    : end(each);
       connections_.look(links_.size());
-      wait();
+      wait(held);
       read();
       accept();
     }
+    bell_->let_others_write(nullptr);
     while (!links_.empty())
       end(links_.begin());
     for (auto& each : wishes_) // no wishes are added any more
@@ -158,7 +166,7 @@ private:
 
   /// Does not sleep if messages or wishes came meanwhile, so their senders need not wake the
   /// thread.
-  void wait() {
+  void wait(std::unique_lock<std::mutex>& held) {
     waiting_.assign(1, {bell_->socket(), POLLIN, 0});
     const short in = steady_now() < door_rests_until_ ? 0 : POLLIN;
     for (const auto socket : door_->sockets())
@@ -176,8 +184,10 @@ private:
     }
     const auto tick = std::max(options_.patience / 16, milliseconds{5});
     polled_ = steady_now();
+    held.unlock();
     poll(waiting_.data(), waiting_.size(), is_busy ? 0 : static_cast<int>(tick.count()));
     bell_->wakes_up(waiting_.front().revents != 0);
+    held.lock();
   }
 
   void read() {
@@ -245,7 +255,7 @@ private:
 
   limit_gauge connections_{options_.alarms, "links.connections-max", "",
                            near_limit{options_.bounds.connections_max}};
-  std::list<link> links_; ///< this member and the following are the thread's
+  std::list<link> links_; ///< under the bell's lock; the following members are the thread's
   std::uint64_t last_number_ = 0;
   milliseconds door_rests_until_{}, polled_{};
   std::vector<pollfd> waiting_; ///< the bell, the door's sockets, the links in their order

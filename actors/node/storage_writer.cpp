@@ -3,6 +3,7 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/node/lost_survey.hpp"
+#include "config/lent_thread.hpp"
 #include "storage/checkpoint_codec.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/entries_codec.hpp"
@@ -327,6 +328,9 @@ struct storage_writer_state {
       fail(written.error());
       return end;
     }
+    std::optional<lent_thread> here;
+    if (end == appends.size() && self->mailbox().empty()) // else the next write comes first
+      here.emplace(bytes);
     for (auto each = first; each < end; ++each) {
       auto& [partition, content, size, answer] = appends[each];
       node->pending_bytes -= size;

@@ -8,6 +8,7 @@
 #include "actors/partition/leading/policy_desk.hpp"
 #include "actors/partition/leading/replica_books.hpp"
 #include "actors/partition/leading/transfer_lines.hpp"
+#include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
 
 namespace waybill {
@@ -305,6 +306,7 @@ partition_leader_actor::behavior_type partition_leader_state::messages() {
 static partition_leader_actor::behavior_type partition_leader(
     partition_leader_actor::stateful_pointer<state_holder<partition_leader_state>> self,
     const partition_leader_args& args) {
+  lent_thread::admit(*self);
   return self->state.held.emplace(self, args).start();
 }
 

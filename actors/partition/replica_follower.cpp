@@ -5,6 +5,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/books/damage.hpp"
 #include "actors/rules/replication/follower.hpp"
+#include "config/lent_thread.hpp"
 #include "storage/checkpoint_codec.hpp"
 #include "storage/model/assert.hpp"
 
@@ -222,6 +223,7 @@ private:
 static replica_follower_actor::behavior_type replica_follower(
     replica_follower_actor::stateful_pointer<state_holder<replica_follower_state>> self,
     replica_follower_args args) {
+  lent_thread::admit(*self);
   return self->state.held.emplace(self, std::move(args)).messages();
 }
 

@@ -6,6 +6,7 @@
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/session/consumer_checks.hpp"
 #include "actors/topic_leaders.hpp"
+#include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
@@ -474,11 +475,10 @@ struct consumer_session_state {
   void end_if_idle() {
     if (!has_left || !unanswered.empty())
       return;
-    if (closing) {
+    if (closing)
       args.port->answer(*closing, done{});
-      self->quit();
-    } else
-      self->quit(to_error({ec::stopping, "the node is stopping; repeat elsewhere or later"}));
+    const failure stops{ec::stopping, "the node is stopping; repeat elsewhere or later"};
+    self->quit(closing ? caf::error{} : to_error(stops));
   }
 
   /// The client has gone, but its gateway may wait for the answers to its last calls.
@@ -502,12 +502,12 @@ consumer_session(consumer_session_actor::stateful_pointer<consumer_session_state
                  consumer_session_args args) {
   auto& state = self->state;
   state.self = self;
+  lent_thread::admit(*self);
   self->set_down_handler([&state](const caf::down_msg& down) { state.leader_down(down); });
   self->set_exit_handler([&state, self](const caf::exit_msg& m) {
     if (to_failure(m.reason).code == ec::stopping)
-      state.stop();
-    else
-      self->quit(m.reason);
+      return state.stop();
+    self->quit(m.reason);
   });
   state.start(std::move(args));
   return {

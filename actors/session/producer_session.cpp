@@ -3,6 +3,7 @@
 
 #include "actors/rules/delivery/group.hpp"
 #include "actors/topic_leaders.hpp"
+#include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
@@ -584,11 +585,10 @@ struct producer_session_state {
   void end_if_idle() {
     if (!ending || !unanswered.empty())
       return;
-    if (closing) {
+    if (closing)
       args.port->answer(*closing, done{});
-      self->quit();
-    } else
-      self->quit(to_error({ec::stopping, "the node is stopping; repeat elsewhere or later"}));
+    const failure stops{ec::stopping, "the node is stopping; repeat elsewhere or later"};
+    self->quit(closing ? caf::error{} : to_error(stops));
   }
 };
 
@@ -597,12 +597,12 @@ producer_session(producer_session_actor::stateful_pointer<producer_session_state
                  producer_session_args args) {
   auto& state = self->state;
   state.self = self;
+  lent_thread::admit(*self);
   self->set_down_handler([&state](const caf::down_msg& down) { state.leader_down(down); });
   self->set_exit_handler([&state, self](const caf::exit_msg& m) {
     if (to_failure(m.reason).code == ec::stopping)
-      state.end();
-    else
-      self->quit(m.reason);
+      return state.end();
+    self->quit(m.reason);
   });
   state.start(std::move(args));
   return {

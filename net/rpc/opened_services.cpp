@@ -1,6 +1,7 @@
 // The capabilities of an open producer and of a subscription.
 #include "net/rpc/opened_services.hpp"
 
+#include "config/lent_thread.hpp"
 #include "net/rpc/convert.hpp"
 
 #include <kj/debug.h>
@@ -43,6 +44,7 @@ public:
     }
     const auto batch = params.getBatch().asChars();
     auto call = over_->begin(session_.address());
+    const lent_thread here{batch.size()};
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
     caf::anon_send(session_, atom::publish_v, call.id, params.getPartition(),
                    batch_number{params.getNumber()}, batch_number{params.getPrevious()},
@@ -177,6 +179,7 @@ private:
     if (is_refused(context))
       return kj::READY_NOW;
     auto call = over_->begin(session_.address());
+    const lent_thread here{what.ranges.size() * sizeof(offset_range)};
     caf::anon_send(session_, atom::settle_v, call.id, partition, std::move(what));
     return call.answer.then([context](client_answer answer) mutable {
       write(context.getResults().initOutcome(), answer);

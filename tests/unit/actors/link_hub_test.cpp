@@ -213,6 +213,50 @@ TEST_CASE("a bell that rings while its owner wakes up keeps nobody awake") {
   CHECK(disturbed == 0);
 }
 
+TEST_CASE("a lent thread writes in place of the hub, and wakes it only for what is left") {
+  const auto bell = std::make_shared<link_bell>();
+  link_outlet outlet{bell};
+  const bool is_all_written = GENERATE(true, false);
+  int writes = 0;
+  bell->let_others_write([&] {
+    ++writes;
+    return is_all_written;
+  });
+  bell->falls_asleep();
+  {
+    const lent_thread here{0};
+    outlet.push(1, {});
+    outlet.push(1, {});
+    CHECK(writes == 0);
+  }
+  CHECK(writes == 1);
+  pollfd waiting{bell->socket(), POLLIN, 0};
+  CHECK(poll(&waiting, 1, 0) == (is_all_written ? 0 : 1));
+}
+
+TEST_CASE("what lent threads send arrives, small or large, while the hub is at work too") {
+  hosted_hub one{"depot-1"}, two{"depot-2"};
+  const auto door = one.call(two.address(), "depot-2");
+  REQUIRE(door);
+  std::atomic<int> whole{0};
+  const auto send = [&](std::size_t size) {
+    caf::scoped_actor asker{one.system};
+    const std::string text(size, 'x');
+    for (int i = 0; i < 100; ++i) {
+      std::optional<lent_thread> here{0};
+      auto asked = asker->request(caf::actor_cast<echo_actor>(door->actor), link_patience,
+                                  atom::trace_v, text);
+      here.reset();
+      asked.receive([&](const std::string& back) { whole += back == text; }, [](caf::error&) {});
+    }
+  };
+  std::thread small{send, 10}, middle{send, 40'000};
+  send(300'000);
+  small.join();
+  middle.join();
+  CHECK(whole == 300);
+}
+
 TEST_CASE("a host that only this machine can reach is known by the addresses that it has here") {
   CHECK(leads_to_loopback("127.0.1.1"));
   CHECK(leads_to_loopback("::1"));

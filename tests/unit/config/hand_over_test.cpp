@@ -8,7 +8,9 @@
 
 #include <atomic>
 #include <chrono>
+#include <future>
 #include <thread>
+#include <vector>
 
 namespace waybill {
 namespace {
@@ -122,6 +124,78 @@ TEST_CASE("whoever is given work is run, by one thread as by three", "[schedulin
       caf::anon_send(system.spawn(splitter, &leaves), 10);
   } // waits for all of them
   CHECK(leaves == 20 * 1'024);
+}
+
+/// Tells on which thread it gets a message, and passes the message on.
+caf::behavior teller(caf::event_based_actor* self, std::promise<std::thread::id>* told,
+                     const caf::actor& next) {
+  return {[self](caf::ok_atom) { lent_thread::admit(*self); },
+          [self, told, next](int left) {
+            if (left > 0)
+              return self->send(self, left - 1);
+            told->set_value(std::this_thread::get_id());
+            if (next)
+              self->send(next, 0);
+          }};
+}
+
+/// A row of actors that are all idle, with one worker.
+struct idle_row {
+  explicit idle_row(std::size_t count, std::size_t admitted) : told(count) {
+    for (auto at = count; at-- > 0;) {
+      first = system.spawn(teller, &told[at], first);
+      if (at < admitted)
+        caf::anon_send(first, caf::ok_atom::value);
+      std::promise<void> passed; // the one worker runs this behind the actor
+      system.spawn([](caf::event_based_actor*, std::promise<void>* p) { p->set_value(); }, &passed);
+      passed.get_future().wait();
+    }
+  }
+  /// @returns for each actor whether it ran on the lent thread, which is a new one
+  std::vector<bool> lend(std::uint64_t bytes, int messages = 1) {
+    std::vector<bool> ran_here;
+    std::thread{[&] {
+      {
+        const lent_thread here{bytes};
+        caf::anon_send(first, messages - 1);
+      }
+      for (auto& each : told)
+        ran_here.push_back(each.get_future().get() == std::this_thread::get_id());
+    }}.join();
+    return ran_here;
+  }
+
+  std::vector<std::promise<std::thread::id>> told;
+  scheduled config{"1"};
+  caf::actor_system system{config};
+  caf::actor first;
+};
+
+TEST_CASE("a lent thread runs the admitted actors that it gives work, and no others",
+          "[scheduling]") {
+  CHECK(idle_row{3, 2}.lend(lent_thread::input_bytes_max) == std::vector{true, true, false});
+}
+
+TEST_CASE("a lent thread leaves large input, and long work, to the workers", "[scheduling]") {
+  CHECK(idle_row{1, 1}.lend(lent_thread::input_bytes_max + 1) == std::vector{false});
+  CHECK(idle_row{1, 1}.lend(0, 10 * lent_thread::messages_max) == std::vector{false});
+  constexpr auto count = lent_thread::actors_max + 1;
+  std::vector<bool> all_but_last(count, true);
+  all_but_last.back() = false;
+  CHECK(idle_row{count, count}.lend(0) == all_but_last);
+}
+
+TEST_CASE("a thread that is always busy is lent for a third of its time", "[scheduling]") {
+  constexpr std::chrono::microseconds step{100};
+  loan_budget budget;
+  auto now = loan_budget::clock::time_point{} + std::chrono::hours{1};
+  int loans = 0;
+  for (int each = 0; each < 30'000; ++each, now += step)
+    if (budget.allows(now)) {
+      budget.spent(now, step);
+      ++loans;
+    }
+  CHECK(loans == Approx(10'000).margin(20));
 }
 
 TEST_CASE("the policy that is configured is the one in use", "[scheduling]") {

@@ -1,0 +1,120 @@
+// A thread that is no worker runs the actors that it gives work, and so wakes no worker for them.
+//
+// Waking a thread costs more than a small batch does (docs/performance.md). The server's loop, the
+// links and the storage writer each hand over just before they sleep. So they lend themselves for
+// that moment. Only the policy `hand_over` borrows; under the others nothing changes.
+#pragma once
+
+#include <caf/abstract_actor.hpp>
+#include <caf/execution_unit.hpp>
+#include <caf/resumable.hpp>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+namespace waybill {
+
+/// Keeps a thread's loans to a third of its time: a busy thread needs the workers' help.
+class loan_budget {
+public:
+  using clock = std::chrono::steady_clock;
+  [[nodiscard]] bool allows(clock::time_point now) const { return paid_at_ <= now + credit; }
+  void spent(clock::time_point from, clock::duration span) {
+    paid_at_ = std::max(paid_at_, from) + 3 * span;
+  }
+
+private:
+  static constexpr std::chrono::milliseconds credit{3};
+  clock::time_point paid_at_{};
+};
+
+/// Lends this thread from its construction on. The actors run in the destructor, so the caller
+/// holds no lock there that an actor needs.
+class lent_thread {
+public:
+  /// More input is worth a wake-up, and a second processor.
+  static constexpr std::uint64_t input_bytes_max = 32 * 1'024;
+  /// Further actors, and further messages of one actor, are left to the workers.
+  static constexpr std::size_t actors_max = 6, messages_max = 8;
+
+  /// What the thread does after the actors, once for all of them.
+  class errand {
+  public:
+    virtual void run() = 0;
+
+  protected:
+    ~errand() = default;
+  };
+
+  /// @param input_bytes that the actors are given
+  explicit lent_thread(std::uint64_t input_bytes) {
+    if (!current_ && input_bytes <= input_bytes_max && budget_.allows(loan_budget::clock::now()))
+      current_ = this;
+  }
+  ~lent_thread() {
+    if (current_ != this)
+      return;
+    run_actors();
+    current_ = nullptr;
+    if (errand_)
+      errand_->run();
+  }
+  lent_thread(const lent_thread&) = delete;
+  lent_thread& operator=(const lent_thread&) = delete;
+
+  /// Lets lent threads run this actor; others never run there. It is for the project's actors on a
+  /// message's way, whose steps are short. The actor calls it itself.
+  static void admit(caf::abstract_actor& self) { self.setf(admitted_flag); }
+
+  /// For the scheduler. @param unit outlives the job, and any thread may use it
+  /// @returns whether this thread will run the job
+  [[nodiscard]] static bool borrow(caf::resumable* job, caf::execution_unit& unit) {
+    if (!current_ || current_->count_ == actors_max)
+      return false;
+    const auto* const actor = dynamic_cast<const caf::abstract_actor*>(job);
+    if (!actor || !actor->getf(admitted_flag))
+      return false;
+    current_->jobs_[current_->count_++] = {job, &unit};
+    return true;
+  }
+
+  /// @returns whether this thread is lent and will run the errand. It takes one.
+  [[nodiscard]] static bool leave(const std::shared_ptr<errand>& what) {
+    if (current_ && !current_->errand_)
+      current_->errand_ = what;
+    return current_ && current_->errand_ == what;
+  }
+
+private:
+  static constexpr int admitted_flag = 0x0010'0000; ///< a bit that CAF 0.17 does not use
+
+  void run_actors() {
+    if (count_ == 0)
+      return;
+    const auto began = loan_budget::clock::now();
+    for (std::size_t next = 0; next < count_; ++next) { // an actor may add others
+      const auto [job, unit] = jobs_[next];
+      if (job->resume(unit, messages_max) != caf::resumable::resume_later) {
+        intrusive_ptr_release(job);
+        continue;
+      }
+      current_ = nullptr;
+      unit->exec_later(job);
+      current_ = this;
+    }
+    budget_.spent(began, loan_budget::clock::now() - began);
+  }
+
+  static inline thread_local lent_thread* current_ = nullptr;
+  static inline thread_local loan_budget budget_;
+  std::array<std::pair<caf::resumable*, caf::execution_unit*>, actors_max> jobs_{};
+  std::size_t count_ = 0;
+  std::shared_ptr<errand> errand_;
+};
+
+} // namespace waybill
