@@ -283,7 +283,7 @@ struct producer_session_state {
   }
 
   void publish(call_id call, std::uint32_t partition, batch_number number, batch_number previous,
-               const shared_bytes& batch) {
+               shared_bytes batch) {
     if (const auto why = refusal(partition, batch))
       return turn_away(call, *why);
     const auto checked = check(batch.view());
@@ -303,14 +303,14 @@ struct producer_session_state {
                             {}};
     if (interceptor)
       return offer(partition, std::move(request), batch);
-    request.body = body_of(request, batch.view(), std::nullopt);
+    request.body = body_of(request, std::move(batch), std::nullopt);
     pass_on(p, std::move(request));
   }
 
-  [[nodiscard]] static shared_bytes body_of(const publish_request& request, std::string_view batch,
+  [[nodiscard]] static shared_bytes body_of(const publish_request& r, shared_bytes batch,
                                             std::optional<hash128> sent) {
-    return encode_publish_body(
-        {request.producer, request.opened, request.number, request.previous, batch, sent});
+    const publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
+    return encode_publish_body(body, std::move(batch));
   }
 
   void pass_on(const place& to, publish_request request) {
@@ -440,7 +440,7 @@ struct producer_session_state {
     const auto& answer = *what.answer;
     switch (answer.what) {
     case verdict::accept:
-      what.request.body = body_of(what.request, what.batch.view(), std::nullopt);
+      what.request.body = body_of(what.request, what.batch, std::nullopt);
       return {ec::none, {}};
     case verdict::reject:
       return {ec::rejected,
@@ -451,7 +451,7 @@ struct producer_session_state {
       break;
     }
     const auto& limits = args.node->bounds.net;
-    const auto changed = with_headers(what.plain.view(), answer.changed);
+    auto changed = with_headers(what.plain.view(), answer.changed);
     if (!changed)
       return not_allowed(changed.error());
     if (const auto fits =
@@ -460,7 +460,7 @@ struct producer_session_state {
       return not_allowed(fits.error());
     if (changed->size() > limits.batch_bytes_max)
       return not_allowed({ec::batch_too_large, "more than net.batch-bytes-max allows"});
-    what.request.body = body_of(what.request, *changed, what.request.hash);
+    what.request.body = body_of(what.request, shared_bytes{*std::move(changed)}, what.request.hash);
     return {ec::none, {}};
   }
 
@@ -608,8 +608,8 @@ producer_session(producer_session_actor::stateful_pointer<producer_session_state
   return {
       [&state](atom::published, publish_outcomes& outcomes) { state.published(outcomes); },
       [&state](atom::publish, call_id call, std::uint32_t partition, batch_number number,
-               batch_number previous, const shared_bytes& batch) {
-        state.publish(call, partition, number, previous, batch);
+               batch_number previous, shared_bytes& batch) {
+        state.publish(call, partition, number, previous, std::move(batch));
       },
       [&state](atom::close, call_id call) { state.close(call); },
       [self](atom::vanished) { self->quit(); },

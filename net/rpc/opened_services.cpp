@@ -3,6 +3,7 @@
 
 #include "config/lent_thread.hpp"
 #include "net/rpc/convert.hpp"
+#include "storage/model/entry.hpp"
 
 #include <kj/debug.h>
 
@@ -48,7 +49,7 @@ public:
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
     caf::anon_send(session_, atom::publish_v, call.id, params.getPartition(),
                    batch_number{params.getNumber()}, batch_number{params.getPrevious()},
-                   shared_bytes{std::string{batch.begin(), batch.size()}});
+                   batch_with_room({batch.begin(), batch.size()}));
     if (const auto wait = over_->guest().charge_published(batch.size()); wait > milliseconds{0})
       call.answer = over_->at()
                         .timer()

@@ -40,7 +40,9 @@ message_view view_of(const flat_message& in, format::Message::Reader m) {
 }
 
 std::size_t bytes_of(format::Message::Reader m) { // without a view: it runs for every message
-  std::size_t bytes = m.getKey().size() + m.getBody().size();
+  std::size_t bytes = (m.hasKey() ? m.getKey().size() : 0) + m.getBody().size();
+  if (!m.hasHeaders())
+    return bytes;
   for (const auto header : m.getHeaders())
     bytes += header.getName().size() + header.getValue().size();
   return bytes;

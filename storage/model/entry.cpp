@@ -33,6 +33,10 @@
 #include "storage/model/assert.hpp"
 
 #include <xxhash.h>
+// Where the library offers it, the same hashes come from the processor's widest instructions.
+#if defined(__x86_64__) && __has_include(<xxh_x86dispatch.h>)
+#include <xxh_x86dispatch.h>
+#endif
 
 #include <algorithm>
 #include <array>
@@ -200,11 +204,12 @@ result<entry> decode_entry(const shared_bytes& bytes) {
   return e;
 }
 
-shared_bytes encode_publish_body(const publish_body& b) {
+/// All of a body that stands before its batch.
+static std::string head_of(const publish_body& b) {
   const auto hash_at = publish_header_bytes + padded_to_8(b.producer.size());
   const auto batch_at = hash_at + (b.sent ? hash_bytes : 0);
   std::string out;
-  out.reserve(batch_at + b.batch.size());
+  out.reserve(batch_at);
   out.resize(publish_header_bytes);
   put(&out[0], b.number.value);
   put(&out[8], b.previous.value);
@@ -217,8 +222,25 @@ shared_bytes encode_publish_body(const publish_body& b) {
     put(&out[hash_at], b.sent->high);
     put(&out[hash_at + 8], b.sent->low);
   }
-  out.append(b.batch);
-  return shared_bytes{std::move(out)};
+  return out;
+}
+
+shared_bytes encode_publish_body(const publish_body& b) {
+  return shared_bytes{std::move(head_of(b).append(b.batch))};
+}
+
+shared_bytes batch_with_room(std::string_view batch) {
+  constexpr std::size_t name_bytes_most = 128;
+  // A small batch is copied again at little cost, and unused room would weigh in a cache of many.
+  constexpr std::size_t large_bytes = 4'096;
+  const auto room = batch.size() < large_bytes ? 0 : publish_header_bytes + name_bytes_most;
+  const shared_bytes whole{std::move(std::string(room, '\0').append(batch))};
+  return whole.slice(whole.view().substr(room));
+}
+
+shared_bytes encode_publish_body(const publish_body& b, shared_bytes batch) {
+  WAYBILL_ASSERT(b.batch.data() == batch.view().data() && b.batch.size() == batch.size());
+  return std::move(batch).prefixed(head_of(b));
 }
 
 result<publish_body> decode_publish_body(std::string_view body) {

@@ -77,6 +77,11 @@ struct publish_body {
 [[nodiscard]] hash128 hash_as_sent(const publish_body& b);
 /// The body's bytes: header, name padded to 8 bytes, batch.
 [[nodiscard]] shared_bytes encode_publish_body(const publish_body& b);
+/// A copy of a batch that has arrived. A large one has room before it for the head of a body.
+[[nodiscard]] shared_bytes batch_with_room(std::string_view batch);
+/// `encode_publish_body`, without a second copy if `batch` comes from `batch_with_room` and nobody
+/// else holds it. @pre `b.batch` is `batch.view()`
+[[nodiscard]] shared_bytes encode_publish_body(const publish_body& b, shared_bytes batch);
 /// `batch` of the answer points into `body`. @errors `damaged`
 [[nodiscard]] result<publish_body> decode_publish_body(std::string_view body);
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <charconv>
 #include <cstdio>
 #include <ctime>
@@ -135,6 +136,20 @@ std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions) n
     hash *= 0x100000001b3;
   }
   return static_cast<std::uint32_t>(hash % partitions);
+}
+
+shared_bytes shared_bytes::prefixed(std::string_view head) && {
+  const auto room = owner_ ? static_cast<std::size_t>(view_.data() - owner_->data()) : 0;
+  if (owner_.use_count() != 1 || view_.empty() || room < head.size()) {
+    std::string both;
+    both.reserve(head.size() + size());
+    return shared_bytes{std::move(both.append(head).append(view_))};
+  }
+  std::atomic_thread_fence(std::memory_order_acquire); // earlier holders have finished reading
+  char* const begin = owner_->data() + (room - head.size());
+  head.copy(begin, head.size());
+  view_ = {begin, head.size() + size()};
+  return std::move(*this);
 }
 
 } // namespace waybill

@@ -143,7 +143,7 @@ class shared_bytes {
 public:
   shared_bytes() = default;
   explicit shared_bytes(std::string bytes)
-      : owner_{std::make_shared<const std::string>(std::move(bytes))}, view_{*owner_} {}
+      : owner_{std::make_shared<std::string>(std::move(bytes))}, view_{*owner_} {}
   [[nodiscard]] std::string_view view() const noexcept { return view_; }
   [[nodiscard]] std::size_t size() const noexcept { return view_.size(); }
   /// A part of these bytes, which stay alive with it. @pre `part` lies inside `view()`
@@ -152,6 +152,9 @@ public:
     result.view_ = part;
     return result;
   }
+  /// `head`, then these bytes. A slice that is the last holder of its bytes is not copied, if
+  /// `head` fits into what was cut off before it.
+  [[nodiscard]] shared_bytes prefixed(std::string_view head) &&;
   friend bool operator==(const shared_bytes& a, const shared_bytes& b) {
     return a.view() == b.view();
   }
@@ -178,7 +181,7 @@ public:
   }
 
 private:
-  std::shared_ptr<const std::string> owner_;
+  std::shared_ptr<std::string> owner_;
   std::string_view view_;
 };
 

@@ -250,3 +250,29 @@ TEST_CASE("garbage is never an entry", "[nouns]") {
     REQUIRE_FALSE(decode_entry(garbage));
   }
 }
+
+TEST_CASE("a large batch becomes a body where it lies, unless somebody else holds it") {
+  const std::string name(GENERATE(1u, 128u), 'n');
+  const std::string bytes(GENERATE(8u, 100'000u), 'b');
+  const bool is_shared = GENERATE(false, true);
+  const auto sent = GENERATE(std::optional<hash128>{}, std::optional{hash128{1, 2}});
+  auto batch = batch_with_room(bytes);
+  const auto other = is_shared ? batch : shared_bytes{};
+  const publish_body b{name, producer_epoch{1}, batch_number{3}, batch_number{2}, batch.view(),
+                       sent};
+  const auto copied = encode_publish_body(b);
+  const auto place = reinterpret_cast<std::uintptr_t>(b.batch.data());
+  const auto body = encode_publish_body(b, std::move(batch));
+  CHECK(body == copied);
+  const auto now = reinterpret_cast<std::uintptr_t>(decode_publish_body(body.view())->batch.data());
+  CHECK(now % 8 == 0);
+  const bool has_room = bytes.size() > 8 && (name.size() == 1 || !sent);
+  CHECK((now == place) == (has_room && !is_shared));
+}
+
+TEST_CASE("a head before a slice changes no bytes that others see") {
+  const shared_bytes whole{"first second"};
+  CHECK(whole.slice(whole.view().substr(6)).prefixed("a ").view() == "a second");
+  CHECK(whole.view() == "first second");
+  CHECK(shared_bytes{}.prefixed("head").view() == "head");
+}
