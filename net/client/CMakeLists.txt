@@ -1,7 +1,7 @@
 # The client library: KJ, OpenSSL and the nouns, no CAF.
 add_library(waybill_client STATIC
   core.cpp link.cpp traffic.cpp node_links.cpp wire_values.cpp batch.cpp local_queue.cpp
-  producer.cpp producer_lanes.cpp producer_opening.cpp producer_ways.cpp
+  producer.cpp producer_face.cpp producer_lanes.cpp producer_opening.cpp producer_ways.cpp
   consumer.cpp consumer_credit.cpp consumer_subscription.cpp consumer_settling.cpp consumer_ways.cpp
   consume.cpp consumer_idle.cpp consumer_take.cpp waiting.cpp
   client.cpp own_books.cpp replace_file.cpp admin.cpp alarm_teller.cpp alarms.cpp cluster.cpp dead_letters.cpp explain.cpp node_stats.cpp purge.cpp queues.cpp receipts.cpp seek_group.cpp trace.cpp

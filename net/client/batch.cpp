@@ -59,6 +59,11 @@ void write_times(format::MessageTimes::Builder to, unsigned position,
     to.setTtlMs(static_cast<std::uint64_t>(from.time_to_live->count()));
 }
 
+unsigned count_timed(const outgoing_batch& b) {
+  return static_cast<unsigned>(
+      std::ranges::count_if(b.messages, [](const auto& each) { return each.message.has_times(); }));
+}
+
 read_message read(format::Message::Reader from) {
   read_message m;
   m.key = copy_of(from.getKey());
@@ -159,14 +164,16 @@ std::size_t words_of(const outgoing_message& m) {
   return m.has_times() ? words + words_of_times + words_of_tag : words;
 }
 
-kj::Array<capnp::word> encode_batch(const std::vector<pending_message>& messages,
-                                    std::size_t words) {
-  const auto timed = static_cast<unsigned>(
-      std::ranges::count_if(messages, [](const auto& each) { return each.message.has_times(); }));
-  if (timed > 0)
-    words -= (timed - 1) * words_of_tag; // all times share one tag
-  auto flat = kj::heapArray<capnp::word>(words);
-  std::memset(flat.begin(), 0, words * word_bytes);
+std::size_t encoded_bytes(const outgoing_batch& b) {
+  const auto timed = count_timed(b);
+  return (b.words - (timed > 0 ? timed - 1 : 0) * words_of_tag) * word_bytes; // times share one tag
+}
+
+void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into) {
+  const auto& messages = b.messages;
+  const auto timed = count_timed(b);
+  const auto words = into.size() / word_bytes;
+  auto flat = kj::arrayPtr(reinterpret_cast<capnp::word*>(into.begin()), words);
   capnp::FlatMessageBuilder builder{flat.slice(1, words)};
   auto batch = builder.initRoot<format::Batch>();
   auto list = batch.initMessages(static_cast<unsigned>(messages.size()));
@@ -181,18 +188,13 @@ kj::Array<capnp::word> encode_batch(const std::vector<pending_message>& messages
   builder.requireFilled();
   // The table of segments: one of them (its count less one is 0), and its size in words.
   const auto size = static_cast<std::uint32_t>(words - 1);
-  std::memcpy(reinterpret_cast<kj::byte*>(flat.begin()) + sizeof size, &size, sizeof size);
-  return flat;
+  std::memcpy(into.begin() + sizeof size, &size, sizeof size);
 }
 
-kj::Array<const kj::byte> pack_batch(kj::Array<capnp::word> batch, batch_compressor* with) {
-  if (with) {
-    const auto plain = batch.asChars();
-    if (auto frame = with->compress({plain.begin(), plain.size()}))
-      return kj::heapArray(bytes_in(*frame));
-  }
-  const kj::ArrayPtr<const kj::byte> bytes = batch.asBytes();
-  return bytes.attach(kj::mv(batch));
+std::optional<std::string> compress_batch(const outgoing_batch& b, batch_compressor& with) {
+  std::string plain(encoded_bytes(b), '\0');
+  encode_batch(b, kj::arrayPtr(plain.data(), plain.size()).asBytes());
+  return with.compress(plain);
 }
 
 result<std::vector<read_message>> read_batch(kj::ArrayPtr<const kj::byte> batch,

@@ -9,6 +9,7 @@
 #include <kj/array.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,8 @@ using message_done = std::function<void(result<receipt>, outgoing_message)>;
 using batch_done = std::function<void(result<std::vector<receipt>>)>;
 
 struct pending_message {
+  pending_message(outgoing_message&& m, message_done&& d)
+      : message{std::move(m)}, done{std::move(d)} {}
   outgoing_message message;
   message_done done; ///< may be empty
 };
@@ -44,7 +47,9 @@ struct outgoing_batch {
   steady_time sent_at{};
   bool is_settled = false;
   failure last_error{ec::none, {}};
-  kj::Array<const kj::byte> encoded; ///< from the first send on: a repeat has the same bytes
+  /// From the first send on, if the batch goes compressed: a repeat has the same bytes. A plain
+  /// batch is written anew for each send, which gives the same bytes too.
+  std::optional<std::string> compressed;
 };
 
 /// Bytes of key, headers and body together, which the node's `messageBytesMax` bounds.
@@ -53,14 +58,13 @@ struct outgoing_batch {
 [[nodiscard]] std::size_t words_of(const outgoing_message& m);
 /// Segment table, root, two pointers to lists, the tag of the messages' list.
 inline constexpr std::size_t empty_batch_words = 5;
-/// The batch as one flat array of one segment. `words`: the sum of the above.
-[[nodiscard]] kj::Array<capnp::word> encode_batch(const std::vector<pending_message>& messages,
-                                                  std::size_t words);
-
-/// The bytes to send: the batch, compressed if that makes it smaller.
-/// @param with null: the batch goes plain
-[[nodiscard]] kj::Array<const kj::byte> pack_batch(kj::Array<capnp::word> batch,
-                                                   batch_compressor* with);
+/// The size of the batch as one flat array of one segment.
+[[nodiscard]] std::size_t encoded_bytes(const outgoing_batch& b);
+/// Writes that array. @pre `into` has its size, holds zeros, and is aligned to a word
+void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into);
+/// None: compressing would not make the batch smaller.
+[[nodiscard]] std::optional<std::string> compress_batch(const outgoing_batch& b,
+                                                        batch_compressor& with);
 
 /// A message read from a delivered batch.
 struct read_message {

@@ -11,7 +11,6 @@
 #include <charconv>
 #include <csignal>
 #include <cstdio>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 namespace waybill::client_parts {
@@ -101,22 +100,13 @@ result<std::vector<server_address>> parse_servers(const std::string& text) {
 }
 
 core::core(std::vector<server_address> addresses, client_options chosen, const server_url& url)
-    : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url},
-      event_fd_{::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)} {
-  if (event_fd_ < 0)
+    : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url} {
+  if (!signal_.exists())
     throw client_error{{ec::internal, "no event descriptor: the limit of open files is reached"}};
-  if (options.ledger.empty())
-    return;
-  try {
+  if (!options.ledger.empty())
     books_ =
         std::make_unique<own_books>(options.ledger, [this](const std::string& line) { log(line); });
-  } catch (...) {
-    ::close(event_fd_);
-    throw;
-  }
 }
-
-core::~core() { ::close(event_fd_); }
 
 bool core::on_loop() const noexcept { return loop_id_.load() == std::this_thread::get_id(); }
 
@@ -138,12 +128,6 @@ void core::log(const std::string& line) const noexcept {
   }
 }
 
-void core::wake() noexcept {
-  const std::uint64_t one = 1;
-  // Fails only when the counter is full, and then the loop is awake anyway.
-  [[maybe_unused]] const auto written = ::write(event_fd_, &one, sizeof one);
-}
-
 void core::post(std::function<void()> task) {
   bool is_first = false;
   {
@@ -154,7 +138,7 @@ void core::post(std::function<void()> task) {
     tasks_.push_back(std::move(task));
   }
   if (is_first) // the loop takes all waiting tasks at once
-    wake();
+    signal_.raise();
 }
 
 void core::run_there(const std::function<void()>& task) {
@@ -177,42 +161,34 @@ void core::request_stop() {
     const std::lock_guard lock{mutex_};
     stop_ = true;
   }
-  wake();
+  signal_.raise();
 }
 
-kj::Promise<void> core::drain(kj::AsyncInputStream& wakes, kj::PromiseFulfiller<void>& ended) {
-  return wakes.read(event_buffer_, sizeof event_buffer_)
-      .then([this, &wakes, &ended]() -> kj::Promise<void> {
-        std::vector<std::function<void()>> taken;
-        bool stop = false;
-        {
-          const std::lock_guard lock{mutex_};
-          taken.swap(tasks_);
-          stop = stop_;
-        }
-        for (auto& task : taken) {
-          try {
-            task();
-          } catch (const kj::Exception& e) {
-            log(std::string{"a task of the library failed: "} + e.getDescription().cStr());
-          } catch (const std::exception& e) {
-            log(std::string{"a task of the library failed: "} + e.what());
-          }
-          task = nullptr; // frees the task's captures now, not after the last task
-        }
-        if (stop) {
-          ended.fulfill();
-          return kj::READY_NOW;
-        }
-        return drain(wakes, ended);
-      });
+bool core::drain() {
+  std::vector<std::function<void()>> taken;
+  bool stop = false;
+  {
+    const std::lock_guard lock{mutex_};
+    taken.swap(tasks_);
+    stop = stop_;
+  }
+  for (auto& task : taken) {
+    try {
+      task();
+    } catch (const kj::Exception& e) {
+      log(std::string{"a task of the library failed: "} + e.getDescription().cStr());
+    } catch (const std::exception& e) {
+      log(std::string{"a task of the library failed: "} + e.what());
+    }
+    task = nullptr; // frees the task's captures now, not after the last task
+  }
+  return !stop;
 }
 
 void core::run() {
   loop_id_ = std::this_thread::get_id();
   try {
     auto io = kj::setupAsyncIo();
-    auto wakes = io.lowLevelProvider->wrapInputFd(event_fd_);
     auto& network = io.provider->getNetwork();
     auto& timer = io.provider->getTimer();
     const auto net = std::make_unique<link>(*this, network, timer, destination{servers});
@@ -221,11 +197,7 @@ void core::run() {
     alarms_ = teller.get();
     link_ = net.get();
     node_links_ = nodes.get();
-    auto end = kj::newPromiseAndFulfiller<void>();
-    auto draining = drain(*wakes, *end.fulfiller).eagerlyEvaluate([&](kj::Exception&& e) {
-      end.fulfiller->reject(kj::mv(e));
-    });
-    end.promise.wait(io.waitScope);
+    signal_.serve(io.unixEventPort, [this] { return drain(); }).wait(io.waitScope);
     teller->last_words().wait(io.waitScope);
     alarms_ = nullptr;
     link_ = nullptr;

@@ -5,6 +5,7 @@
 #include "net/client/client.hpp"
 #include "net/client/credentials.hpp"
 #include "net/client/own_books.hpp"
+#include "net/wake_signal.hpp"
 
 #include <kj/async-io.h>
 
@@ -43,7 +44,6 @@ inline constexpr std::uint16_t usual_port = 7411;
 class core : public std::enable_shared_from_this<core> {
 public:
   core(std::vector<server_address> addresses, client_options chosen, const server_url& url = {});
-  ~core();
   core(const core&) = delete;
   core& operator=(const core&) = delete;
 
@@ -74,15 +74,14 @@ public:
 private:
   friend class lifeline;
   void run();
-  kj::Promise<void> drain(kj::AsyncInputStream& wakes, kj::PromiseFulfiller<void>& ended);
+  /// Runs the tasks that wait. @returns whether the loop goes on
+  bool drain();
   void request_stop();
-  void wake() noexcept;
 
-  int event_fd_ = -1;
+  wake_signal signal_;
   link* link_ = nullptr;
   node_links* node_links_ = nullptr;
   alarm_teller* alarms_ = nullptr;
-  char event_buffer_[8] = {};
   std::atomic<std::thread::id> loop_id_{};
   std::mutex mutex_;
   std::vector<std::function<void()>> tasks_;

@@ -132,6 +132,7 @@ private:
     std::string server, node;
     std::uint64_t number = 0;
     kj::Own<tls::stream> stream;
+    kj::Own<capnp::MessageStream> messages;
     kj::Own<capnp::TwoPartyVatNetwork> network;
     kj::Own<capnp::RpcSystem<capnp::rpc::twoparty::VatId>> rpc;
     kj::Maybe<traffic> line;

@@ -2,6 +2,7 @@
 #include "net/client/link.hpp"
 
 #include "net/client/wire_values.hpp"
+#include "net/message_line.hpp"
 #include "net/tls/socket_peer.hpp"
 #include "net/watch_for_silence.hpp"
 
@@ -91,8 +92,11 @@ kj::Promise<void> link::log_in(const server_address& server, kj::Own<tls::stream
   auto parts = kj::heap<session_parts>();
   parts->server = server.text();
   parts->number = ++sessions_;
-  parts->network = kj::heap<capnp::TwoPartyVatNetwork>(*stream, capnp::rpc::twoparty::Side::CLIENT,
-                                                       reader_options());
+  constexpr auto side = capnp::rpc::twoparty::Side::CLIENT;
+  auto messages = kj::heap<message_line>(*stream, timer_, side);
+  parts->network = kj::heap<capnp::TwoPartyVatNetwork>(*messages, side, reader_options());
+  messages->serve(*parts->network);
+  parts->messages = kj::mv(messages);
   parts->stream = kj::mv(stream);
   parts->rpc = kj::heap(capnp::makeRpcClient(*parts->network));
   capnp::MallocMessageBuilder id_message{8};

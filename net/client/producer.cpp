@@ -1,4 +1,4 @@
-// The callers' half of a producer: checks, room, batches being filled; and the public face.
+// The callers' half of a producer: checks, room, batches being filled.
 #include "net/client/producer_impl.hpp"
 
 #include "net/client/waiting.hpp"
@@ -20,6 +20,12 @@ using client_parts::steady_clock;
 
 namespace {
 
+/// A remnant: an open batch with less than an eighth of its partition's unconfirmed messages. The
+/// next confirm makes room to fill it. Sent alone, it would cost a call in every round.
+constexpr std::size_t remnant_part = 8;
+/// Fewer messages are not worth a call of their own.
+constexpr std::uint32_t half_window_least = 256;
+
 std::uint64_t random_number() {
   std::random_device source;
   std::uint64_t drawn = 0;
@@ -37,6 +43,9 @@ producer_options sane(producer_options o) {
   o.batch_messages_max = std::max(o.batch_messages_max, 1u);
   o.waiting_bytes_max = std::max<std::size_t>(o.waiting_bytes_max, 1);
   o.waiting_messages_max = std::max(o.waiting_messages_max, 1u);
+  // With two batches in the window, one is filled while the node syncs the other.
+  o.batch_messages_max =
+      std::min(o.batch_messages_max, std::max(o.waiting_messages_max / 2, half_window_least));
   o.batches_in_flight_max = std::max(o.batches_in_flight_max, 1u);
   o.linger = std::max(o.linger, milliseconds{0});
   o.compression_level =
@@ -112,8 +121,9 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
                                               " bytes is larger than the node takes (" +
                                               std::to_string(limits_.message_bytes_max) + ")"};
   // Otherwise the node would refuse the whole batch because of this message.
-  if (const auto why = objection_to({m.deliver_at, m.delay, m.expires, m.time_to_live}))
-    return failure{ec::bad_argument, "a message has " + *why};
+  if (m.has_times())
+    if (const auto why = objection_to({m.deliver_at, m.delay, m.expires, m.time_to_live}))
+      return failure{ec::bad_argument, "a message has " + *why};
   const auto words = client_parts::empty_batch_words + client_parts::words_of(m);
   if (words * sizeof(capnp::word) > limits_.batch_bytes_max)
     return failure{ec::batch_too_large, "a message with so many headers makes a batch larger than "
@@ -144,8 +154,10 @@ std::optional<failure> producer::impl::wait_for_room(std::unique_lock<std::mutex
   if (core_->on_loop()) // only this thread makes room
     return failure{ec::overloaded, "there is no room for another message, and a callback cannot "
                                    "wait for it: raise waiting_messages_max or waiting_bytes_max"};
-  seal_all(); // lingering batches cannot fill up now
-  changed_.wait(lock, [&] { return closed_failure() || has_room(); });
+  do {
+    seal_all(remnants::stay); // lingering batches cannot fill up now
+    changed_.wait(lock);
+  } while (!closed_failure() && !has_room());
   return closed_failure();
 }
 
@@ -197,6 +209,7 @@ producer::impl::batch_handle producer::impl::start_batch(std::uint32_t partition
     filling_.push_back(partition);
   auto b = std::make_shared<outgoing_batch>();
   b->partition = partition;
+  b->messages.reserve(lanes_[partition].sealed_messages);
   b->words = client_parts::empty_batch_words;
   b->accepted = steady_clock::now();
   b->round = round_;
@@ -204,19 +217,21 @@ producer::impl::batch_handle producer::impl::start_batch(std::uint32_t partition
   return b;
 }
 
-void producer::impl::put(const batch_handle& b, outgoing_message m, message_done done,
+void producer::impl::put(const batch_handle& b, outgoing_message&& m, message_done&& done,
                          std::size_t bytes, std::size_t words) {
-  b->messages.push_back({std::move(m), std::move(done)});
+  b->messages.emplace_back(std::move(m), std::move(done));
   b->message_bytes += bytes;
   b->words += words;
   waiting_bytes_ += bytes;
   ++waiting_messages_;
+  ++lanes_[b->partition].waiting_messages;
 }
 
 void producer::impl::seal(std::uint32_t partition) {
   auto& l = lanes_[partition];
   if (!l.open)
     return;
+  l.sealed_messages = l.open->messages.size();
   l.sealed.push_back(std::move(l.open));
   l.open = nullptr;
   l.in_a_hurry = false;
@@ -224,21 +239,29 @@ void producer::impl::seal(std::uint32_t partition) {
     next_keyless();
 }
 
-void producer::impl::seal_all() {
+void producer::impl::seal_all(remnants small) {
   for (const auto p : std::exchange(filling_, {})) {
-    lanes_[p].is_filling = false;
-    if (!lanes_[p].open)
+    auto& l = lanes_[p];
+    l.is_filling = small == remnants::stay && l.open &&
+                   l.open->messages.size() * remnant_part < l.waiting_messages;
+    if (l.is_filling)
+      filling_.push_back(p);
+    if (l.is_filling || !l.open)
       continue;
     seal(p);
     touch(p);
   }
 }
 
-/// The loop must look at this lane.
+/// The loop must look at this lane. It is woken only if it would come too late by itself: a blocked
+/// lane sends nothing before an answer, and the timer for one lingering batch serves later ones.
 void producer::impl::touch(std::uint32_t partition) {
   if (touched_.empty() || touched_.back() != partition)
     touched_.push_back(partition);
-  if (std::exchange(pump_posted_, true))
+  const auto& l = lanes_[partition];
+  const bool can_send = !l.is_blocked && (!l.sealed.empty() || l.in_a_hurry);
+  const bool lacks_timer = l.open && due_of(l) < pumps_by_;
+  if (!(can_send || lacks_timer) || std::exchange(pump_posted_, true))
     return;
   core_->post([self = shared_from_this()] { self->pump(); });
 }
@@ -264,12 +287,13 @@ std::optional<failure> never_delivered(const outgoing_message& m) {
 
 } // namespace
 
-void producer::impl::submit(outgoing_message m, message_done done, haste how) {
+void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how) {
   const auto bytes = client_parts::bytes_of(m);
   const auto words = client_parts::words_of(m);
   std::unique_lock lock{mutex_};
   auto why = objection(m, bytes);
-  if (!why) // numbered batches skip this check: they may be repeats, so the node decides
+  if (!why &&
+      m.has_times()) // numbered batches skip this check: they may be repeats, so the node decides
     why = never_delivered(m);
   if (!why && numbering_ == numbering::callers)
     why = failure{ec::bad_argument, "this producer's batches are numbered by its caller: "
@@ -382,7 +406,7 @@ void producer::impl::submit_numbered(std::uint32_t partition, batch_number numbe
   }
   auto b = start_batch(partition);
   for (auto& m : messages)
-    b->messages.push_back({std::move(m), nullptr});
+    b->messages.emplace_back(std::move(m), nullptr);
   b->done = std::move(done);
   b->is_numbered = true;
   b->number = number;
@@ -390,6 +414,7 @@ void producer::impl::submit_numbered(std::uint32_t partition, batch_number numbe
   b->words = words;
   waiting_bytes_ += bytes;
   waiting_messages_ += b->messages.size();
+  lanes_[partition].waiting_messages += b->messages.size();
   lanes_[partition].given_last = number;
   lanes_[partition].sealed.push_back(std::move(b));
   touch(partition);
@@ -400,7 +425,7 @@ void producer::impl::submit_numbered(std::uint32_t partition, batch_number numbe
 void producer::impl::flush() {
   core_->must_not_be_on_loop("producer::flush");
   std::unique_lock lock{mutex_};
-  seal_all();
+  seal_all(remnants::go);
   const auto mine = round_++;
   changed_.wait(lock,
                 [this, mine] { return unsettled_.empty() || unsettled_.begin()->first > mine; });
@@ -413,7 +438,7 @@ std::vector<leftover> producer::impl::close(milliseconds patience, left_behind w
     std::unique_lock lock{mutex_};
     if (std::exchange(is_closing_, true))
       return {}; // the first `close` took everything
-    seal_all();
+    seal_all(remnants::go);
     changed_.notify_all();
     if (patience.count() > 0)
       changed_.wait_for(lock, patience, [this] { return unsettled_.empty(); });
@@ -424,62 +449,6 @@ std::vector<leftover> producer::impl::close(milliseconds patience, left_behind w
   else
     core_->run_there([this, &left, what] { finish(left, what); });
   const auto line = std::exchange(line_, nullptr); // ends the loop here, not in a callback
-  return left;
-}
-
-// ---- the face ---------------------------------------------------------------------------------
-
-producer::producer(std::shared_ptr<impl> i) : impl_{std::move(i)} {}
-producer::producer(producer&&) noexcept = default;
-
-producer& producer::operator=(producer&& other) noexcept {
-  if (this != &other) {
-    producer gone{std::move(*this)};
-    impl_ = std::move(other.impl_);
-  }
-  return *this;
-}
-
-producer::~producer() {
-  if (!impl_)
-    return;
-  try {
-    impl_->close(milliseconds{0}, impl::left_behind::nobody_asks);
-  } catch (const std::exception&) {
-    // A destructor cannot report; leftovers have been logged and alarmed.
-  }
-}
-
-receipt producer::send(outgoing_message m) {
-  impl_->must_not_block("producer::send");
-  return impl_->submit(std::move(m), impl::haste::no_lingering).get();
-}
-
-std::future<receipt> producer::send_async(outgoing_message m) {
-  return impl_->submit(std::move(m), impl::haste::may_linger);
-}
-
-void producer::send_async(outgoing_message m,
-                          std::function<void(result<receipt>, outgoing_message)> done) {
-  impl_->submit(std::move(m), std::move(done), impl::haste::may_linger);
-}
-
-void producer::send_numbered(std::uint32_t partition, batch_number number,
-                             std::vector<outgoing_message> batch,
-                             std::function<void(result<std::vector<receipt>>)> done) {
-  impl_->submit_numbered(partition, number, std::move(batch), std::move(done));
-}
-
-std::vector<std::uint64_t> producer::known_since() const { return impl_->known_since(); }
-std::uint64_t producer::topic_id() const { return impl_->first_topic_id(); }
-std::vector<last_batch> producer::last_batches() const { return impl_->last_batches(); }
-std::uint32_t producer::partitions() const { return impl_->partitions(); }
-void producer::flush() { impl_->flush(); }
-
-std::vector<leftover> producer::close(milliseconds patience) {
-  if (!impl_)
-    return {};
-  auto left = impl_->close(patience, impl::left_behind::handed_back);
   return left;
 }
 

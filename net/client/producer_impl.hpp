@@ -54,7 +54,7 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
                                     const std::string& topic, producer_options options);
 
   // ---- callers --------------------------------------------------------------------------------
-  void submit(outgoing_message m, client_parts::message_done done, haste how);
+  void submit(outgoing_message&& m, client_parts::message_done&& done, haste how);
   std::future<receipt> submit(outgoing_message m, haste how);
   void must_not_block(const char* call) const { core_->must_not_be_on_loop(call); }
   void submit_numbered(std::uint32_t partition, batch_number number,
@@ -107,13 +107,15 @@ private:
 
   struct lane { ///< one partition's
     // Under the lock.
-    batch_handle open;               ///< being filled
-    bool is_filling = false;         ///< the lane is in `filling_`
-    bool in_a_hurry = false;         ///< a caller waits for `open`
-    bool is_blocked = false;         ///< `queue` holds as many batches as may be under way
-    bool has_no_leader = false;      ///< as far as is known
-    std::deque<batch_handle> sealed; ///< to be taken over by the loop, in order
-    batch_number given_last;         ///< the highest number that the caller gave
+    batch_handle open;                ///< being filled
+    bool is_filling = false;          ///< the lane is in `filling_`
+    bool in_a_hurry = false;          ///< a caller waits for `open`
+    bool is_blocked = false;          ///< `queue` holds as many batches as may be under way
+    bool has_no_leader = false;       ///< as far as is known
+    std::deque<batch_handle> sealed;  ///< to be taken over by the loop, in order
+    std::size_t sealed_messages = 0;  ///< of the last batch; the next is likely to hold as many
+    std::size_t waiting_messages = 0; ///< not confirmed yet, those of `open` included
+    batch_number given_last;          ///< the highest number that the caller gave
     // The loop's.
     std::deque<batch_handle> queue; ///< unconfirmed, in order
     std::size_t next = 0;           ///< queue[0 .. next) are under way in this opening
@@ -144,6 +146,7 @@ private:
     std::map<std::uint32_t, batch_number> lanes{};
     std::uint64_t id = 0;
   };
+  enum class remnants { go, stay };
   enum class numbering { undecided, ours, callers };
 
   // producer.cpp: callers, under the lock
@@ -158,10 +161,10 @@ private:
   void next_keyless();
   void set_leaderless(std::uint32_t partition, bool so);
   batch_handle start_batch(std::uint32_t partition);
-  void put(const batch_handle& b, outgoing_message m, client_parts::message_done done,
+  void put(const batch_handle& b, outgoing_message&& m, client_parts::message_done&& done,
            std::size_t bytes, std::size_t words);
   void seal(std::uint32_t partition);
-  void seal_all();
+  void seal_all(remnants small);
   void touch(std::uint32_t partition);
   void refuse(outgoing_message m, client_parts::message_done done, failure why);
 
@@ -169,6 +172,8 @@ private:
   void pump();
   void pump_soon();
   steady_time collect(steady_time now);
+  /// When the open batch is sealed at the latest. Under the lock.
+  [[nodiscard]] steady_time due_of(const lane& l) const;
   void collect_lane(lane& l, std::uint32_t partition, steady_time now, steady_time& wake);
   void expire(std::uint32_t partition, steady_time now);
   void send_all(steady_time now);
@@ -184,7 +189,7 @@ private:
   void give_up(lane& l, const batch_handle& b, failure why);
   void settle_late(const batch_handle& b, failure why);
   void settle_all_late(const client_parts::waiting_partitions& reasons);
-  [[nodiscard]] kj::Array<const kj::byte> encode(const client_parts::outgoing_batch& b);
+  void compress(client_parts::outgoing_batch& b);
   static std::optional<std::size_t> place_of(const lane& l, const batch_handle& b);
   [[nodiscard]] failure expired_failure(const client_parts::outgoing_batch& b) const;
   [[nodiscard]] steady_time next_wake(steady_time linger_due, steady_time now) const;
@@ -227,7 +232,16 @@ private:
   void tell_given_up(std::size_t messages, const failure& why);
   std::vector<batch_handle> take_everything();
   void finish(std::vector<leftover>& into, left_behind what);
-  void guarded(const std::function<void()>& callback) const;
+  template <class Callback>
+  void guarded(const Callback& callback) const {
+    try {
+      callback();
+    } catch (const std::exception& e) {
+      core_->log(std::string{"a callback of the program threw: "} + e.what());
+    } catch (...) {
+      core_->log("a callback of the program threw");
+    }
+  }
   void release(const client_parts::outgoing_batch& b);
   void count_out(const client_parts::outgoing_batch& b);
   void settle_failed(const batch_handle& b, const failure& why, bool is_alarm);
@@ -249,6 +263,7 @@ private:
   std::vector<std::uint32_t> touched_; ///< lanes with something new for the loop
   std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
   bool pump_posted_ = false;
+  steady_time pumps_by_ = steady_time::max(); ///< the loop looks by then, without being woken
   numbering numbering_ = numbering::undecided;
   std::uint32_t keyless_ = 0; ///< the partition whose turn it is
   std::size_t waiting_bytes_ = 0;
@@ -269,6 +284,7 @@ private:
   std::set<std::uint32_t> leaderless_; ///< lanes with `has_no_leader` set
   std::uint32_t send_from_ = 0;
   bool pump_scheduled_ = false;
+  bool has_made_room_ = false; ///< senders have not been told yet
   steady_time pump_rests_until_{};
   bool is_finished_ = false;
   std::uint64_t sends_ = 0;

@@ -62,15 +62,19 @@ milliseconds gather_max(const producer_options& o) {
 
 // ---- the pump ---------------------------------------------------------------------------------
 
+/// After the answers that have come with this one.
 void producer::impl::pump_soon() {
   auto* net = core_->net();
   if (is_finished_ || !net || std::exchange(pump_scheduled_, true))
     return;
-  net->tasks().add(kj::evalLater([self = shared_from_this()] { self->pump(); }));
+  net->tasks().add(kj::evalLast([self = shared_from_this()] { self->pump(); }));
 }
 
 void producer::impl::pump() {
   pump_scheduled_ = false;
+  // Senders wake when the confirmed messages are freed. Sooner, they would contend for the heap.
+  if (std::exchange(has_made_room_, false))
+    changed_.notify_all();
   auto* net = core_->net();
   if (is_finished_ || !net)
     return;
@@ -93,17 +97,22 @@ void producer::impl::pump() {
 
 /// Takes over sealed batches, and seals those that have lingered. @returns when the next is due
 producer::impl::steady_time producer::impl::collect(steady_time now) {
-  auto wake = steady_time::max();
   const std::lock_guard lock{mutex_};
+  if (pumps_by_ <= now)
+    pumps_by_ = steady_time::max();
   pump_posted_ = false;
   active_.insert(touched_.begin(), touched_.end());
   touched_.clear();
   for (auto each = active_.begin(); each != active_.end();) {
     auto& l = lanes_[*each];
-    collect_lane(l, *each, now, wake);
+    collect_lane(l, *each, now, pumps_by_);
     each = l.queue.empty() && !l.open ? active_.erase(each) : std::next(each);
   }
-  return wake;
+  return pumps_by_;
+}
+
+producer::impl::steady_time producer::impl::due_of(const lane& l) const {
+  return l.open->accepted + (l.is_blocked ? gather_max(options_) : options_.linger);
 }
 
 void producer::impl::collect_lane(lane& l, std::uint32_t partition, steady_time now,
@@ -113,7 +122,7 @@ void producer::impl::collect_lane(lane& l, std::uint32_t partition, steady_time 
     next_keyless();
   if (l.open) {
     // A blocked batch goes on gathering; the next answer runs this check again.
-    const auto due = l.open->accepted + (l.is_blocked ? gather_max(options_) : options_.linger);
+    const auto due = due_of(l);
     // A caller waits for this batch, and with nothing under way lingering gains nothing.
     const bool is_urgent = l.in_a_hurry && l.queue.empty() && l.sealed.empty();
     if (due <= now || is_urgent)
@@ -125,6 +134,7 @@ void producer::impl::collect_lane(lane& l, std::uint32_t partition, steady_time 
     l.queue.push_back(std::move(l.sealed.front()));
     l.sealed.pop_front();
   }
+  l.is_blocked = l.queue.size() >= options_.batches_in_flight_max;
 }
 
 /// @param now the same reading that `collect` used, so that no deadline falls between two readings
@@ -232,34 +242,36 @@ void producer::impl::number(lane& l, std::size_t at) {
   WAYBILL_ASSERT(b.previous < b.number);
 }
 
-kj::Array<const kj::byte> producer::impl::encode(const outgoing_batch& b) {
-  const auto bytes = b.words * sizeof(capnp::word);
-  const bool is_wanted = options_.compression == compression::zstd && !b.is_numbered &&
-                         bytes >= options_.compress_from_bytes;
-  if (is_wanted && !compressor_)
+void producer::impl::compress(outgoing_batch& b) {
+  if (options_.compression != compression::zstd || b.is_numbered ||
+      b.words * sizeof(capnp::word) < options_.compress_from_bytes)
+    return;
+  if (!compressor_)
     compressor_.emplace(options_.compression_level);
-  return client_parts::pack_batch(client_parts::encode_batch(b.messages, b.words),
-                                  is_wanted ? &*compressor_ : nullptr);
+  b.compressed = client_parts::compress_batch(b, *compressor_);
 }
 
 void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   const auto b = l.queue[at];
   number(l, at);
-  if (b->encoded.size() == 0)
-    b->encoded = encode(*b);
+  if (!b->was_sent)
+    compress(*b);
   b->was_sent = true;
   b->sent_at = now;
   b->current_send = ++sends_;
   ++b->sends;
   ++b->open_ends;
   ++l.over->calls;
-  auto request =
-      l.holder->publishRequest(capnp::MessageSize{b->encoded.size() / sizeof(capnp::word) + 32, 1});
+  const auto size = b->compressed ? b->compressed->size() : client_parts::encoded_bytes(*b);
+  auto request = l.holder->publishRequest(capnp::MessageSize{size / sizeof(capnp::word) + 32, 1});
   request.setPartition(b->partition);
   request.setNumber(b->number.value);
   request.setPrevious(b->previous.value);
-  request.setBatch(b->encoded);
-  const auto size = b->encoded.size();
+  auto bytes = request.initBatch(static_cast<unsigned>(size));
+  if (b->compressed)
+    b->compressed->copy(bytes.asChars().begin(), size);
+  else
+    client_parts::encode_batch(*b, bytes);
   const auto load = l.over->net->load();
   *load += size;
   core_->net()->tasks().add(request.send().then(
@@ -333,8 +345,9 @@ void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Re
   l.known = std::max(l.known, b->number);
   l.confirmed = std::max(l.confirmed, b->number);
   release(*b);
+  has_made_room_ = true;
   b->is_settled = true;
-  b->encoded = nullptr;
+  b->compressed.reset();
   receipt r{topic_, b->partition, {}, client_parts::to_position(ok.getEntry())};
   const auto first = ok.getFirstOffset();
   // An earlier process's batches may be in the ledger that this process continues. Counted twice,

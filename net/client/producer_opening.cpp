@@ -345,7 +345,7 @@ void producer::impl::release(const outgoing_batch& b) {
   const std::lock_guard lock{mutex_};
   waiting_bytes_ -= b.message_bytes;
   waiting_messages_ -= b.messages.size();
-  changed_.notify_all();
+  lanes_[b.partition].waiting_messages -= b.messages.size();
 }
 
 /// Ends the wait for the batch. Runs after its callbacks, so that `flush` returns after them.
@@ -353,19 +353,10 @@ void producer::impl::count_out(const outgoing_batch& b) {
   const std::lock_guard lock{mutex_};
   const auto round = unsettled_.find(b.round);
   WAYBILL_ASSERT(round != unsettled_.end() && round->second > 0);
-  if (--round->second == 0)
-    unsettled_.erase(round);
+  if (--round->second > 0)
+    return;
+  unsettled_.erase(round);
   changed_.notify_all();
-}
-
-void producer::impl::guarded(const std::function<void()>& callback) const {
-  try {
-    callback();
-  } catch (const std::exception& e) {
-    core_->log(std::string{"a callback of the program threw: "} + e.what());
-  } catch (...) {
-    core_->log("a callback of the program threw");
-  }
 }
 
 void producer::impl::tell_given_up(std::size_t messages, const failure& why) {
@@ -380,8 +371,9 @@ void producer::impl::tell_given_up(std::size_t messages, const failure& why) {
 
 void producer::impl::settle_failed(const batch_handle& b, const failure& why, bool is_alarm) {
   b->is_settled = true;
-  b->encoded = nullptr;
+  b->compressed.reset();
   release(*b);
+  changed_.notify_all();
   if (is_alarm && !options_.ends_at_failure) { // such a caller keeps its messages
     core_->log("gave up on " + std::to_string(b->messages.size()) + " message(s) to " +
                partition_text(topic_, b->partition) + " (" + std::string{to_string(why.code)} +

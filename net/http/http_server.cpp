@@ -62,7 +62,7 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
                           },
                           settings};
     kj::TaskSet connections{static_cast<kj::TaskSet::ErrorHandler&>(*this)};
-    auto outgoing = out->run(*io.lowLevelProvider).eagerlyEvaluate(nullptr);
+    auto outgoing = out->run(io.unixEventPort).eagerlyEvaluate(nullptr);
     auto accepting = accept(*listener, server, connections).eagerlyEvaluate(nullptr);
     started.set_value({});
     told_to_end.promise.wait(io.waitScope);

@@ -4,6 +4,8 @@
 // may send nothing large.
 #pragma once
 
+#include "net/message_line.hpp"
+
 #include <capnp/rpc.capnp.h>
 #include <capnp/serialize-async.h>
 #include <kj/async-io.h>
@@ -15,15 +17,15 @@ namespace waybill::rpc {
 
 class heedful_stream final : public capnp::MessageStream {
 public:
-  /// @param stream must outlive this
+  /// @param line must outlive this
   /// @param calls_max calls that the peer has not ended; beyond it reading fails, which ends the
   /// connection
   /// @param bytes_max of a message that is read
   /// @param has_logged_in whether the peer is logged in at this moment
-  heedful_stream(kj::AsyncIoStream& stream, std::size_t calls_max, std::uint64_t bytes_max,
+  heedful_stream(message_line& line, std::size_t calls_max, std::uint64_t bytes_max,
                  std::function<bool()> has_logged_in)
-      : inner_{stream}, calls_max_{calls_max}, bytes_max_{bytes_max}, has_logged_in_{std::move(
-                                                                          has_logged_in)} {}
+      : inner_{line}, calls_max_{calls_max}, bytes_max_{bytes_max}, has_logged_in_{
+                                                                        std::move(has_logged_in)} {}
 
   kj::Promise<kj::Maybe<capnp::MessageReaderAndFds>>
   tryReadMessage(kj::ArrayPtr<kj::AutoCloseFd> descriptors, capnp::ReaderOptions options,
@@ -50,7 +52,7 @@ private:
   kj::Promise<void> watch(kj::Promise<void> written);
   void resume();
 
-  capnp::AsyncIoMessageStream inner_;
+  message_line& inner_;
   std::size_t calls_max_;
   std::uint64_t bytes_max_;
   std::function<bool()> has_logged_in_;

@@ -2,7 +2,7 @@
 // one wake-up of the loop serves many. Source: docs/architecture.md.
 #pragma once
 
-#include <kj/async-io.h>
+#include "net/wake_signal.hpp"
 
 #include <functional>
 #include <mutex>
@@ -13,23 +13,19 @@ namespace waybill::rpc {
 class outbox {
 public:
   outbox();
-  ~outbox();
   outbox(const outbox&) = delete;
   outbox& operator=(const outbox&) = delete;
 
   /// To be run on the loop, in the order of the calls. Any thread; never blocks for long.
   void push(std::function<void()> work);
   /// Runs arriving work until the promise is dropped. Call once, on the loop.
-  [[nodiscard]] kj::Promise<void> run(kj::LowLevelAsyncIoProvider& io);
+  [[nodiscard]] kj::Promise<void> run(kj::UnixEventPort& loop);
 
 private:
-  [[nodiscard]] kj::Promise<void> next(kj::AsyncInputStream& input);
-  void wake() const;
   std::mutex guard_;
   std::vector<std::function<void()>> waiting_;
   bool awake_ = false; ///< the loop has been told and has not looked yet
-  int event_;          ///< an eventfd
-  std::uint64_t count_ = 0;
+  wake_signal signal_;
 };
 
 } // namespace waybill::rpc

@@ -61,7 +61,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     door.emplace(options, *timer);
     clients = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
     accepting = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
-    auto outgoing = out->run(*io.lowLevelProvider).eagerlyEvaluate([this](kj::Exception&& e) {
+    auto outgoing = out->run(io.unixEventPort).eagerlyEvaluate([this](kj::Exception&& e) {
       options.log("the way from actors to connections broke: " + describe(e));
     });
     if (options.make_gateway)

@@ -26,14 +26,17 @@ capnp::ReaderOptions options_of_answers() {
 } // namespace
 
 struct served_client::rpc_parts {
-  rpc_parts(kj::AsyncIoStream& line, const std::shared_ptr<connection>& link,
+  rpc_parts(kj::AsyncIoStream& socket, const std::shared_ptr<connection>& link,
             const net_limits& limits)
-      : stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
+      : line{socket, link->at().timer(), capnp::rpc::twoparty::Side::SERVER},
+        stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
                limits.batch_bytes_max + slack_bytes, [c = link.get()] { return c->is_known(); }},
         network{stream, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
         rpc{capnp::makeRpcServer(network, make_depot(link))} {
+    line.serve(network);
     rpc.setFlowLimit(limits.connection_bytes_max / sizeof(capnp::word));
   }
+  message_line line;
   heedful_stream stream;
   capnp::TwoPartyVatNetwork network;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc;

@@ -8,6 +8,9 @@
 
 namespace waybill::tls {
 
+/// The RPC system reads a message in two or three parts. One system call brings all of a small one.
+constexpr std::size_t read_ahead_bytes = 2u << 10;
+
 kj::Promise<bool> stream::is_asked_for_tls() {
   return socket_->tryRead(first_.data(), first_.size(), first_.size()).then([this](std::size_t n) {
     unread_ = {first_.data(), n};
@@ -74,14 +77,25 @@ kj::Promise<std::size_t> stream::tryRead(void* into, std::size_t least, std::siz
   auto* const bytes = static_cast<char*>(into);
   if (session_)
     return read_secured({bytes, most}, least, 0);
-  if (unread_.empty())
-    return socket_->tryRead(into, least, most);
-  const auto there = unread_.copy(bytes, most);
-  unread_.remove_prefix(there);
+  const auto there = take_unread({bytes, most});
   if (there >= least)
     return there;
-  return socket_->tryRead(bytes + there, least - there, most - there)
-      .then([there](std::size_t more) { return there + more; });
+  const std::span rest{bytes + there, most - there};
+  if (rest.size() >= read_ahead_bytes)
+    return socket_->tryRead(rest.data(), least - there, rest.size())
+        .then([there](std::size_t more) { return there + more; });
+  ahead_.resize(read_ahead_bytes);
+  return socket_->tryRead(ahead_.data(), least - there, ahead_.size())
+      .then([this, rest, there](std::size_t more) {
+        unread_ = {ahead_.data(), more};
+        return there + take_unread(rest);
+      });
+}
+
+std::size_t stream::take_unread(std::span<char> into) {
+  const auto count = unread_.copy(into.data(), into.size());
+  unread_.remove_prefix(count);
+  return count;
 }
 
 kj::Promise<std::size_t> stream::read_secured(std::span<char> into, std::size_t least,

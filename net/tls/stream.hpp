@@ -46,6 +46,7 @@ private:
   kj::Promise<void> fill();
   kj::Promise<void> flush();
   kj::Promise<void> drain();
+  std::size_t take_unread(std::span<char> into);
   kj::Promise<std::size_t> read_secured(std::span<char> into, std::size_t least, std::size_t there);
   kj::Promise<void> write_secured(std::vector<std::string_view> parts);
   [[nodiscard]] kj::Exception end_of_session() const;
@@ -53,7 +54,8 @@ private:
   kj::Own<kj::AsyncIoStream> socket_;
   std::unique_ptr<session> session_;
   std::array<char, 2> first_{};
-  std::string_view unread_; ///< of `first_`
+  std::string ahead_;       ///< made at the first small read of plain text
+  std::string_view unread_; ///< of `first_` or `ahead_`
 };
 
 } // namespace waybill::tls

@@ -18,7 +18,7 @@ FOLDERS = ["apps", "actors", "config", "examples", "net", "storage", "tests"]
 NOUNS = {"storage/model/"}
 STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
-BOTH_ENDS = {"net/plain_words.hpp", "net/watch_for_silence.hpp"}
+BOTH_ENDS = {"net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp", "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
 TLS = {f"net/tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
 # What every room of actors/rules may include.
@@ -62,7 +62,9 @@ PARTS = {
                                               "config/"},
     "net/tls/": NOUNS,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
+    "net/message_line.hpp": set(),
     "net/plain_words.hpp": set(),
+    "net/wake_signal.hpp": set(),
     "net/watch_for_silence.hpp": set(),
     "storage/model/": {"storage/format.capnp.h"},
     "storage/": {"storage/"},

@@ -61,7 +61,9 @@ private:
   const plan plan_;
   const body_maker& bodies_;
   outcome outcome_; ///< outlives the producer, whose callbacks write here
-  std::atomic<std::uint64_t> sent_ = 0;
+  /// On a cache line of its own, or sender and library would take one from each other for each
+  /// message.
+  alignas(64) std::atomic<std::uint64_t> sent_ = 0;
   client depot_;
   producer to_;
 };

@@ -145,6 +145,61 @@ TEST_CASE("a send blocks while there is no room, and goes on when there is", "[p
   CHECK(seen.confirmed() == 3);
 }
 
+TEST_CASE("a large window holds two batches, so that filling and syncing overlap", "[producer]") {
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  client c{depot.address(), quick()};
+  auto options = patient();
+  options.linger = 1h;
+  options.waiting_messages_max = options.batch_messages_max;
+  auto p = c.producer("orders", options);
+  for (std::uint32_t i = 0; i < options.waiting_messages_max; ++i)
+    p.send_async(outgoing_message{.body = "x"}, nullptr);
+  p.flush();
+  CHECK(depot.publishes().size() == 2);
+}
+
+TEST_CASE("a few messages at the end of the window are not sent as a batch", "[producer]") {
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  client c{depot.address(), quick()};
+  auto options = patient();
+  options.linger = 1h;
+  options.batch_messages_max = 20;
+  options.waiting_messages_max = 41;
+  auto p = c.producer("orders", options);
+  for (int i = 0; i < 400; ++i)
+    p.send_async(outgoing_message{.body = "x"}, nullptr);
+  p.flush();
+  CHECK(depot.publishes().size() == 20);
+}
+
+TEST_CASE("a sender that needs all the room does not wait for a lingering batch", "[producer]") {
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  client c{depot.address(), quick()};
+  auto options = patient();
+  options.linger = 1h;
+  options.batch_messages_max = 20;
+  options.waiting_bytes_max = 100;
+  auto p = c.producer("orders", options);
+  for (int i = 0; i < 21; ++i)
+    p.send_async(outgoing_message{.body = "x"}, nullptr);
+  p.send_async(outgoing_message{.body = std::string(100, 'x')}, nullptr);
+  CHECK(depot.log("orders", 0).size() == 21);
+}
+
+TEST_CASE("a batch that begins while an earlier timer runs goes after its own linger",
+          "[producer]") {
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  client c{depot.address(), quick()};
+  auto options = patient();
+  options.linger = 20ms;
+  auto p = c.producer("orders", options);
+  for (std::uint64_t i = 0; i < 6; i += 2) {
+    p.send_async(outgoing_message{.body = "lingers"}, nullptr);
+    p.flush();
+    CHECK(p.send_async(outgoing_message{.body = "alone"}).get().offset == message_offset{i + 1});
+  }
+}
+
 TEST_CASE("many callers that block at once still share batches", "[producer]") {
   fake_depot depot{{.topics = {{"orders", 1}}}};
   client c{depot.address(), quick()};
