@@ -5,10 +5,11 @@
 // elections' time.
 #include "net/waybill.capnp.h"
 
+#include <algorithm>
 #include <chrono>
 #include <iostream>
 #include <map>
-#include <set>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -19,7 +20,6 @@
 namespace {
 
 using namespace waybill;
-using place = std::pair<std::string, unsigned>; ///< topic, partition
 
 constexpr std::chrono::milliseconds look_again{10};
 
@@ -32,18 +32,17 @@ public:
     session_ = request.send().wait(rpc_.getWaitScope()).getOutcome().getOk().getSession();
   }
 
-  /// @returns each partition's leader; one without any is not in it
-  std::map<place, std::string> look(const std::vector<std::string>& topics) {
-    std::map<place, std::string> found;
-    for (const auto& topic : topics) {
-      auto request = session_.findLeadersRequest();
-      request.setTopic(topic);
-      const auto answer = request.send().wait(rpc_.getWaitScope());
-      for (const auto node : answer.getOutcome().getOk().getNodes())
-        for (const auto partition : node.getPartitions())
-          found.emplace(place{topic, partition}, node.getName().cStr());
+  /// Calls `visit` with each partition of the topic that has a leader, and whether that is `node`.
+  template <class Visit>
+  void look(const std::string& topic, const std::string& node, Visit visit) {
+    auto request = session_.findLeadersRequest();
+    request.setTopic(topic);
+    const auto answer = request.send().wait(rpc_.getWaitScope());
+    for (const auto leader : answer.getOutcome().getOk().getNodes()) {
+      const bool is_node = leader.getName() == node.c_str();
+      for (const auto partition : leader.getPartitions())
+        visit(partition, is_node);
     }
-    return found;
   }
 
 private:
@@ -51,25 +50,46 @@ private:
   wire::Session::Client session_ = nullptr;
 };
 
+struct partition_state {
+  bool was_led = false; ///< by the node that is killed
+  bool was_lost = false;
+  std::optional<bool> is_led{}; ///< by that node, at the last look; none: by no node
+};
+
+bool have_new_leaders(observer& other, const std::string& topic, const std::string& node,
+                      std::vector<partition_state>& all) {
+  other.look(topic, node, [&](unsigned number, bool is_node) {
+    if (number < all.size())
+      all[number].is_led = is_node;
+  });
+  bool have_all = true;
+  for (auto& each : all) {
+    const auto is_led = std::exchange(each.is_led, std::nullopt);
+    // Started again, the node may lead again: that counts once it was seen to lead no more.
+    each.was_lost = each.was_lost || is_led != true;
+    have_all = have_all && (!each.was_led || (is_led.has_value() && each.was_lost));
+  }
+  return have_all;
+}
+
 void watch(const std::string& server, const std::string& node,
            const std::vector<std::string>& topics) {
   observer other{server};
-  std::set<place> led, lost;
-  for (const auto& [where, leader] : other.look(topics))
-    if (leader == node)
-      led.insert(where);
-  std::cout << led.size() << std::endl;
+  std::map<std::string, std::vector<partition_state>> awaited; // by topic and number
+  std::size_t count = 0;
+  for (const auto& topic : topics)
+    other.look(topic, node, [&](unsigned number, bool is_node) {
+      auto& all = awaited[topic];
+      all.resize(std::max<std::size_t>(all.size(), number + 1));
+      all[number].was_led = is_node;
+      count += is_node ? 1 : 0;
+    });
+  std::cout << count << std::endl;
   for (;;) {
-    const auto now = other.look(topics);
-    bool have_all = true;
-    for (const auto& each : led) {
-      const auto leader = now.find(each);
-      // Started again, the node may lead again: that counts once it was seen to lead no more.
-      if (leader == now.end() || leader->second != node)
-        lost.insert(each);
-      have_all = have_all && leader != now.end() && lost.contains(each);
-    }
-    if (have_all)
+    for (auto each = awaited.begin(); each != awaited.end();)
+      each = have_new_leaders(other, each->first, node, each->second) ? awaited.erase(each)
+                                                                      : std::next(each);
+    if (awaited.empty())
       break;
     std::this_thread::sleep_for(look_again);
   }
