@@ -51,6 +51,8 @@ void zookeeper_coordinator_state::open_session() {
   session = *std::move(opened);
   session_id = 0;
   waiting.clear();
+  gathered.clear();
+  writes_under_way = 0;
   for (const auto& each : asked)
     if (!each->over && each->attempt)
       waiting.push_back(each);
@@ -128,6 +130,8 @@ void zookeeper_coordinator_state::pump() {
     if (!next->over)
       next->attempt(next);
   }
+  if (may_ask())
+    write_gathered();
   while (!unwritten.empty() && may_ask())
     write_announced(unwritten.extract(unwritten.begin()).value());
   for (const auto& each : readings)
@@ -152,6 +156,9 @@ void zookeeper_coordinator_state::tick() {
   }
   std::erase_if(asked, [](const auto& each) { return each->over; });
   std::erase_if(readings, [](const auto& each) { return each->once && each->once->over; });
+  if (now_is == coordinator_session::down) // their requests wait again, or are over
+    for (const auto& each : std::exchange(gathered, {}))
+      each.what({zookeeper_code::lost});
   if (now_is == coordinator_session::down && !lost->is_raised() &&
       time - down_since >= options.session_timeout)
     lost->raise("none of the ZooKeeper servers " + options.servers + " has answered for " +

@@ -92,6 +92,8 @@ struct zookeeper_coordinator_state {
   void go_on(const request_ptr& r, const std::string& key, const std::shared_ptr<record_write>& w,
              record_write::step next);
   void write(const std::string& key, const record_write& w, zookeeper_session::then what);
+  /// Sends the gathered changes, unless earlier ones are still under way.
+  void write_gathered();
   /// Also makes missing parent nodes.
   void create(const std::string& key, const std::string& value, zookeeper_session::lifetime how,
               zookeeper_session::then what);
@@ -133,6 +135,8 @@ struct zookeeper_coordinator_state {
   std::deque<request_ptr> asked;   ///< all requests that may still be open, oldest first
   std::deque<request_ptr> waiting; ///< of these, those to be tried (again)
   std::size_t open_requests = 0;   ///< not answered
+  std::deque<zookeeper_session::change> gathered; ///< of these requests, in this session
+  std::size_t writes_under_way = 0;               ///< calls with such changes
   std::map<std::string, announcement> announced;
   std::set<std::string> unwritten;          ///< keys of announcements
   std::vector<std::function<void()>> later; ///< the repeats of refused calls

@@ -10,6 +10,9 @@ namespace {
 constexpr std::size_t requests_max = 200'000;
 /// ZooKeeper cuts off a client that sends more than 1 MiB; records are a few hundred bytes.
 constexpr std::size_t value_bytes_max = 512u << 10;
+constexpr std::size_t writes_under_way_max = 2;
+/// A call takes no further change beyond this size: some hundred records.
+constexpr std::size_t together_bytes = 32u << 10;
 
 /// A node without a value exists only for its children.
 versioned_record to_record(const zookeeper_node& found) {
@@ -126,12 +129,35 @@ void zookeeper_coordinator_state::write(const std::string& key, const record_wri
   if (w.expected() == 0)
     return create(key, w.value(), zookeeper_session::lifetime::lasting, std::move(what));
   if (!w.removes())
-    return session->set(path(key), w.value(), w.expected(), std::move(what));
+    return gathered.push_back({path(key), w.value(), w.expected(), std::move(what)});
   session->remove(path(key), w.expected(), std::move(what));
   // `partitions/ID` goes with its last partition; ZooKeeper refuses while there is another one.
   const auto above = key.rfind('/');
   if (above != std::string::npos && key.find('/') != above)
     session->remove(path(key.substr(0, above)), 0, [](const zookeeper_answer&) {});
+}
+
+/// A call costs ZooKeeper far more than a change within it. So changes gather while others are
+/// under way, as entries do for a disk; a lone one goes at once.
+void zookeeper_coordinator_state::write_gathered() {
+  while (!gathered.empty() && writes_under_way < writes_under_way_max) {
+    std::vector<zookeeper_session::change> next;
+    for (std::size_t bytes = 0; !gathered.empty() && bytes < together_bytes; gathered.pop_front()) {
+      bytes += gathered.front().path.size() + gathered.front().value.size();
+      next.push_back(std::move(gathered.front()));
+    }
+    ++writes_under_way;
+    if (next.size() > 1) {
+      session->set_together(std::move(next), [this] { --writes_under_way; });
+      continue;
+    }
+    auto& lone = next.front();
+    session->set(lone.path, lone.value, lone.version,
+                 [this, what = std::move(lone.what)](const zookeeper_answer& told) {
+                   --writes_under_way;
+                   what(told);
+                 });
+  }
 }
 
 void zookeeper_coordinator_state::create(const std::string& key, const std::string& value,

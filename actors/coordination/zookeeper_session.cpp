@@ -247,6 +247,42 @@ void zookeeper_session::set(const std::string& path, const std::string& value,
   });
 }
 
+void zookeeper_session::set_together(std::vector<change> changes, std::function<void()> after) {
+  /// The C client writes into `results` and `stats` until it answers.
+  struct transaction {
+    std::vector<change> changes;
+    std::vector<zoo_op_result_t> results;
+    std::vector<Stat> stats;
+  };
+  const auto count = changes.size();
+  const auto all = std::make_shared<transaction>(transaction{
+      std::move(changes), std::vector<zoo_op_result_t>(count), std::vector<Stat>(count)});
+  std::vector<zoo_op_t> steps(count);
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto& each = all->changes[i];
+    zoo_set_op_init(&steps[i], each.path.c_str(), each.value.data(),
+                    static_cast<int>(each.value.size()), static_cast<int>(each.version) - 1,
+                    &all->stats[i]);
+  }
+  auto answered = [this, all, after = std::move(after)](const zookeeper_answer& told) {
+    for (std::size_t i = 0; i < all->changes.size(); ++i) {
+      auto& each = all->changes[i];
+      if (told.code == zookeeper_code::done)
+        each.what(to_answer(ZOK, &all->stats[i]));
+      else if (told.code == zookeeper_code::lost)
+        each.what(told);
+      else
+        set(each.path, each.value, each.version, std::move(each.what));
+    }
+    after();
+  };
+  impl_->begin(std::move(answered), [&](impl_call mine) {
+    return zoo_amulti(
+        impl_->handle, static_cast<int>(count), steps.data(), all->results.data(),
+        [](int code, impl_call data) { answer_to<impl::call>(data, to_answer(code)); }, mine);
+  });
+}
+
 void zookeeper_session::remove(const std::string& path, std::uint64_t version, then what) {
   impl_->begin(std::move(what), [&](impl_call mine) {
     return zoo_adelete(

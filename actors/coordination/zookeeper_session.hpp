@@ -84,6 +84,12 @@ public:
   using then = std::function<void(const zookeeper_answer&)>;
   enum class watch : std::uint8_t { no, yes };
   enum class lifetime : std::uint8_t { lasting, session };
+  /// The arguments of a `set`.
+  struct change {
+    std::string path, value;
+    std::uint64_t version = 0;
+    then what;
+  };
 
   /// Begins to connect. Looks names of servers up, which may take seconds.
   /// @errors `unreachable`: none of the servers has an address, or the first one refused before the
@@ -110,6 +116,9 @@ public:
   void exists(const std::string& path, then what);
   void create(const std::string& path, const std::string& value, lifetime how, then what);
   void set(const std::string& path, const std::string& value, std::uint64_t version, then what);
+  /// As a `set` for each, in one call and one transaction. If ZooKeeper refuses any, each is made
+  /// by itself, behind later calls. `after` runs when the one call is answered.
+  void set_together(std::vector<change> changes, std::function<void()> after);
   /// @param version 0: whichever it has. A node with others below it stays: `refused`.
   void remove(const std::string& path, std::uint64_t version, then what);
   /// Makes the server catch up with ZooKeeper's leading server. Later reads are hardly ever older

@@ -14,7 +14,7 @@ namespace waybill::test {
 class zookeeper_relay {
 public:
   /// Kinds of requests, with ZooKeeper's numbers.
-  enum class request : std::int32_t { none = 0, remove = 2, set = 5, create = 15 };
+  enum class request : std::int32_t { none = 0, remove = 2, set = 5, several = 14, create = 15 };
   enum class loses : std::uint8_t {
     request, ///< the server never gets it
     answer   ///< the server has done it

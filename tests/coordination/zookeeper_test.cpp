@@ -74,6 +74,46 @@ TEST_CASE("a write whose answer is lost does not pass for that of somebody else"
       [](const caf::error& why) { FAIL(to_failure(why).detail); });
 }
 
+TEST_CASE("writes that go together are each written once, or refused each by itself",
+          "[zookeeper]") {
+  const auto* const server = shared_server();
+  if (!server)
+    return;
+  zookeeper_relay relay{server->port()};
+  scene s{at(relay.address(), new_root(), 20s)};
+  constexpr int count = 10;
+  const auto key = [](int number) { return "partitions/1/" + std::to_string(number); };
+  for (int each = 0; each < count; ++each)
+    REQUIRE(s.put(key(each), 0, "one").version == 1);
+  const int overtaken = GENERATE(-1, 5);
+  if (overtaken >= 0)
+    REQUIRE(s.put(key(overtaken), 1, "another's").version == 2);
+  const auto lost = GENERATE(values<std::optional<loses>>({{}, loses::request, loses::answer}));
+  if (lost)
+    relay.lose(*lost, request::several);
+
+  relay.hold(); // all but the first writes gather
+  caf::scoped_actor asker{s.system};
+  const auto put = [&](int number) {
+    return asker->request(s.coordinator, patience, atom::put_v, key(number), std::uint64_t{1},
+                          key(number));
+  };
+  std::vector<decltype(put(0))> asked;
+  for (int each = 0; each < count; ++each)
+    asked.push_back(put(each));
+  // This refusal needs no server, and comes when the coordinator has taken all writes before it.
+  REQUIRE(s.failing_put("large", 0, std::string(1u << 20, 'x')).code == ec::bad_argument);
+  relay.go_on();
+  int number = 0;
+  for (auto& each : asked) {
+    const versioned_record expected{2, number == overtaken ? "another's" : key(number)};
+    each.receive([&](const versioned_record& r) { CHECK(r == expected); },
+                 [](const caf::error& why) { FAIL(to_failure(why).detail); });
+    CHECK(s.get(key(number++)) == expected);
+  }
+  CHECK(relay.lost() == (lost ? 1 : 0));
+}
+
 TEST_CASE("a follower misses nothing while it is cut off, nor when its session expires meanwhile",
           "[zookeeper]") {
   const auto* const server = shared_server();
