@@ -7,6 +7,7 @@
 #include "actors/limit_gauge.hpp"
 #include "actors/pass_on.hpp"
 #include "actors/rules/replication/hosts.hpp"
+#include "actors/rules/replication/request_window.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -223,8 +224,10 @@ template <class Self>
 class actor_record final : public record_host {
 public:
   /// @param node outlives this
-  actor_record(Self self, const node_context& node, partition_id partition)
-      : self_{self}, node_{node}, partition_{partition}, gate_{*self} {}
+  /// @param window counts the requests, and lives as long as the actor; null: none does
+  actor_record(Self self, const node_context& node, partition_id partition,
+               request_window* window = nullptr)
+      : self_{self}, node_{node}, partition_{partition}, window_{window}, gate_{*self} {}
 
   [[nodiscard]] bool is_up() const override { return node_.coordinator_up; }
 
@@ -235,8 +238,12 @@ public:
 
   void write(std::uint64_t version, const partition_record& next,
              host_answer<seen_record> then) override {
-    ask(gate_.converting<versioned_record>(std::move(then), seen_record_of), atom::put_v,
-        partition_key(partition_), version, to_text(next));
+    auto text = to_text(next);
+    const auto seen = [text, next](const versioned_record& found) { // most writes succeed
+      return found.value == text ? seen_record{found.version, next} : seen_record_of(found);
+    };
+    ask(gate_.converting<versioned_record>(std::move(then), seen), atom::put_v,
+        partition_key(partition_), version, std::move(text));
   }
 
   void was_topic_deleted(host_answer<bool> then) override {
@@ -250,6 +257,13 @@ private:
   template <class... Question>
   void ask(answer_to<versioned_record> then, Question... question) {
     const auto coordinator = find_role<coordinator_actor>(self_->system(), role::coordinator);
+    if (window_) {
+      window_->asked();
+      then = [window = window_, then = std::move(then)](const result<versioned_record>& found) {
+        then(found);
+        window->answered();
+      };
+    }
     when_answered<versioned_record>(
         self_->request(coordinator, node_.bounds.storage.request_timeout, std::move(question)...),
         std::move(then));
@@ -258,6 +272,7 @@ private:
   Self self_;
   const node_context& node_;
   partition_id partition_;
+  request_window* window_;
   answer_gate gate_;
 };
 

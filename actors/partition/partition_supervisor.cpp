@@ -8,21 +8,38 @@ namespace waybill {
 
 void partition_supervisor_state::look_for_leaders(const std::string& node) {
   topics.read_unread();
-  topics.for_each_copy(
-      [&node, now = scope.now()](own_copy& each) { each.keeper().look_for_leader(node, now); });
+  // The rest is taken from its end, so this node meets the one that looks first at it only once.
+  std::vector<own_copy*> rest;
+  topics.for_each_copy([&](own_copy& each) {
+    if (each.keeper().looks_first())
+      each.look_for_leader(node);
+    else
+      rest.push_back(&each);
+  });
+  for (; !rest.empty(); rest.pop_back())
+    rest.back()->look_for_leader(node);
 }
 
 namespace {
 
 using supervisor = partition_supervisor_state;
 
-void hear_peer(supervisor& all, const peer_news& news) {
-  all.peers.hear(news);
-  all.topics.forget_views(); // they tell whether clients are to ask another node
+void tell_leaders_of(supervisor& all, const std::string& node) {
+  const auto& news = all.peers.pass_on(node);
   all.topics.for_each_copy([&](const own_copy& each) {
     if (each.leader())
       all.scope.self->send(each.leader(), atom::peer_v, news);
   });
+}
+
+void hear_peer(supervisor& all, const peer_news& news) {
+  all.peers.hear(news);
+  all.topics.forget_views(); // they tell whether clients are to ask another node
+  // Partitions without a leader go before replicas that come back.
+  if (news.now == peer_state::up)
+    all.scope.elections().when_free([&all, node = news.node] { tell_leaders_of(all, node); });
+  else
+    tell_leaders_of(all, news.node);
   all.leaders.hear(news);
   // A node that is back may be the one that a claim has waited for.
   all.look_for_leaders(news.now == peer_state::up ? std::string{} : news.node);

@@ -156,6 +156,53 @@ TEST_CASE("a member reads the record when no leader serves, although the last on
   CHECK(t.questions.size() == 1);
 }
 
+TEST_CASE("a member that looks late at a dead leader's partition waits for no turn", "[copy]") {
+  auto record = led_by_second();
+  record.value.in_sync = {second, third, here};
+  lone_copy t{record};
+  t.keeper.has_caught_up(here.copy, t.view.session());
+  t.view.hear({second.node, second.process, peer_state::gone}, t.now.steady);
+  if (GENERATE(false, true))
+    t.view.hear({second.node, process_id{9}, peer_state::up}, t.now.steady);
+  const bool is_late = GENERATE(false, true);
+  t.now.steady += milliseconds{is_late ? 50 : 49};
+  t.keeper.look(t.now);
+  t.answer(record);
+  CHECK(t.questions.size() == (is_late ? 1 : 0));
+}
+
+TEST_CASE("a copy that has just begun reads no record for a leader that it has yet to meet",
+          "[copy]") {
+  auto record = led_by_second();
+  record.value.leader = record.value.in_sync.front() = {"d", copy_id{4}, process_id{4}};
+  lone_copy t{record};
+  CHECK(t.questions.empty());
+  SECTION("until the session's time-out is over") { t.now.steady = t.view.pace().session_timeout; }
+  SECTION("until that node is gone") {
+    t.view.hear({"d", process_id{4}, peer_state::gone}, t.now.steady);
+  }
+  t.keeper.look(t.now);
+  CHECK(t.questions.size() == 1);
+}
+
+TEST_CASE("two survivors each look first at about half of a dead node's partitions", "[copy]") {
+  lone_copy t{led_by_second()};
+  const cluster_view other{third.node, third.process, true, {}, {}};
+  const auto looks_first = [&t](const cluster_view& view, std::uint32_t number) {
+    copy_keeper keeper{{{orders.topic, number}, "orders", 2}, view, {t, t, t}};
+    keeper.begin(led_by_second(), t.now);
+    return keeper.looks_first();
+  };
+  const std::uint32_t nodes = GENERATE(3u, 4u);
+  int own = 0;
+  for (std::uint32_t each = 0; each < 200; ++each) {
+    const bool is_own = looks_first(t.view, each * nodes);
+    REQUIRE(is_own != looks_first(other, each * nodes));
+    own += is_own ? 1 : 0;
+  }
+  CHECK(own == Approx(100).margin(20));
+}
+
 TEST_CASE("a damaged follower is given up, also if it last read the record before the first epoch",
           "[copy]") {
   const seen_record before_any{1, {{}, {}, {}, {"b", "a", "c"}, {}}};

@@ -49,7 +49,8 @@ void coordinator_watch::session(coordinator_session now) {
   auto& node = *all_.scope.node;
   node.figures->coordinator_up = node.coordinator_up = now == coordinator_session::up;
   if (!node.coordinator_up)
-    return;
+    return all_.scope.elections().set_answering(false);
+  all_.scope.elections().set_answering(true);
   all_.peers.begin_session();
   all_.topics.read_unread();
   for (const auto& [name, t] : all_.topics.all())

@@ -30,8 +30,9 @@ failure offline_for_good(const std::string& subject, const failure& why,
 own_copy::own_copy(partition_supervisor_state& all, known_topic_state& topic, std::uint32_t number)
     : all_{all}, scope_{all.scope}, topic_{topic}, id_{topic.record.id, number},
       gate_{*scope_.self}, disk_(scope_.self, *scope_.node, id_, scope_.writer),
-      record_(scope_.self, *scope_.node, id_), keeper_({id_, topic.name, topic.record.min_in_sync},
-                                                       all.peers.view(), {disk_, record_, *this}) {}
+      record_(scope_.self, *scope_.node, id_, &scope_.elections()),
+      keeper_({id_, topic.name, topic.record.min_in_sync}, all.peers.view(),
+              {disk_, record_, *this}) {}
 
 own_copy::~own_copy() {
   if (leader_)
@@ -62,6 +63,29 @@ void own_copy::wake_after(milliseconds span) {
 }
 
 void own_copy::look() {
+  is_woken_ = true;
+  look_in_turn();
+}
+
+void own_copy::look_for_leader(const std::string& node) {
+  sought_on_.insert(node);
+  look_in_turn();
+}
+
+void own_copy::look_in_turn() {
+  if (!std::exchange(is_in_line_, true))
+    scope_.elections().when_free([&all = all_, id = id_] {
+      if (auto* const copy = all.topics.copy_of(id))
+        copy->look_now();
+    });
+}
+
+void own_copy::look_now() {
+  is_in_line_ = false;
+  for (const auto& node : std::exchange(sought_on_, {}))
+    keeper_.look_for_leader(node, scope_.now());
+  if (!std::exchange(is_woken_, false))
+    return;
   keeper_.look(scope_.now());
   look_at_leaderless();
 }
@@ -76,6 +100,8 @@ void own_copy::begin_follower(const replica_name& self) {
 }
 
 caf::result<following> own_copy::follow(const follow_request& call) {
+  if (topic_.is_being_read && !keeper_.record()) // else each call would read its record once more
+    return to_error({ec::partition_offline, "this node is reading the topic's records; repeat"});
   const auto accepted =
       keeper_.called({call.leading, call.forced, call.begin_anew, call.written}, scope_.now());
   if (!accepted)
@@ -130,7 +156,7 @@ void own_copy::begin_leader(won_claim won) {
                              .replicas = topic_.record.replicas,
                              .peers = {},
                              .applied = std::move(won.applied)};
-  for (const auto& [node, each] : all_.peers.news())
+  for (const auto& [node, each] : all_.peers.news_for_leaders())
     args.peers.push_back(each);
   leader_ = spawn_partition_leader(scope_.self->system(), std::move(args));
   scope_.watch(leader_.address(), id_);
@@ -183,10 +209,19 @@ void own_copy::leader_ended(const failure& why) {
 // ---- Other replicas -----------------------------------------------------------------------------
 
 void own_copy::ask_committed(host_answer<log_index> then) {
-  const auto whom = leader_ ? leader_ : all_.leaders.find(id_)->leader;
-  when_answered<log_index>(
-      scope_.self->request(whom, scope_.node->cluster.session_timeout, atom::session_v),
-      gate_(std::move(then)));
+  const auto led =
+      leader_ ? partition_led{scope_.node->node, {}, leader_} : *all_.leaders.find(id_);
+  auto& window = scope_.questions_to(led.node);
+  const auto answered = [&window, answer = gate_(std::move(then))](const result<log_index>& told) {
+    answer(told);
+    window.set_answering(told || told.error().code != ec::timed_out);
+    window.answered();
+  };
+  window.when_free([&scope = scope_, &window, whom = led.leader, answered] {
+    window.asked();
+    when_answered<log_index>(
+        scope.self->request(whom, scope.node->cluster.session_timeout, atom::session_v), answered);
+  });
 }
 
 void own_copy::ask_log_end(const std::string& node, host_answer<replica_end> then) {

@@ -6,6 +6,7 @@
 #include "actors/rules/replication/copy_keeper.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 
 namespace waybill {
@@ -34,6 +35,8 @@ public:
   void begin(const versioned_record& found);
   /// The supervisor's timer for this partition.
   void look();
+  /// As `copy_keeper::look_for_leader`. Both looks wait for room among the node's elections.
+  void look_for_leader(const std::string& node);
   [[nodiscard]] caf::result<following> follow(const follow_request& call);
   /// The leader serves clients from now on.
   void leads(epoch since);
@@ -69,6 +72,8 @@ private:
   void tell(copy_trouble trouble, const failure& why) override;
   void forced(const forced_leader& how) override;
 
+  void look_in_turn();
+  void look_now();
   void leader_ended(const failure& why);
   void go_offline(const failure& why);
   void tell_given_up(const failure& why);
@@ -89,6 +94,10 @@ private:
   copy_keeper keeper_;
   partition_leader_actor leader_;
   replica_follower_actor follower_;
+
+  // The looks that wait.
+  std::set<std::string> sought_on_;
+  bool is_woken_ = false, is_in_line_ = false;
 
   bool has_begun_ = false, is_out_of_service_ = false;
   failure why_{ec::partition_offline, "it has no leader yet"};

@@ -18,11 +18,17 @@ public:
   void hear(const peer_news& news);
   /// @param is_all these are all nodes that there are @returns the nodes whose record has gone
   std::vector<std::string> take(const versioned_list& records, bool is_all);
+  /// The node's leaders are told the last news of that node. @returns the news
+  const peer_news& pass_on(const std::string& node) { return passed_on_[node] = news_.at(node); }
   void begin_session() { view_.begin_session(); }
 
   [[nodiscard]] const cluster_view& view() const { return view_; }
   /// The last news of each node that was ever heard of.
   [[nodiscard]] const std::map<std::string, peer_news>& news() const { return news_; }
+  /// What was passed on, for a leader that begins.
+  [[nodiscard]] const std::map<std::string, peer_news>& news_for_leaders() const {
+    return passed_on_;
+  }
   /// Nodes that have a session with the coordinator, this one included.
   [[nodiscard]] const std::map<std::string, node_record>& listed() const { return listed_; }
   /// Empty: the node does not answer.
@@ -37,7 +43,7 @@ public:
 private:
   const supervisor_scope& scope_;
   cluster_view view_;
-  std::map<std::string, peer_news> news_;
+  std::map<std::string, peer_news> news_, passed_on_;
   std::map<std::string, node_record> listed_;
 };
 

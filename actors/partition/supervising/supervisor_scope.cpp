@@ -3,10 +3,23 @@
 
 namespace waybill {
 
+namespace {
+
+// Enough for ZooKeeper to sync many writes at once. CAF searches an actor's open requests one by
+// one for each answer, so thousands of them cost their square.
+constexpr std::size_t record_requests_max = 128;
+constexpr std::size_t questions_max = 128; ///< to one node; they stand in line with its claims
+
+} // namespace
+
 supervisor_scope::supervisor_scope(supervisor_pointer actor, context_ptr of)
     : self{actor}, node{std::move(of)}, writer{find_role<storage_writer_actor>(
                                             actor->system(), role::storage_writer)},
-      intensity_{node->bounds.supervision} {}
+      intensity_{node->bounds.supervision}, elections_{record_requests_max} {}
+
+request_window& supervisor_scope::questions_to(const std::string& other) {
+  return questions_.try_emplace(other, questions_max).first->second;
+}
 
 coordinator_actor supervisor_scope::coordinator() const {
   return find_role<coordinator_actor>(self->system(), role::coordinator);

@@ -33,6 +33,10 @@ public:
   void put(const std::string& key, std::uint64_t version, const std::string& value,
            answer_to<versioned_record> then) const;
   void list(const std::string& prefix, answer_to<versioned_list> then) const;
+  /// Counts the copies' requests for their records. Their looks for a leader wait here.
+  [[nodiscard]] request_window& elections() { return elections_; }
+  /// Counts the copies' questions to the leaders on a node, each of which reads a record.
+  [[nodiscard]] request_window& questions_to(const std::string& other);
 
   /// Deletes a partition's copy from this node's disk. `then` is not called if the disk fails.
   void end_copy(partition_id id, std::function<void()> then) const;
@@ -48,6 +52,8 @@ public:
 private:
   std::map<caf::actor_addr, partition_id> children_;
   restart_intensity intensity_;
+  request_window elections_;
+  std::map<std::string, request_window> questions_; ///< by node
   bool is_stopping_ = false;
 };
 

@@ -21,6 +21,10 @@ void topic_recall::remember(const known_topic_state& t, const std::vector<std::s
   if (!scope.is_clustered())
     return;
   auto& known = memories_[t.record.id];
+  const auto is_known = [&known](const std::string& node) { return known.nodes.contains(node); };
+  if (!replicas.empty() && !known.text.empty() && !t.record.deleted &&
+      replicas.size() <= known.replicas && std::ranges::all_of(replicas, is_known))
+    return; // one more partition on the same nodes
   known.replicas = std::max(known.replicas, static_cast<std::uint32_t>(replicas.size()));
   known.nodes.insert(replicas.begin(), replicas.end());
   if (known.replicas == 0)

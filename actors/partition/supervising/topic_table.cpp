@@ -157,13 +157,17 @@ void topic_table::read_partitions(topic& t) {
     return;
   for (auto& each : t.partitions)
     each.await_leader();
+  t.is_being_read = true;
   all_.scope.list(partition_prefix(t.record.id), [this, id = t.record.id](
                                                      const result<versioned_list>& records) {
     auto* const read = find(id);
-    if (read && !records)
-      read->is_unread = true;
-    if (!read || !records)
+    if (!read)
       return;
+    read->is_being_read = false;
+    if (!records) {
+      read->is_unread = true;
+      return;
+    }
     const std::map<std::string, versioned_record> by_key(records->begin(), records->end());
     for (std::uint32_t number = 0; number < read->partitions.size(); ++number)
       if (const auto found = by_key.find(partition_key({id, number})); found != by_key.end())

@@ -19,6 +19,7 @@ struct known_topic_state {
   std::deque<own_copy> partitions{}; ///< none: the topic's record is being written
   topic_ptr view{};                  ///< for clients; null: it must be made anew
   bool is_unread = false;            ///< the records of its partitions could not be read yet
+  bool is_being_read = false;        ///< those records were asked for
   bool is_gone = false;              ///< the coordinator has no record of it any more
   // Its end: the record says so, leaders end, copies end, and at last the record goes.
   bool is_ours_to_forget = false; ///< this node removes the record

@@ -35,13 +35,18 @@ member_record claimant::self() const {
 void claimant::look() {
   if (is_reading_ || is_claiming_)
     return;
+  const auto [sight, silent_for] = copy_.view_.sight_of(record_.leader, steady());
+  const bool is_led = asked_.empty() && !may_have_won_ && record_.current != epoch{};
   // A node that answers is not proof of a leader: a claim may have won that nobody has heard of.
-  if (asked_.empty() && !may_have_won_ && copy_.host_.knows_leader() &&
-      record_.current != epoch{} &&
-      copy_.view_.sight_of(record_.leader, steady()).first == leader_sight::heard) {
+  if (is_led && copy_.host_.knows_leader() && sight == leader_sight::heard) {
     turn_.reset();
     return asking_.reset();
   }
+  // A node that starts has just read all records, and has not met their leaders' nodes yet.
+  if (const auto left = copy_.view_.pace().session_timeout - silent_for;
+      is_new_ && is_led && sight == leader_sight::silent && left > milliseconds{})
+    return copy_.host_.wake_after(left);
+  is_new_ = false;
   is_reading_ = true;
   copy_.coordinator_.read(on_answer([this](const result<seen_record>& found) {
     is_reading_ = false;
@@ -77,6 +82,7 @@ void claimant::read_alone(std::function<void(const result<void>&)> then) {
 }
 
 void claimant::follows(const std::string& leader, epoch leading) {
+  is_new_ = false;
   record_.current = leading;
   record_.leader = {leader, {}, copy_.view_.process_of(leader)};
   turn_.reset();

@@ -79,6 +79,7 @@ private:
   std::uint64_t version_ = 0; ///< of the record; 0: none was seen
   epoch recorded_;
   bool is_reading_ = false, is_claiming_ = false;
+  bool is_new_ = true; ///< it has neither read the record that it began with again, nor followed
   bool may_have_won_ = false; ///< a claim has had no answer, and the record was not read since
   /// The epoch without a leader, and when this copy claims the next one.
   std::optional<std::pair<epoch, milliseconds>> turn_;

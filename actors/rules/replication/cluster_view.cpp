@@ -4,7 +4,10 @@
 namespace waybill {
 
 void cluster_view::hear(const peer_sight& peer, milliseconds now) {
+  const bool is_gone_already = peers_.contains(peer.node) && is_gone(peer.node);
   peers_.insert_or_assign(peer.node, peer);
+  if (peer.now == peer_state::gone && !is_gone_already)
+    ended_[peer.node] = {peer.process, now};
   if (peer.now == peer_state::up)
     silent_since_.erase(peer.node);
   else // a link gives a silent connection up in half of the session's time-out
@@ -49,7 +52,11 @@ std::pair<leader_sight, milliseconds> cluster_view::sight_of(const member_record
             now - (since == silent_since_.end() ? began_ : since->second)};
   }
   const bool is_heard = found->second.process == leader.process && is_up(leader.node);
-  return {is_heard ? leader_sight::heard : leader_sight::gone, {}};
+  if (is_heard)
+    return {leader_sight::heard, {}};
+  const auto ended = ended_.find(leader.node);
+  const bool is_known = ended != ended_.end() && ended->second.first == leader.process;
+  return {leader_sight::gone, is_known ? now - ended->second.second : milliseconds{}};
 }
 
 } // namespace waybill

@@ -44,7 +44,7 @@ public:
   [[nodiscard]] bool is_gone(const std::string& node) const;
   /// True of all nodes until the coordinator has told.
   [[nodiscard]] bool is_listed(const std::string& node) const;
-  /// With how long it has been silent.
+  /// With how long it has been silent, or its port has been known to refuse.
   [[nodiscard]] std::pair<leader_sight, milliseconds> sight_of(const member_record& leader,
                                                                milliseconds now) const;
 
@@ -57,6 +57,8 @@ private:
   std::uint64_t session_ = 1;
   std::map<std::string, peer_sight> peers_;
   std::map<std::string, milliseconds> silent_since_;
+  /// By node: its last process that has ended, and when that was heard.
+  std::map<std::string, std::pair<process_id, milliseconds>> ended_;
   std::optional<std::set<std::string>> listed_;
 };
 

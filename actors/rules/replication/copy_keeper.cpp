@@ -30,6 +30,17 @@ bool copy_keeper::is_stray() const {
           is_outdated(claimant_->recorded(), disk_.data().promised(terms_.partition)));
 }
 
+bool copy_keeper::looks_first() const {
+  if (!claimant_)
+    return false;
+  auto others = claimant_->record().replicas;
+  std::erase(others, claimant_->record().leader.node);
+  // Fibonacci hashing: a node leads every n-th partition, which must not favour one replica.
+  const auto mixed =
+      (terms_.partition.topic.value + terms_.partition.number) * 0x9e37'79b9'7f4a'7c15 >> 32;
+  return !others.empty() && others[mixed % others.size()] == view_.node();
+}
+
 // ---- The beginning ------------------------------------------------------------------------------
 
 void copy_keeper::begin(const seen_record& found, const moment& now) {

@@ -74,6 +74,9 @@ public:
   [[nodiscard]] bool is_given_up() const noexcept { return is_given_up_; }
   /// Whether no record can have this copy lead: there is none for it, or only an outdated one.
   [[nodiscard]] bool is_stray() const;
+  /// Whether this node looks at the partition before the others do, when its leader is lost with
+  /// many others. That is true on one of the remaining replicas, and on each about equally often.
+  [[nodiscard]] bool looks_first() const;
   /// The partition, for people.
   [[nodiscard]] std::string subject() const;
 

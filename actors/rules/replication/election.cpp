@@ -68,7 +68,7 @@ std::optional<milliseconds> turn_to_claim(const candidate& c) {
   case leader_sight::heard:
     return std::nullopt;
   case leader_sight::gone:
-    return turn(c);
+    return std::max(milliseconds{}, turn(c) - c.silent_for);
   case leader_sight::silent:
     if (c.reachable < c.min_in_sync)
       return std::nullopt; // the candidate could not commit, and the leader perhaps can

@@ -38,7 +38,7 @@ struct candidate {
   std::vector<replica_name> in_sync; ///< recorded, in order; empty only before the first epoch
   replica_name leader;               ///< recorded
   leader_sight sight = leader_sight::heard;
-  milliseconds silent_for{}; ///< for `silent`
+  milliseconds silent_for{}; ///< for `silent`; for `gone`, since the process is known to have ended
   milliseconds session_timeout{4'000};
   /// The replicas whose nodes answer, this one included. Non-members count too: they catch up and
   /// join while the leader stays silent.
@@ -84,7 +84,7 @@ struct candidate {
 ///   restarted or its leader ended.
 /// - A member that still hears the leader does not stand.
 /// - If the leader is gone, a member waits 50 ms x its place among the members that are neither
-///   gone nor the leader.
+///   gone nor the leader. The wait begins with the news, however late the member looks.
 /// - If the leader is silent, members stand after the session's time-out, in the same order. They
 ///   must reach `min_in_sync` replicas.
 /// - Before the first epoch all copies are equally empty. Each waits one session time-out x its

@@ -67,11 +67,19 @@ void follower_streams::meet(follower_place& f, const peer_sight& peer) {
   f.is_reached = peer.now == peer_state::up;
   if (!f.is_reached || !is_same)
     lose(f);
+  f.pause = {};
   call(f);
 }
 
+/// A node that starts refuses until it has read its records. Calls of thousands of leaders would
+/// keep it from that, so a replica that no commit waits for is called ever more rarely.
+milliseconds follower_streams::next_call_at(const follower_place& f) const {
+  return f.refused_at + (can_commit() ? f.pause : milliseconds{});
+}
+
 void follower_streams::call(follower_place& f) {
-  if (!f.is_reached || f.follows || f.is_called || leader_.has_ended())
+  if (!f.is_reached || f.follows || f.is_called || leader_.has_ended() ||
+      leader_.time().steady() < next_call_at(f))
     return;
   f.is_called = true;
   leader_.recovery_.calls(f.node);
@@ -91,8 +99,11 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
     return leader_.step_down(answer.error()); // the replica has promised a higher epoch
   if (!answer) {
     f.begin_anew = answer.error().code == ec::damaged;
+    f.refused_at = leader_.time().steady();
+    f.pause = std::min(std::max(4 * f.pause, leader_.pace().call_again), leader_.pace().try_again);
     return leader_.look_soon();
   }
+  f.pause = {};
   if (!f.is_reached || leader_.has_ended())
     return;
   auto& commits = *leader_.commits_;
@@ -297,7 +308,8 @@ std::optional<milliseconds> follower_streams::next_look_at(const follower_place&
   const auto& pace = leader_.pace();
   const auto late = f.absent_since + pace.replica_lag + milliseconds{1};
   if (!f.follows && f.is_reached)
-    return now + pace.call_again;
+    return f.is_called ? now + pace.look_interval
+                       : std::max(now + pace.call_again, next_call_at(f));
   if (!f.follows)
     return late > now ? std::optional{late} : std::nullopt;
   if (!f.stream.is_even_with(leader_.log().last())) // an answer or the last commit is outstanding

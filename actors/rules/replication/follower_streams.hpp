@@ -25,10 +25,12 @@ struct follower_place {
   follower_stream stream;
   std::uint64_t stream_number = 0; ///< answers to an earlier stream mean nothing
   milliseconds absent_since{};     ///< if it does not follow
-  bool is_reached = false;         ///< its node answers
-  bool is_gone = false;            ///< its process has ended
-  bool is_let_go = false;          ///< it shall have no replica, and is no member any more
-  bool is_called = false;          ///< its answer to a call is awaited
+  milliseconds refused_at{};       ///< when its last call failed
+  milliseconds pause{};    ///< after that call, if commits do not wait for it; 0: none failed
+  bool is_reached = false; ///< its node answers
+  bool is_gone = false;    ///< its process has ended
+  bool is_let_go = false;  ///< it shall have no replica, and is no member any more
+  bool is_called = false;  ///< its answer to a call is awaited
   bool follows = false;
   bool is_read_for = false; ///< what it lacks is being read
   bool is_filled = false;   ///< a checkpoint is on its way to it
@@ -92,6 +94,7 @@ private:
   void install(follower_place& f);
   void lose(follower_place& f);
   void ask_for_signs();
+  [[nodiscard]] milliseconds next_call_at(const follower_place& f) const;
   [[nodiscard]] std::optional<milliseconds> next_look_at(const follower_place& f) const;
 
   leader& leader_;

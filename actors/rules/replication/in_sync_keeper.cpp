@@ -49,7 +49,10 @@ set_question in_sync_keeper::question_of_set() const {
         continue;
       each.name = *member;
     }
-    each.stored = commits.on_disk(each.name);
+    // A former member's last answer may still be all there is. But commits would wait for its node
+    // to start, so it joins only once it follows again.
+    if (f.follows || contains(q.recorded, each.name))
+      each.stored = commits.on_disk(each.name);
     each.is_gone = f.is_gone;
     const auto silent_for = f.silent_for(leader_.time().steady());
     each.is_late = silent_for > lag_max;

@@ -59,6 +59,13 @@ TEST_CASE("when the leader is gone its members claim in the order of the set", "
     c.gone = {first, second};
     CHECK(claim_delay(c) == 50ms);
   }
+  SECTION("counted from the news, however late they look") {
+    auto c = member(fourth, leader_sight::gone);
+    c.silent_for = 30ms;
+    CHECK(claim_delay(c) == 70ms);
+    c.silent_for = 1s;
+    CHECK(claim_delay(c) == 0ms);
+  }
   SECTION("also if they cannot commit anything yet") {
     auto c = member(second, leader_sight::gone);
     c.reachable = 1;
