@@ -3,7 +3,6 @@
 
 #include "storage/model/assert.hpp"
 #include "storage/model/bytes.hpp"
-#include "storage/model/entry_header.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -113,14 +112,12 @@ result<entry> store_impl::fetch(partition_id partition, const located& where, ca
   if (!read)
     return read.error().code == ec::damaged ? damaged("cannot be read: " + read.error().detail)
                                             : read.error();
-  const shared_bytes bytes{std::move(*read)};
-  if (const auto whole = check_entry(bytes.view()); !whole)
-    return damaged("is damaged: " + whole.error().detail);
-  auto found = read_entry_header(bytes.view());
-  if (found.partition != partition || found.index != where.what.index ||
-      found.hash != where.what.hash)
+  auto found = decode_entry(shared_bytes{std::move(*read)});
+  if (!found)
+    return damaged("is damaged: " + found.error().detail);
+  if (found->partition != partition || found->index != where.what.index ||
+      found->hash != where.what.hash)
     return damaged("is another entry than the index says");
-  found.body = bytes.slice(bytes.view().substr(entry_header_bytes));
   return found;
 }
 

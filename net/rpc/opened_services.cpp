@@ -1,7 +1,9 @@
 // The capabilities of an open producer and of a subscription.
 #include "net/rpc/opened_services.hpp"
 
+#include "config/lent_thread.hpp"
 #include "net/rpc/convert.hpp"
+#include "storage/model/entry.hpp"
 
 #include <kj/debug.h>
 
@@ -43,10 +45,11 @@ public:
     }
     const auto batch = params.getBatch().asChars();
     auto call = over_->begin(session_.address());
+    const lent_thread here{batch.size()};
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
     caf::anon_send(session_, atom::publish_v, call.id, params.getPartition(),
                    batch_number{params.getNumber()}, batch_number{params.getPrevious()},
-                   shared_bytes{std::string{batch.begin(), batch.size()}});
+                   batch_with_room({batch.begin(), batch.size()}));
     if (const auto wait = over_->guest().charge_published(batch.size()); wait > milliseconds{0})
       call.answer = over_->at()
                         .timer()
@@ -177,6 +180,7 @@ private:
     if (is_refused(context))
       return kj::READY_NOW;
     auto call = over_->begin(session_.address());
+    const lent_thread here{what.ranges.size() * sizeof(offset_range)};
     caf::anon_send(session_, atom::settle_v, call.id, partition, std::move(what));
     return call.answer.then([context](client_answer answer) mutable {
       write(context.getResults().initOutcome(), answer);
