@@ -137,11 +137,11 @@ result<void> data_directory::sync_names() const {
 }
 
 result<void> data_directory::write_format() {
-  if (version_ == newest_version())
-    return {};
+  if (version_ == newest_version()) // an earlier start may have ended before it synced the name
+    return levels_.sync_directory(path_);
   if (levels_.disk())
-    if (auto made = synced_mark::create(levels_, journal()); !made)
-      return made;
+    if (auto made = synced_mark::create(levels_, journal(), 0); !made)
+      return made.error();
   auto& env = *levels_.env();
   const auto temporary = path_ + "/FORMAT.new";
   leveldb::WritableFile* opened = nullptr;

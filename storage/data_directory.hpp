@@ -33,8 +33,8 @@ public:
   [[nodiscard]] bool has_format() const { return version_ != 0; }
   /// Of the format: 1 or 2; 0 before it is written.
   [[nodiscard]] int version() const { return version_; }
-  /// Writes the newest version that the Env can hold, with the files that this one needs. Does
-  /// nothing if the directory has that version. @errors `storage_failed`
+  /// Writes the newest version that the Env can hold, with the files that this one needs. A
+  /// directory that has that version keeps its files. @errors `storage_failed`
   [[nodiscard]] result<void> write_format();
 
 private:

@@ -75,8 +75,8 @@ public:
     for (const auto& each : fs::directory_iterator{journal})
       if (const auto number = generation_number(each.path().filename().string()))
         newest_first.emplace(*number, each.path());
-    const auto mark = synced_mark::open(levels_, journal, file_use::read);
-    auto synced = mark ? mark->value() : 0;
+    const auto mark = synced_mark::read(levels_, journal);
+    auto synced = mark ? *mark : 0;
     for (const auto& [number, path] : newest_first) {
       read_generation(path, number, synced);
       if (const auto files = levels_.children(segment_folder(path)); files && !files->empty())

@@ -48,7 +48,7 @@ result<void> recovery::run() {
   store_.directory_ = std::move(*directory);
   if (auto done = open_state(); !done)
     return done;
-  if (auto done = open_mark(); !done)
+  if (auto done = read_mark(); !done)
     return done;
   if (auto done = finish_destructions(); !done)
     return done;
@@ -95,13 +95,13 @@ result<void> recovery::open_state() {
   return directory.write_format();
 }
 
-result<void> recovery::open_mark() {
-  if (mark_ || store_.directory_->version() < 2)
+result<void> recovery::read_mark() {
+  if (store_.directory_->version() < 2)
     return {};
-  auto opened = synced_mark::open(store_.levels_, store_.directory_->journal(), file_use::write);
-  if (!opened)
-    return opened.error();
-  mark_ = std::move(*opened);
+  const auto read = synced_mark::read(store_.levels_, store_.directory_->journal());
+  if (!read)
+    return read.error();
+  mark_ = *read;
   return {};
 }
 

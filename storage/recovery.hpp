@@ -31,7 +31,7 @@ private:
   struct active_scan;
 
   [[nodiscard]] result<void> open_state();
-  [[nodiscard]] result<void> open_mark();
+  [[nodiscard]] result<void> read_mark();
   [[nodiscard]] result<void> finish_destructions();
   [[nodiscard]] result<void> remove_unrecorded();
   [[nodiscard]] result<void> remove_prepared(const std::string& path, std::uint64_t number);
@@ -58,6 +58,7 @@ private:
   [[nodiscard]] std::uint64_t known_synced() const;
   [[nodiscard]] result<void> check_end() const;
   [[nodiscard]] result<void> begin_writing();
+  [[nodiscard]] result<void> begin_segments();
   [[nodiscard]] result<void> begin_active();
 
   // recovery_chain.cpp
@@ -77,7 +78,7 @@ private:
   store_impl& store_;
   stored_state state_;
   std::map<partition_id, std::vector<chain_run>> runs_;
-  std::optional<synced_mark> mark_; ///< none in format version 1
+  std::optional<std::uint64_t> mark_; ///< none in format version 1
   segment_end active_end_;
   std::uint64_t last_sequence_ = 0; ///< the highest that was ever seen to exist
   std::uint64_t newest_ = 0;        ///< the generation with the highest number

@@ -28,7 +28,7 @@ result<void> recovery::load_active(const generation_ptr& where, const generation
       if (const auto& newest = part.pages.back(); newest.entries.last > last.index)
         last = {newest.entries.last, {}, newest.after};
   }
-  const auto scanned = where->scan(
+  auto scanned = where->scan(
       known_synced(),
       {.entry = [this, &scan](const found_entry& found) { return visit_active(scan, found); },
        .cut =
@@ -42,7 +42,7 @@ result<void> recovery::load_active(const generation_ptr& where, const generation
        .gap = [](const failure& why) -> result<void> { return why; }});
   if (!scanned)
     return scanned.error();
-  active_end_ = *scanned;
+  active_end_ = std::move(*scanned);
   if (active_end_.end > 0)
     saw(active_end_.end - 1);
   const auto last = where->read_last_sequence();
@@ -119,7 +119,7 @@ std::uint64_t recovery::next_by_copies() const {
 std::uint64_t recovery::known_synced() const {
   const bool has_addresses = store_.active_ && store_.active_->segments();
   return std::max(
-      {state_.last_sequence + 1, mark_ ? mark_->value() : 0, has_addresses ? next_by_copies() : 0});
+      {state_.last_sequence + 1, mark_.value_or(0), has_addresses ? next_by_copies() : 0});
 }
 
 result<void> recovery::check_end() const {
@@ -142,17 +142,21 @@ result<void> recovery::begin_writing() {
   if (directory.version() != version)
     store_.log("the data directory " + store_.options_.directory.string() +
                " has format version 2 from now on, which earlier releases do not open");
-  if (auto opened = open_mark(); !opened)
-    return opened;
   store_.next_sequence_ = std::max(last_sequence_ + 1, next_by_copies());
   if (!store_.active_)
     if (auto begun = begin_active(); !begun)
       return begun;
-  if (!mark_)
+  if (!store_.levels_.disk())
     return {};
+  if (auto begun = begin_segments(); !begun)
+    return begun;
+  return store_.segments_->renew_mark();
+}
+
+result<void> recovery::begin_segments() {
+  const auto& directory = *store_.directory_;
   store_.segments_ = std::make_unique<segment_writer>(
-      store_.levels_, directory.journal(), *std::exchange(mark_, std::nullopt),
-      store_.options_.generation_bytes, [&store = store_] {
+      store_.levels_, directory.journal(), store_.options_.generation_bytes, [&store = store_] {
         const auto free = store.disk_free();
         return free ? *free - std::min(*free, store.reserved_bytes()) : 0;
       });
@@ -160,7 +164,7 @@ result<void> recovery::begin_writing() {
   if (!files)
     return store_.seal();
   if (active_end_.end > 0)
-    return store_.segments_->resume(*files, active_end_);
+    return store_.segments_->resume(*files, active_end_, mark_.value_or(0));
   store_.levels_.env()->CreateDir(files->folder()); // a copy may have left out the empty folder
   store_.segments_->begin(*files, store_.next_sequence_);
   return store_.levels_.sync_directory(

@@ -12,6 +12,8 @@ namespace {
 
 /// The bytes that one step of tidying rewrites, roughly.
 constexpr std::uint64_t step_bytes_max = 4u << 20;
+/// Each entry is a read of its own, on the writer's thread.
+constexpr std::size_t step_entries_max = 4'096;
 
 /// Messages of [first, end) that some group needs.
 std::uint64_t count_needed(const partition_index& index, const offset_range& offsets) {
@@ -213,7 +215,7 @@ result<void> store_impl::judge_page(const partition_index& index, const sealed_p
     }
     if (moved)
       continue;
-    if (so_far.live_bytes < step_bytes_max)
+    if (so_far.live_bytes < step_bytes_max && so_far.live.size() < step_entries_max)
       so_far.live.emplace_back(index.id, e);
     so_far.live_bytes += e.bytes;
   }

@@ -34,6 +34,16 @@ failure unreadable_file(const leveldb::Status& status, const std::string& path) 
       is_any_of(shortages, status) ? status : leveldb::Status::Corruption(status.ToString()), path);
 }
 
+result<void> read_file(const journal_file& file, const std::string& path, sequence_range bytes,
+                       std::string& to) {
+  auto status = file.read(bytes.first, bytes.end - bytes.first, to);
+  if (!status.ok())
+    status = file.read(bytes.first, bytes.end - bytes.first, to);
+  if (!status.ok())
+    return unreadable_file(status, path);
+  return {};
+}
+
 std::string segment_files::path_of(std::uint64_t name) const {
   return folder_ + "/" + segment_name(name);
 }
@@ -97,12 +107,12 @@ result<std::string> segment_files::read(sequence_range bytes) {
     return found.error();
   const auto& [name, file] = *found;
   std::string content;
-  auto status = file->read(bytes.first - name, bytes.end - bytes.first, content);
-  if (status.ok() && content.size() < bytes.end - bytes.first)
-    status = leveldb::Status::IOError("it ends before byte " + std::to_string(bytes.end - name) +
-                                      ", which was written");
-  if (!status.ok())
-    return unreadable_file(status, path_of(name));
+  const auto path = path_of(name);
+  if (auto read = read_file(*file, path, {bytes.first - name, bytes.end - name}, content); !read)
+    return read.error();
+  if (content.size() < bytes.end - bytes.first)
+    return failure{ec::damaged, path + " is damaged: it ends before byte " +
+                                    std::to_string(bytes.end - name) + ", which was written"};
   return content;
 }
 
@@ -135,13 +145,13 @@ result<segment_end> segment_files::scan(std::uint64_t synced,
     if (opened.ok())
       opened = levels_.env()->GetFileSize(source.path, &source.file_bytes);
     source.read = [&](std::uint64_t at, std::size_t bytes, std::string& to) -> result<void> {
-      if (const auto status = opened.ok() ? file->read(at, bytes, to) : opened; !status.ok())
-        return unreadable_file(status, source.path);
-      return {};
+      if (!opened.ok())
+        return unreadable_file(opened, source.path);
+      return read_file(*file, source.path, {at, at + bytes}, to);
     };
-    const auto scanned = scan_segment(source, visitor);
+    auto scanned = scan_segment(source, visitor);
     if (scanned)
-      last = *scanned;
+      last = std::move(*scanned);
     else if (auto taken = visitor.gap(scanned.error()); !taken)
       return taken.error();
   }

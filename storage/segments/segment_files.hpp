@@ -14,7 +14,7 @@
 
 namespace waybill {
 
-/// Sequence numbers from `first` to before `end`.
+/// Sequence numbers, or bytes of a file, from `first` to before `end`.
 struct sequence_range {
   std::uint64_t first = 0;
   std::uint64_t end = 0;
@@ -68,5 +68,9 @@ private:
 /// What a failed read of a segment means: `overloaded` for a shortage of the process, else
 /// `damaged`.
 [[nodiscard]] failure unreadable_file(const leveldb::Status& status, const std::string& path);
+/// `journal_file::read`, tried twice before the bytes count as damaged. @errors as
+/// `unreadable_file`
+[[nodiscard]] result<void> read_file(const journal_file& file, const std::string& path,
+                                     sequence_range bytes, std::string& to);
 
 } // namespace waybill

@@ -50,7 +50,7 @@ result<blank_segment> segment_pool::take(const blank_order& order) {
     return make(order);
   auto made = prepared_.get();
   if (!made)
-    return made.error().code == ec::disk_full ? make(order) : made;
+    return make(order); // the shortage may be long past, and nothing rested on that file
   // Somebody may have emptied the folder to make room.
   if (made->bytes >= order.bytes_min && levels_.env()->FileExists(made->path))
     return made;

@@ -38,8 +38,7 @@ bool has_owners(const frame_records& found) {
 class segment_scan {
 public:
   segment_scan(const segment_source& source, const journal_visitor& visitor)
-      : source_{source}, visitor_{visitor}, at_{source.first_sequence + journal_block_bytes},
-        last_frame_{at_} {}
+      : source_{source}, visitor_{visitor}, at_{source.first_sequence + journal_block_bytes} {}
 
   result<segment_end> run() {
     if (auto read = source_.read(0, journal_block_bytes, frame_); !read)
@@ -57,7 +56,7 @@ public:
       goes_on = step();
     if (!goes_on)
       return goes_on.error();
-    return segment_end{last_frame_, at_};
+    return segment_end{at_, std::move(last_frame_)};
   }
 
 private:
@@ -98,7 +97,8 @@ private:
   /// @returns whether more may follow
   result<bool> step() {
     if (source_.next && at_ > *source_.next)
-      return ends_with(damage(last_frame_, "it reaches into the next segment's numbers"));
+      return ends_with(
+          damage(at_ - last_frame_.size(), "it reaches into the next segment's numbers"));
     const auto head = read_frame();
     if (!head)
       return head.error();
@@ -135,9 +135,24 @@ private:
           !visited)
         return visited.error();
     }
-    last_frame_ = at_;
+    last_frame_.swap(frame_);
+    last_frame_.resize(head.bytes()); // a file may end within the padding
     at_ += head.bytes();
     return true;
+  }
+
+  /// A block that cannot be read holds no head, and may lie behind the end, where nothing counts.
+  result<void> read_piece(std::uint64_t from, std::string& piece) const {
+    if (auto read = source_.read(from, search_piece_bytes, piece);
+        read || read.error().code != ec::damaged)
+      return read;
+    piece.clear();
+    for (std::string block; piece.size() < search_piece_bytes; piece += block) {
+      if (!source_.read(from + piece.size(), journal_block_bytes, block))
+        block.clear();
+      block.resize(journal_block_bytes);
+    }
+    return {};
   }
 
   /// Stops at the first head that proves `at_` synced.
@@ -146,7 +161,7 @@ private:
     std::string piece;
     for (auto from = at_ + journal_block_bytes; offset_of(from) < source_.file_bytes;
          from += search_piece_bytes) {
-      if (auto read = source_.read(offset_of(from), search_piece_bytes, piece); !read)
+      if (auto read = read_piece(offset_of(from), piece); !read)
         return read.error();
       for (std::size_t at = 0; at < piece.size(); at += journal_block_bytes) {
         const auto head =
@@ -165,8 +180,8 @@ private:
   const journal_visitor& visitor_;
   segment_header header_;
   std::uint64_t at_;
-  std::uint64_t last_frame_;
   std::string frame_;
+  std::string last_frame_;
 };
 
 } // namespace

@@ -38,10 +38,9 @@ struct segment_source {
   std::function<result<void>(std::uint64_t at, std::size_t bytes, std::string& to)> read;
 };
 
-/// In sequence numbers. The two are equal if the segment has no frame.
 struct segment_end {
-  std::uint64_t last_frame = 0;
-  std::uint64_t end = 0;
+  std::uint64_t end = 0;  ///< a sequence number
+  std::string last_frame; ///< the bytes before `end`, as they were checked; empty without a frame
 };
 
 /// @errors those of `read` and of the visitor

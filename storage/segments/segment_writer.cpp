@@ -28,15 +28,14 @@ std::uint64_t draw_salt() {
 
 } // namespace
 
-segment_writer::segment_writer(const level_context& levels, const std::string& journal,
-                               synced_mark mark, std::uint64_t generation_bytes,
-                               std::function<std::uint64_t()> room)
-    : levels_{levels}, segment_bytes_max_{std::clamp(padded_to_block(generation_bytes / 16),
-                                                     smallest_segment_bytes,
-                                                     largest_segment_bytes)},
-      mark_{std::move(mark)}, pool_{levels,
-                                    {journal + "/spare", segment_bytes_max_ / segment_growth,
-                                     generation_bytes, std::move(room)}} {}
+segment_writer::segment_writer(const level_context& levels, std::string journal,
+                               std::uint64_t generation_bytes, std::function<std::uint64_t()> room)
+    : levels_{levels}, journal_{std::move(journal)},
+      segment_bytes_max_{std::clamp(padded_to_block(generation_bytes / 16), smallest_segment_bytes,
+                                    largest_segment_bytes)},
+      pool_{levels,
+            {journal_ + "/spare", segment_bytes_max_ / segment_growth, generation_bytes,
+             std::move(room)}} {}
 
 void segment_writer::begin(segment_files& files, std::uint64_t first_sequence) {
   WAYBILL_ASSERT(first_sequence % journal_block_bytes == 0 && first_sequence >= end_);
@@ -45,41 +44,34 @@ void segment_writer::begin(segment_files& files, std::uint64_t first_sequence) {
   end_ = first_sequence;
 }
 
-result<void> segment_writer::resume(segment_files& files, segment_end found) {
+/// Nothing is written on in that segment: sectors of a torn frame could complete a later one.
+result<void> segment_writer::resume(segment_files& files, const segment_end& found,
+                                    std::uint64_t marked) {
   files_ = &files;
   end_ = found.end;
-  present_.header.first_sequence = files.names().back();
-  present_.path = files.path_of(present_.header.first_sequence);
-  auto status = levels_.disk()->open(present_.path, file_use::write, present_.file);
+  const auto name = files.names().back();
+  const auto path = files.path_of(name);
+  std::unique_ptr<journal_file> file;
+  auto status = levels_.disk()->open(path, file_use::write, file);
+  // After a failed sync the kernel calls the pages clean, so another sync alone would write
+  // nothing.
+  if (status.ok() && marked < end_)
+    status = file->write(end_ - name - found.last_frame.size(),
+                         std::array{std::string_view{found.last_frame}});
+  if (status.ok()) // what this start has not found must not turn up at a later one
+    status = file->cut(end_ - name);
   if (!status.ok())
-    return write_failure(status, present_.path);
-  const bool is_marked = mark_.value() >= end_;
-  if (auto written = is_marked ? result<void>{} : write_again({found.last_frame, found.end});
-      !written)
-    return written;
-  // What this start has not found must not turn up at a later one.
-  if (const auto cut = present_.file->cut(used()); !cut.ok())
-    return write_failure(cut, present_.path);
-  if (auto synced = levels_.sync_file(*present_.file, present_.path); !synced)
+    return write_failure(status, path);
+  if (auto synced = levels_.sync_file(*file, path); !synced)
     return synced;
-  present_ = {}; // sectors of a torn frame could complete a later one
-  if (is_marked)
-    return {};
-  if (auto synced = levels_.sync_directory(files.folder()); !synced)
-    return synced;
-  return mark_.advance(end_);
+  return levels_.sync_directory(files.folder());
 }
 
-/// After a failed sync the kernel calls the pages clean, so another sync alone would write nothing.
-result<void> segment_writer::write_again(sequence_range frame) {
-  const auto at = frame.first - present_.header.first_sequence;
-  std::string bytes;
-  if (const auto status = present_.file->read(at, frame.end - frame.first, bytes); !status.ok())
-    return unreadable_file(status, present_.path);
-  bytes.resize(frame.end - frame.first); // a file may end within the padding
-  if (const auto status = present_.file->write(at, std::array{std::string_view{bytes}});
-      !status.ok())
-    return write_failure(status, present_.path);
+result<void> segment_writer::renew_mark() {
+  auto made = synced_mark::create(levels_, journal_, end_);
+  if (!made)
+    return made.error();
+  mark_ = std::move(*made);
   return {};
 }
 
@@ -150,7 +142,7 @@ result<std::vector<std::uint64_t>> segment_writer::write(const frame_content& co
     return synced.error();
   end_ += bytes;
   ++present_.frames;
-  if (auto marked = mark_.advance(end_); !marked)
+  if (auto marked = mark_->advance(end_); !marked)
     return marked.error();
   prepare_next();
   return encoder_.sequences();

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,15 +21,19 @@ class segment_writer {
 public:
   /// @param generation_bytes bounds the spares, and a sixteenth of it a segment
   /// @param room bytes of the disk that segments may still take; any thread
-  segment_writer(const level_context& levels, const std::string& journal, synced_mark mark,
-                 std::uint64_t generation_bytes, std::function<std::uint64_t()> room);
+  segment_writer(const level_context& levels, std::string journal, std::uint64_t generation_bytes,
+                 std::function<std::uint64_t()> room);
 
   /// Goes on in an empty generation. @param files outlives its use here
   /// @pre `first_sequence` begins a block
   void begin(segment_files& files, std::uint64_t first_sequence);
   /// Goes on behind what a start has found, and makes that durable: it may have been read from
-  /// memory alone. @pre there is a segment. @errors `storage_failed`, `damaged`
-  [[nodiscard]] result<void> resume(segment_files& files, segment_end found);
+  /// memory alone. @pre there is a segment. @errors `storage_failed`
+  /// @param marked what `SYNCED` says
+  [[nodiscard]] result<void> resume(segment_files& files, const segment_end& found,
+                                    std::uint64_t marked);
+  /// The last step of a start, and before the first `write`. @errors `storage_failed`
+  [[nodiscard]] result<void> renew_mark();
   /// The next sequence number. All before it is synced.
   [[nodiscard]] std::uint64_t end() const { return end_; }
 
@@ -38,7 +43,7 @@ public:
   /// Writes and syncs one frame. @returns its entries' sequence numbers. @errors as `reserve`
   [[nodiscard]] result<std::vector<std::uint64_t>> write(const frame_content& content);
   /// Makes the mark outlive a power cut. @errors `storage_failed`
-  [[nodiscard]] result<void> sync_mark() { return mark_.sync(); }
+  [[nodiscard]] result<void> sync_mark() { return mark_ ? mark_->sync() : result<void>{}; }
   [[nodiscard]] segment_pool& pool() { return pool_; }
 
 private:
@@ -52,15 +57,15 @@ private:
 
   [[nodiscard]] result<void> begin_segment(const blank_segment& blank);
   [[nodiscard]] result<void> write_header(const blank_segment& blank, const segment_header& header);
-  [[nodiscard]] result<void> write_again(sequence_range frame);
   [[nodiscard]] failure take_back(const leveldb::Status& status);
   void leave_segment();
   void prepare_next();
   [[nodiscard]] std::uint64_t used() const { return end_ - present_.header.first_sequence; }
 
   const level_context& levels_;
+  const std::string journal_;
   const std::uint64_t segment_bytes_max_;
-  synced_mark mark_;
+  std::optional<synced_mark> mark_;
   segment_pool pool_;
   frame_encoder encoder_;
   segment_files* files_ = nullptr;

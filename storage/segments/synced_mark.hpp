@@ -14,14 +14,15 @@ namespace waybill {
 /// One thread. The mark may lag behind the journal, and never runs ahead of it.
 class synced_mark {
 public:
-  /// Makes the file anew, durably, with the mark at 0. @errors `storage_failed`
-  [[nodiscard]] static result<void> create(const level_context& levels, const std::string& journal);
+  /// All of the journal before the answer was synced.
   /// @errors `damaged`: missing, or without a whole place; `overloaded`
-  [[nodiscard]] static result<synced_mark> open(const level_context& levels,
-                                                const std::string& journal, file_use use);
+  [[nodiscard]] static result<std::uint64_t> read(const level_context& levels,
+                                                  const std::string& journal);
+  /// Replaces the file, durably. A backup that has linked the old one keeps its own mark.
+  /// @errors `storage_failed`
+  [[nodiscard]] static result<synced_mark>
+  create(const level_context& levels, const std::string& journal, std::uint64_t sequence);
 
-  /// All of the journal before this sequence number was synced.
-  [[nodiscard]] std::uint64_t value() const { return value_; }
   /// Unsynced: the mark outlives a kill at once, and a power cut after `sync`.
   /// @errors `storage_failed`
   [[nodiscard]] result<void> advance(std::uint64_t sequence);
@@ -35,7 +36,6 @@ private:
   const level_context* levels_;
   std::string path_;
   std::unique_ptr<journal_file> file_;
-  std::uint64_t value_ = 0;
   std::uint64_t place_ = 0; ///< 0 or 1; the other one keeps the mark that was synced last
   bool has_moved_ = false;
 };

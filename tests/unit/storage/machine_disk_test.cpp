@@ -67,6 +67,25 @@ TEST_CASE("a new file has its length and reads as zeros", "[segments][disk]") {
   CHECK(bytes == std::string(300'000, '\0'));
 }
 
+TEST_CASE("a stopped node's backup by hard links opens after the node has gone on",
+          "[segments][disk]") {
+  test::store_fixture store{test::medium::disk};
+  store.open();
+  auto log = store.begin(1);
+  store.write({log.next()});
+  store.close();
+  const auto backup = store.directory.path() / "backup";
+  std::filesystem::copy(store.options.directory, backup,
+                        std::filesystem::copy_options::recursive |
+                            std::filesystem::copy_options::create_hard_links);
+  store.open();
+  store.write({log.next()});
+  store.close();
+  store.options.directory = backup;
+  store.open();
+  test::check_equal(store.read_all(log.partition()), {log.at(1)});
+}
+
 TEST_CASE("a segment that a backup has linked is not used again", "[segments][disk]") {
   const test::temporary_directory folder;
   const auto path = folder.path() / "file";

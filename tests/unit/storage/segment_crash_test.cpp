@@ -98,6 +98,26 @@ TEST_CASE("a frame that a start has not found does not turn up after a power cut
   }
 }
 
+TEST_CASE("a start writes the last frame as it has checked it", "[segments][crash]") {
+  journal_scene s;
+  s.store.env.add({.where = test::all_segments});
+  CHECK_FALSE(s.try_write({s.one.next()}));
+  const auto place = s.place_of(s.one.at(1));
+  s.kill();
+  // After the scan the kernel drops the pages, which it calls clean.
+  const auto evict = [&](const std::string&) {
+    s.store.env.overwrite(place.file, place.at, std::string(99, '\0'));
+  };
+  s.store.env.add({.where = {.pattern = "*/spare"},
+                   .on = test::operation::create,
+                   .what = test::effect::call,
+                   .times = 1,
+                   .hook = evict});
+  s.store.open();
+  s.store.reopen();
+  s.check_whole(s.one);
+}
+
 TEST_CASE("a start whose sync of the last frame fails too does not serve", "[segments][crash]") {
   journal_scene s;
   s.store.write({s.one.next()});

@@ -155,6 +155,27 @@ TEST_CASE("the mark bears damage to one of its places, and not to both", "[segme
   }
 }
 
+TEST_CASE("a start bears unreadable bytes where nothing counts, and a read that fails once",
+          "[segments][damage]") {
+  written_journal s{3};
+  test::fault unread{.where = test::all_segments, .on = test::operation::read};
+  SECTION("a place of the mark") { unread.where = {.pattern = "*/SYNCED"}, unread.times = 2; }
+  SECTION("behind the end") { unread.after = 5, unread.times = 4; } // header, three frames, the end
+  SECTION("once") { unread.times = 1; }
+  s.store.env.add(unread);
+  s.store.open();
+  s.check_whole(s.one);
+}
+
+TEST_CASE("a start makes the mark last that a kill has left in memory", "[segments][damage]") {
+  written_journal s{3};
+  const auto place = s.place_of(s.one.at(3));
+  s.store.open();
+  s.lose_power();
+  s.store.env.cut_file(place.file, place.block());
+  CHECK_THAT(s.refusal(), Contains("its end is lost"));
+}
+
 TEST_CASE("a write that lands on a sealed entry is found there, and missed at its place",
           "[segments][damage]") {
   written_journal s{8, 10};

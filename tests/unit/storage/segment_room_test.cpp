@@ -56,6 +56,31 @@ TEST_CASE("a frame that finds a copy-on-write disk full leaves nothing behind",
   CHECK(s.end_of(s.other) == 0);
 }
 
+TEST_CASE("a shortage in the background does not end the store later", "[segments][room]") {
+  test::journal_scene s;
+  s.store.write({s.one.next()});
+  s.store.env.add({.where = {.pattern = "*/spare/*"},
+                   .on = test::operation::create,
+                   .times = 1,
+                   .message = "Too many open files"});
+  for (int i = 0; i < 20; ++i)
+    s.store.write({s.one.next()});
+  s.check_whole(s.one);
+}
+
+TEST_CASE("a step of emptying reads a bounded number of entries", "[segments][room]") {
+  test::journal_scene s;
+  s.store.options.generation_entries = 5'000;
+  s.store.reopen();
+  s.store.write({s.other.next(1, 9u << 20)});
+  s.store.write(s.one.next_many(5'000, 1, 8));
+  s.store.write({s.other.next()});
+  s.store.checkpoint_at_end(s.one, {{message_offset{0}, s.one.next_offset()}});
+  s.store.checkpoint_at_end(s.other);
+  test::must(s.store->tidy());
+  CHECK(s.store->counters().entries_rewritten == 4'096);
+}
+
 TEST_CASE("bodies are written once", "[segments][room]") {
   test::journal_scene s;
   const auto before = s.store.env.counters().bytes_written;

@@ -1,11 +1,10 @@
 // Damage to what was synced, and tails that no careful disk leaves: what the store makes of each.
 //
-// Found, always: damage to tables, MANIFESTs, CURRENT, the format file, and whatever breaks a
-// chain, a checksum or a record. Not found, since nothing on the same disk tells of it: the end of
-// the newest log, cut off at a record's end or anywhere in its last block. Of the journal that
-// takes entries newer than the newest checkpoint (which says how far the journal had come); of the
-// small store it takes the newest promises, checkpoints, copies, records and dead letters. Only
-// another replica can tell.
+// Found, always: damage to the journal, tables, MANIFESTs, CURRENT, the format file, and whatever
+// breaks a chain, a checksum or a record. Not found, since nothing on the same disk tells of it:
+// the end of the small store's newest log, cut off at a record's end or anywhere in its last block.
+// That takes the newest promises, checkpoints, copies, records and dead letters. Only another
+// replica can tell.
 #include "tests/unit/storage_faults/history.hpp"
 
 #include <catch2/catch.hpp>
@@ -60,11 +59,9 @@ bool is_named(const failure& why) {
 }
 
 /// Whether the end of the newest log accounts for it: see above.
-bool is_end_of_a_log(const std::string& wrong, const std::string& path, bool checkpointed) {
-  if (kind_of(path) != file_kind::log)
+bool is_end_of_a_log(const std::string& wrong, const std::string& path) {
+  if (kind_of(path) != file_kind::log || path.find("/journal/") != std::string::npos)
     return false;
-  if (path.find("/journal/") != std::string::npos)
-    return !checkpointed && wrong.starts_with("the log ends at");
   // The last is a copy whose end was among what is lost.
   constexpr std::array older{"the checkpoint of", "the promise of",
                              "partition ",        "the records",
@@ -101,7 +98,7 @@ TEST_CASE("damage to any file is named, or harmless, or the end of a log", "[sto
       ++verdicts["named"];
     } else {
       CAPTURE(*wrong);
-      CHECK(is_end_of_a_log(*wrong, path, checkpointed));
+      CHECK(is_end_of_a_log(*wrong, path));
       ++verdicts["end of a log"];
     }
   }
