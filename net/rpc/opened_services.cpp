@@ -3,6 +3,7 @@
 
 #include "config/lent_thread.hpp"
 #include "net/rpc/convert.hpp"
+#include "storage/model/compression.hpp"
 #include "storage/model/entry.hpp"
 
 #include <kj/debug.h>
@@ -45,7 +46,9 @@ public:
     }
     const auto batch = params.getBatch().asChars();
     auto call = over_->begin(session_.address());
-    const lent_thread here{batch.size()};
+    std::optional<lent_thread> here;
+    if (!is_compressed({batch.begin(), batch.size()})) // else it may unpack to megabytes
+      here.emplace(batch.size());
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
     caf::anon_send(session_, atom::publish_v, call.id, params.getPartition(),
                    batch_number{params.getNumber()}, batch_number{params.getPrevious()},

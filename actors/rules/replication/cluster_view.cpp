@@ -47,9 +47,10 @@ std::pair<leader_sight, milliseconds> cluster_view::sight_of(const member_record
     return {leader_sight::gone, {}}; // a copy that leads does not ask
   const auto found = peers_.find(leader.node);
   if (found == peers_.end() || found->second.now == peer_state::lost) {
+    if (!is_listed(leader.node))
+      return {leader_sight::gone, {}}; // the silence before must not use up the members' turns
     const auto since = silent_since_.find(leader.node);
-    return {is_listed(leader.node) ? leader_sight::silent : leader_sight::gone,
-            now - (since == silent_since_.end() ? began_ : since->second)};
+    return {leader_sight::silent, now - (since == silent_since_.end() ? began_ : since->second)};
   }
   const bool is_heard = found->second.process == leader.process && is_up(leader.node);
   if (is_heard)

@@ -258,6 +258,7 @@ void consumer_desk::settle(const settle_request& request, const judged_nack& jud
                        request.reason, context_.time(), context_.draw(), judged.then);
   else
     done.lost.push_back(just(offset));
+  rides_.hurry(context_.time().steady);
   end_if_spent(request.consumer);
   answer_when_committed(request.question, std::move(done), std::move(answer));
 }

@@ -1,4 +1,5 @@
 // Who claims the leadership when, and with which in-sync set.
+#include "actors/rules/replication/cluster_view.hpp"
 #include "actors/rules/replication/election.hpp"
 
 #include <catch2/catch.hpp>
@@ -267,6 +268,15 @@ TEST_CASE("before the first epoch the wanted nodes take turns", "[election]") {
   c.place_in_replicas = 2;
   CHECK(claim_delay(c) == 8'000ms);
   CHECK(claimed_set(c) == names{third});
+}
+
+TEST_CASE("a long silence before a leader's session ends uses up nobody's turn", "[election]") {
+  cluster_view view{"b", process_id{2}, true, {}, milliseconds{0}};
+  const member_record silent{"a", {}, process_id{1}};
+  view.hear({"a", process_id{1}, peer_state::lost}, milliseconds{10'000});
+  view.list({"b", "c"});
+  CHECK(view.sight_of(silent, milliseconds{13'000}) ==
+        std::pair{leader_sight::gone, milliseconds{0}});
 }
 
 TEST_CASE("the winner leaves the old leader out where the least allows", "[election]") {
