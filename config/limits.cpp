@@ -34,7 +34,7 @@ void add_storage_sizes(keys& to) {
   using m = storage_limits;
   to.push_back(count<g, &m::generation_bytes>(
       "storage.generation-bytes", "bytes", {64 * kib, 64 * gib},
-      "How large the files of one generation of the journal grow. As much again may wait in spare "
+      "How large the files of one generation of the journal grow; as much again may wait in spare "
       "files.",
       "The generation is sealed and the next one takes over.", none));
   to.push_back(count<g, &m::generation_entries>(

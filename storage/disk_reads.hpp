@@ -29,6 +29,7 @@ enum class tables_read_by : std::uint8_t { calls, env_below };
 [[nodiscard]] bool is_any_of(std::initializer_list<int> errors, const leveldb::Status& status);
 /// Temporary shortages of the process.
 inline constexpr std::initializer_list<int> shortages{EMFILE, ENFILE, ENOMEM};
+inline constexpr std::initializer_list<int> lack_of_descriptors{EMFILE, ENFILE};
 /// A disk, or a quota, that is used up.
 inline constexpr std::initializer_list<int> lack_of_room{ENOSPC, EDQUOT};
 

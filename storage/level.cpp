@@ -73,10 +73,14 @@ void level_context::make_directories(const std::string& path) const {
 result<void> level_context::sync_directory(const std::string& path) const {
   if (!disk_)
     return {};
-  syncs_.add(1);
-  if (const auto status = disk_->sync_directory(path); !status.ok())
+  if (const auto status = sync_names(path); !status.ok())
     return write_failure(status, "the directory " + path);
   return {};
+}
+
+leveldb::Status level_context::sync_names(const std::string& path) const {
+  syncs_.add(1);
+  return disk_->sync_directory(path);
 }
 
 leveldb::Status level_context::create_file(const std::string& path, std::uint64_t bytes,

@@ -53,6 +53,8 @@ public:
   /// Makes a directory's names durable; an Env without a `disk` has its own rules.
   /// @errors `storage_failed`
   [[nodiscard]] result<void> sync_directory(const std::string& path) const;
+  /// Likewise, with the disk's own answer. @pre there is a `disk`
+  [[nodiscard]] leveldb::Status sync_names(const std::string& path) const;
   /// Names in a directory, without `.` and `..`; none when it does not exist.
   /// @errors `storage_failed`: the directory cannot be read, so its content is unknown
   [[nodiscard]] result<std::vector<std::string>> children(const std::string& path) const;

@@ -18,6 +18,13 @@ failure no_room_for(const leveldb::Status& status, const std::string& path) {
                              "): make room, then repeat"};
 }
 
+failure open_failure(const leveldb::Status& status, const std::string& path) {
+  if (!is_any_of(lack_of_descriptors, status))
+    return write_failure(status, path);
+  return {ec::overloaded, path + " cannot be opened (" + status.ToString() +
+                              "): let the process have more open files"};
+}
+
 segment_pool::segment_pool(const level_context& levels, pool_options options)
     : levels_{levels}, options_{std::move(options)}, names_{std::random_device{}()} {
   if (auto left = levels_.children(options_.folder); left && !left->empty())
@@ -92,7 +99,7 @@ result<blank_segment> segment_pool::make(const blank_order& order) {
     return made;
   discard(made.path);
   return is_any_of(lack_of_room, status) ? no_room_for(status, made.path)
-                                         : write_failure(status, made.path);
+                                         : open_failure(status, made.path);
 }
 
 bool segment_pool::recycle(const std::string& path) {

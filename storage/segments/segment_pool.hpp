@@ -50,7 +50,7 @@ public:
   /// Begins to make the next blank in the background, unless there is one.
   void prepare(const blank_order& order);
   /// The prepared blank if it is large enough, else one that is made now.
-  /// @errors `disk_full`, `storage_failed`
+  /// @errors `disk_full`, `overloaded` (no descriptor), `storage_failed`
   [[nodiscard]] result<blank_segment> take(const blank_order& order);
   /// Takes a dead segment as a spare. @returns false if the file stays where it is
   [[nodiscard]] bool recycle(const std::string& path);
@@ -80,5 +80,7 @@ private:
 
 /// The answer to a write that found no room and has left nothing behind.
 [[nodiscard]] failure no_room_for(const leveldb::Status& status, const std::string& path);
+/// `overloaded` if a file could not be opened for want of a descriptor, else `storage_failed`.
+[[nodiscard]] failure open_failure(const leveldb::Status& status, const std::string& path);
 
 } // namespace waybill

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <random>
+#include <utility>
 
 namespace waybill {
 namespace {
@@ -40,6 +41,7 @@ segment_writer::segment_writer(const level_context& levels, std::string journal,
 void segment_writer::begin(segment_files& files, std::uint64_t first_sequence) {
   WAYBILL_ASSERT(first_sequence % journal_block_bytes == 0 && first_sequence >= end_);
   leave_segment();
+  named_.reset();
   files_ = &files;
   end_ = first_sequence;
 }
@@ -85,12 +87,16 @@ void segment_writer::leave_segment() {
 result<void> segment_writer::reserve(std::uint64_t bytes) {
   if (present_.file && used() + bytes <= present_.bytes)
     return {};
-  const auto needed = journal_block_bytes + bytes;
-  const auto blank = pool_.take(
-      {std::clamp(segment_growth * needed, smallest_segment_bytes, segment_bytes_max_), needed});
-  if (!blank)
-    return blank.error();
-  return begin_segment(*blank);
+  auto begun = named_ ? result<void>{} : name_segment(journal_block_bytes + bytes);
+  if (begun)
+    begun = enter_segment();
+  if (begun || begun.error().code != ec::overloaded)
+    return begun;
+  // Clients can use up the descriptors. The present segment grows meanwhile, unless the next one's
+  // name has fixed its end. Then the commit is refused like one that finds no room.
+  if (present_.file)
+    return {};
+  return failure{ec::disk_full, begun.error().detail};
 }
 
 result<void> segment_writer::write_header(const blank_segment& blank,
@@ -105,28 +111,38 @@ result<void> segment_writer::write_header(const blank_segment& blank,
   pool_.discard(blank.path);
   if (!pool_.writes_in_place() && is_any_of(lack_of_room, status))
     return no_room_for(status, blank.path);
-  return write_failure(status, blank.path);
+  return open_failure(status, blank.path);
 }
 
 /// The header is durable before the name, and the name before the first frame. So every segment has
 /// a whole header, and its name is the proof of where the one before ends.
-result<void> segment_writer::begin_segment(const blank_segment& blank) {
+result<void> segment_writer::name_segment(std::uint64_t bytes_min) {
+  const auto blank = pool_.take(
+      {std::clamp(segment_growth * bytes_min, smallest_segment_bytes, segment_bytes_max_),
+       bytes_min});
+  if (!blank)
+    return blank.error();
   open_segment next{nullptr,
                     files_->path_of(end_),
-                    {files_->generation(), end_, draw_salt(), blank.was_used},
-                    blank.bytes};
-  if (auto written = write_header(blank, next.header); !written)
+                    {files_->generation(), end_, draw_salt(), blank->was_used},
+                    blank->bytes};
+  if (auto written = write_header(*blank, next.header); !written)
     return written;
-  auto status = levels_.env()->RenameFile(blank.path, next.path);
-  if (status.ok())
-    status = levels_.disk()->open(next.path, file_use::write, next.file);
-  if (!status.ok())
+  if (const auto status = levels_.env()->RenameFile(blank->path, next.path); !status.ok())
     return write_failure(status, next.path);
-  if (auto synced = levels_.sync_directory(files_->folder()); !synced)
-    return synced;
   leave_segment();
+  named_ = std::move(next);
+  return {};
+}
+
+result<void> segment_writer::enter_segment() {
+  auto status = levels_.sync_names(files_->folder());
+  if (status.ok())
+    status = levels_.disk()->open(named_->path, file_use::write, named_->file);
+  if (!status.ok())
+    return open_failure(status, named_->path);
   files_->add(end_);
-  present_ = std::move(next);
+  present_ = *std::exchange(named_, std::nullopt);
   end_ += journal_block_bytes;
   return {};
 }

@@ -55,7 +55,8 @@ private:
     std::uint64_t frames = 0;
   };
 
-  [[nodiscard]] result<void> begin_segment(const blank_segment& blank);
+  [[nodiscard]] result<void> name_segment(std::uint64_t bytes_min);
+  [[nodiscard]] result<void> enter_segment();
   [[nodiscard]] result<void> write_header(const blank_segment& blank, const segment_header& header);
   [[nodiscard]] failure take_back(const leveldb::Status& status);
   void leave_segment();
@@ -70,6 +71,7 @@ private:
   frame_encoder encoder_;
   segment_files* files_ = nullptr;
   open_segment present_;
+  std::optional<open_segment> named_; ///< the next one, until its name is synced
   std::uint64_t end_ = 0;
 };
 

@@ -68,7 +68,7 @@ struct file_match {
   [[nodiscard]] bool fits(const std::string& path) const;
 };
 
-enum class operation : std::uint8_t { create, write, sync, read, remove, rename };
+enum class operation : std::uint8_t { create, write, sync, read, remove, rename, open };
 enum class effect : std::uint8_t {
   fail,      ///< an IOError with `message`; a failed write leaves a prefix of half its bytes
   lie,       ///< of a sync: answers well and makes nothing durable

@@ -132,10 +132,12 @@ Status fault_env::create(const std::string& name, std::uint64_t bytes, file_fill
 
 Status fault_env::open(const std::string& name, file_use /*use*/,
                        std::unique_ptr<journal_file>& file) {
-  const lock held{mutex_};
+  lock held{mutex_};
+  const auto path = clean_path(name);
+  if (const auto met = meet_fault(held, operation::open, path))
+    return Status::IOError(path, met->message);
   if (auto on = check_on(); !on.ok())
     return on;
-  const auto path = clean_path(name);
   const auto node = disk_.find(path);
   if (!node)
     return no_such_file(name);

@@ -68,6 +68,43 @@ TEST_CASE("a shortage in the background does not end the store later", "[segment
   s.check_whole(s.one);
 }
 
+TEST_CASE("without a descriptor for the next segment the present one grows", "[segments][room]") {
+  test::journal_scene s;
+  s.store.write({s.one.next()});
+  s.store.env.add({.where = {.pattern = "*/spare/*"},
+                   .on = GENERATE(test::operation::create, test::operation::open),
+                   .message = "Too many open files"});
+  for (int i = 0; i < 30; ++i)
+    s.store.write({s.one.next()});
+  CHECK(s.store.segments(1).size() == 1);
+  s.store.env.clear_faults();
+  s.store.write({s.one.next()});
+  CHECK(s.store.segments(1).size() == 2);
+  s.lose_power();
+  s.store.open();
+  s.check_whole(s.one);
+}
+
+TEST_CASE("without a descriptor for a segment that has its name, commits are refused for the while",
+          "[segments][room]") {
+  test::journal_scene s;
+  s.store.write({s.one.next()});
+  s.store.env.add(
+      {.where = test::all_segments, .on = test::operation::open, .message = "Too many open files"});
+  const auto large = s.other.next(1, 70'000);
+  const auto small = s.one.next();
+  CHECK(s.try_write({large}).error().code == ec::disk_full);
+  CHECK(s.try_write({small}).error().code == ec::disk_full);
+  s.store.env.clear_faults();
+  if (GENERATE(false, true))
+    s.store.reopen();
+  s.store.write({small, large, s.one.next(1, 400'000)});
+  s.lose_power();
+  s.store.open();
+  s.check_whole(s.one);
+  s.check_whole(s.other);
+}
+
 TEST_CASE("a step of emptying reads a bounded number of entries", "[segments][room]") {
   test::journal_scene s;
   s.store.options.generation_entries = 5'000;
