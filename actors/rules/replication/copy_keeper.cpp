@@ -197,7 +197,7 @@ result<void> copy_keeper::called(const follow_wish& wish, const moment& now) {
     return failure{ec::damaged,
                    "this node's copy of " + subject() + " has lost something; it is to begin anew"};
   case follow_call::begins_anew:
-    begin_anew(wish.written);
+    begin_anew(wish);
     return not_yet("its copy is begun anew");
   case follow_call::is_outdated:
     return failure{ec::not_leader,
@@ -288,21 +288,24 @@ void copy_keeper::take_back(copy_id name) {
 }
 
 /// The copy has lost something, or it holds what a leader by force did without.
-/// @param written the epochs of the new log: messages that are not in it are listed as lost
-void copy_keeper::begin_anew(const std::vector<epoch_begin>& written) {
+void copy_keeper::begin_anew(const follow_wish& wish) {
   if (is_given_up_)
-    return replace_given_up(written);
-  coordinator_.read(time_.on_answer([this](const result<seen_record>& found) {
-    if (!found || !claimant_ || name_ == copy_id{} || leads_ || claimant_->is_claiming())
-      return; // the leader calls again
-    claimant_->take(*found);
-    if (claimant_->record().forced != epoch{})
-      give_up(
-          {ec::damaged, "another node was made the leader by force, and lacks what this copy has"});
-  }));
+    return replace_given_up(wish.written);
+  coordinator_.read(time_.on_answer(
+      [this, meant = name_, leading = wish.leading](const result<seen_record>& found) {
+        // A late answer says nothing of the copy that has taken this one's place meanwhile.
+        if (!found || !claimant_ || name_ == copy_id{} || name_ != meant || leads_ ||
+            claimant_->is_claiming())
+          return; // the leader calls again
+        claimant_->take(*found);
+        if (claimant_->record().forced != epoch{} && claimant_->record().current <= leading)
+          give_up({ec::damaged,
+                   "another node was made the leader by force, and lacks what this copy has"});
+      }));
 }
 
-/// @param written as for `begin_anew`; empty: the new log has nothing
+/// @param written the epochs of the new log: messages that are not in it are listed as lost. Empty:
+/// the new log has nothing
 void copy_keeper::replace_given_up(const std::vector<epoch_begin>& written) {
   if (follows_)
     return; // no write of the follower may come after the end; the leader calls again

@@ -94,7 +94,7 @@ private:
   void give_up(const failure& why);
   /// A copy that was given up leads by force.
   void take_back(copy_id name);
-  void begin_anew(const std::vector<epoch_begin>& written);
+  void begin_anew(const follow_wish& wish);
   void replace_given_up(const std::vector<epoch_begin>& written);
 
   copy_terms terms_;

@@ -36,10 +36,10 @@ enum class follow_call : std::uint8_t {
     return follow_call::is_damaged;
   if (!own.is_there && !own.is_given_up)
     return follow_call::is_absent;
+  if (leading < own.current)
+    return follow_call::is_outdated; // it must not end a copy that a later leader counts on
   if (begin_anew)
     return follow_call::begins_anew;
-  if (leading < own.current)
-    return follow_call::is_outdated;
   if (own.leads)
     return follow_call::leads_itself;
   return own.claims ? follow_call::claims_itself : follow_call::follows;

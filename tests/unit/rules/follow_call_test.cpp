@@ -33,5 +33,11 @@ TEST_CASE("a copy that has lost something stays until a leader lets it go", "[fo
   CHECK(judge_call({}, now, true) == follow_call::is_absent); // it was let go already
 }
 
+TEST_CASE("an outdated leader lets no copy go") {
+  CHECK(judge_call({.is_there = true, .current = now}, earlier, true) == follow_call::is_outdated);
+  CHECK(judge_call({.is_given_up = true, .current = now}, earlier, true) ==
+        follow_call::is_outdated);
+}
+
 } // namespace
 } // namespace waybill::test
