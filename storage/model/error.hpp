@@ -57,7 +57,7 @@ std::ostream& operator<<(std::ostream& to, ec code); ///< likewise
 [[nodiscard]] bool retry_can_help(ec code) noexcept;
 
 /// Programs read `code`; people read `detail`: one sentence of what is wrong, where, what to do.
-struct failure {
+struct failure { // NOLINT(clang-analyzer-core.uninitialized.Assign): it misreads a std::variant
   ec code = ec::internal;
   std::string detail;
 };
