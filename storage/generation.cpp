@@ -102,6 +102,7 @@ std::vector<generation_ptr> open_generations::used_longest_ago(std::size_t count
   std::ranges::sort(by_use);
   by_use.resize(std::min(count, by_use.size()));
   std::vector<generation_ptr> oldest;
+  oldest.reserve(by_use.size());
   for (auto& [used, each] : by_use)
     oldest.push_back(std::move(each));
   return oldest;
@@ -299,7 +300,7 @@ result<void> generation::scan_database(const journal_visitor& visitor) {
     const std::unique_ptr<leveldb::Iterator> each{database.NewIterator(options)};
     for (each->SeekToFirst(); each->Valid(); each->Next()) {
       const auto key = each->key();
-      if (key.size() > 0 && static_cast<unsigned char>(key[0]) == 0xff)
+      if (!key.empty() && static_cast<unsigned char>(key[0]) == 0xff)
         break; // the table, its pages and the last sequence number
       if (key.size() != 8)
         return failure{ec::damaged, name() + " holds a key that is not a sequence number"};

@@ -166,7 +166,7 @@ result<void> recovery::remove_prepared(const std::string& path, std::uint64_t nu
   for (const auto& file : *files) {
     std::uint64_t size = 0;
     const bool data = file.ends_with(".log") || file.ends_with(".ldb") || file.ends_with(".sst");
-    if (data && levels.env()->GetFileSize(path + "/" + file, &size).ok() && size > 0)
+    if (data && levels.env()->GetFileSize((path + "/").append(file), &size).ok() && size > 0)
       holds_something = true;
   }
   if (holds_something)

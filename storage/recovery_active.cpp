@@ -4,6 +4,8 @@
 #include "storage/model/bytes.hpp"
 #include "storage/model/entry_header.hpp"
 
+#include <leveldb/env.h>
+
 #include <algorithm>
 
 namespace waybill {
