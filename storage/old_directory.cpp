@@ -44,7 +44,7 @@ private:
 /// LevelDB writes into a database that it opens, so it gets a copy. Tables and segments are only
 /// read, and are linked; the other files are small and are copied. @returns the copy's path
 fs::path borrow(const fs::path& database, const temporary_folder& into) {
-  const auto path = into.path() / database.filename();
+  auto path = into.path() / database.filename();
   fs::create_directory(path);
   for (const auto& each : fs::directory_iterator{database}) {
     const auto to = path / each.path().filename();
