@@ -97,10 +97,8 @@ void store_impl::prepare_next() {
                          2 * active_entries_ >= options_.generation_entries;
   if (next_.valid() || !half_full)
     return;
-  auto promise = std::make_shared<std::promise<result<generation_ptr>>>();
-  next_ = promise->get_future();
-  preparer_.run([this, promise, number = active_->number() + 1] {
-    promise->set_value(generation::create(levels_, open_, directory_->journal(), number));
+  next_ = preparer_.ask([this, number = active_->number() + 1] {
+    return generation::create(levels_, open_, directory_->journal(), number);
   });
 }
 

@@ -197,12 +197,10 @@ void active_table::assign(std::vector<table_entry> entries) {
   moved_.clear();
 }
 
-std::vector<std::uint64_t> active_table::cut_after(log_index keep) {
-  std::vector<std::uint64_t> cut;
-  for (; !fresh_.empty() && fresh_.back().index > keep; fresh_.pop_back())
-    cut.push_back(fresh_.back().sequence);
+void active_table::cut_after(log_index keep) {
+  while (!fresh_.empty() && fresh_.back().index > keep)
+    fresh_.pop_back();
   WAYBILL_ASSERT(moved_.empty() || moved_.back().index <= keep); // only committed entries are moved
-  return cut;
 }
 
 const table_entry* active_table::at_or_after(log_index from) const {

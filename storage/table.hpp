@@ -81,8 +81,8 @@ public:
   void insert_moved(const table_entry& e);
   /// Takes entries in any order; of two with one index the newer sequence number stays.
   void assign(std::vector<table_entry> entries);
-  /// Removes all after `keep`. @returns their sequence numbers
-  std::vector<std::uint64_t> cut_after(log_index keep);
+  /// Removes all after `keep`.
+  void cut_after(log_index keep);
   /// The first entry at or after `from`; null: none.
   [[nodiscard]] const table_entry* at_or_after(log_index from) const;
   [[nodiscard]] bool contains(log_index index) const;

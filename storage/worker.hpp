@@ -5,8 +5,11 @@
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <future>
+#include <memory>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace waybill {
 
@@ -19,6 +22,14 @@ public:
   worker& operator=(const worker&) = delete;
   /// Tasks run in the order given. A task may use only objects that outlive the worker.
   void run(std::function<void()> what);
+  /// Like `run`, for a task with an answer.
+  template <class Task>
+  [[nodiscard]] auto ask(Task task) {
+    auto promise = std::make_shared<std::promise<decltype(task())>>();
+    auto answer = promise->get_future();
+    run([promise, task = std::move(task)] { promise->set_value(task()); });
+    return answer;
+  }
 
 private:
   void work();

@@ -45,11 +45,8 @@ std::string segment_pool::unused_path() {
 }
 
 void segment_pool::prepare(const blank_order& order) {
-  if (prepared_.valid())
-    return;
-  auto promise = std::make_shared<std::promise<result<blank_segment>>>();
-  prepared_ = promise->get_future();
-  worker_.run([this, promise, order] { promise->set_value(make(order)); });
+  if (!prepared_.valid())
+    prepared_ = worker_.ask([this, order] { return make(order); });
 }
 
 result<blank_segment> segment_pool::take(const blank_order& order) {
