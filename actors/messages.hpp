@@ -1,5 +1,5 @@
 // Every typed interface between actors, and the types that messages may carry. The interfaces stand
-// in actors/messages/, by subject. Source: docs/architecture.md.
+// in actors/messages/, by subject. Source: docs/internals/architecture.md.
 //
 // There are two ways to ask. Publishing and settling have many questions under way: both sides send
 // plain messages, and a number pairs answer and question. The asker monitors the other side, since

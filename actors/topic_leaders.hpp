@@ -1,5 +1,5 @@
 // Shared by producer and consumer sessions: looks up a topic's leaders, watches them, and looks
-// again when one ends. Source: docs/architecture.md.
+// again when one ends. Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,7 +1,7 @@
 // The page of limits: every bound of a node, with its default. Each is a key of the configuration
 // (`config/limits.cpp` names key, unit, range and what happens at the limit). A test walks that
 // table and drives each limit to its end (tests/node/limits_test.cpp). Nothing is dropped in
-// silence. Source: docs/architecture.md.
+// silence. Source: docs/internals/architecture.md.
 #pragma once
 
 #include "config/link_limits.hpp"

@@ -244,7 +244,7 @@ result<void> node_config::apply(const std::vector<assignment>& from, node_settin
 }
 
 /// Checks the rules that span several keys: single nodes, TLS and users. Source:
-/// docs/replication.md.
+/// docs/internals/replication.md.
 result<void> node_config::check(const node_settings& values, const places& set_at) {
   if (const auto conflict = find_conflict(values.bounds))
     return refused(conflict->detail + " Set: " + std::string{conflict->key} +

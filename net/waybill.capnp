@@ -10,7 +10,7 @@
 #   de-duplicated by number, the others say what they found.
 # - Capabilities are given out by `login` and by its session only, none by a callback. `close` is
 #   explicit; dropping a capability or the connection works too, and counts as vanishing.
-# - A call that the user has no grant for is `notAllowed`, and names the grant (docs/security.md). What stands on
+# - A call that the user has no grant for is `notAllowed`, and names the grant (docs/users.md). What stands on
 #   a grant ends with it: a producer's next batch is `notAllowed`, and a receiver hears `ended`.
 # - Times are milliseconds since 1970 UTC; spans are milliseconds; sizes are bytes.
 @0xb1d5e3a97c20f486;
@@ -483,7 +483,7 @@ struct Chunk {
   redriven @5 :Bool;              # a node made the batch of dead letters: only then do its headers `waybill-original-…` count
   topicId @6 :UInt64;             # as in SubscribeOutcome, which may come later
   epochMark @7 :UInt64;           # tells apart epochs with one number, before and after a restore; 0: none
-  # Topic id, partition, epoch, mark and offset name a message for good (docs/delivery.md). 0 in a browse.
+  # Topic id, partition, epoch, mark and offset name a message for good (docs/internals/delivery.md). 0 in a browse.
 }
 
 struct Delivery {

@@ -1,5 +1,5 @@
 // The checkpoint, dropped ranges and dead letters that begin a new copy, as a leader sends them to
-// a follower. Entries are in storage/model/entries_codec. Source: docs/replication.md.
+// a follower. Entries are in storage/model/entries_codec. Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/error.hpp"

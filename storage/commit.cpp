@@ -1,5 +1,5 @@
 // The group commit: a frame of a segment, or in format version 1 a batch of the generation's
-// database. Source: docs/storage.md.
+// database. Source: docs/internals/storage.md.
 #include "storage/store_impl.hpp"
 
 namespace waybill {

@@ -1,7 +1,7 @@
 // Fills a copy from a leader's checkpoint. The copy's entries go into the journal as usual, and its
 // dead letters into the small store under its own name. None of this counts while the copy's record
 // says `filling`. One write replaces that record by checkpoint, dropped ranges and name. Source:
-// docs/replication.md.
+// docs/internals/replication.md.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"

@@ -1,6 +1,6 @@
 // Tracks the live entries and dead letters that a copy still lacks while it is filled from a
 // leader's checkpoint. They are checked against the checkpoint and the dropped ranges. No I/O.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/store.hpp"

@@ -1,5 +1,5 @@
 # The bytes of batches, of records and of checkpoints: what clients send is what lies on the disk.
-# A field's number is for ever. docs/format.md tells where these stand on the disk.
+# A field's number is for ever. docs/internals/format.md tells where these stand on the disk.
 @0xc3f0f2b8a4d91e67;
 
 using Cxx = import "/capnp/c++.capnp";
@@ -239,7 +239,7 @@ struct DeadLetterHeld {
 }
 
 struct GroupSums {
-  # Of the messages that each term counts: the sum of their offsets' hashes, modulo 2^64. docs/format.md
+  # Of the messages that each term counts: the sum of their offsets' hashes, modulo 2^64. docs/internals/format.md
   # tells which hash.
   arrived @0 :UInt64;
   acked @1 :UInt64;

@@ -1,6 +1,6 @@
 // One generation of the journal: its segments, and a LevelDB database for the table of contents
 // that seals it. A generation of format version 1 has its entries in that database. Opened when it
-// is needed, closed when others are needed more. Source: docs/storage.md.
+// is needed, closed when others are needed more. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/level.hpp"

@@ -1,5 +1,5 @@
 // Lists the messages in a data directory that was put aside: broken, or replaced by a backup. Reads
-// what can be read, and changes nothing. Bytes: docs/format.md.
+// what can be read, and changes nothing. Bytes: docs/internals/format.md.
 #pragma once
 
 #include "storage/model/error.hpp"

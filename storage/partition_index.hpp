@@ -1,6 +1,6 @@
 // One partition's index in memory: the places of its entries, its dropped ranges, its newest
 // checkpoint. Lookups need pages of sealed tables. If a page is not in memory, `pages.misses()` is
-// true and the answer is void. Source: docs/storage.md.
+// true and the answer is void. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/page_cache.hpp"

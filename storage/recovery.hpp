@@ -1,6 +1,6 @@
 // Opens a store: reads the small store and the journal, and checks that they agree. Recovery trusts
 // nothing. It checks every table and page, scans the active generation, and follows every
-// partition's chain from first entry to last. Source: docs/storage.md.
+// partition's chain from first entry to last. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/store_impl.hpp"

@@ -1,4 +1,5 @@
-// Keys and values of the small store (storage/state_db), as bytes. Layout: docs/format.md.
+// Keys and values of the small store (storage/state_db), as bytes. Layout:
+// docs/internals/format.md.
 #pragma once
 
 #include "storage/state_db.hpp"

@@ -1,6 +1,6 @@
 // The small store of a data directory: copies, promised epochs, checkpoints, dropped ranges, dead
 // letters, the list of generations, and other parts' records. Every value is framed with a version
-// and a checksum. Source: docs/storage.md.
+// and a checksum. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/level.hpp"

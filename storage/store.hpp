@@ -1,6 +1,7 @@
 // A node's data directory: the journal of all its partitions' entries, and the small store. The
 // small store holds promised epochs, checkpoints, dead letters and the embedded coordinator's
-// records. Everything that touches the disk is behind this class. Source: docs/storage.md.
+// records. Everything that touches the disk is behind this class. Source:
+// docs/internals/storage.md.
 //
 // Threads: `open` and calls marked [writer] belong to the storage writer's thread. Calls marked
 // [any] may come from any thread at any time, also during a write. A [writer] call that answers

@@ -1,7 +1,7 @@
 // The store behind `storage/store.hpp`: generations, the index over them, the small store, and the
 // one writer that changes them. store.cpp writes, commit.cpp commits entries, store_read.cpp reads,
 // seal.cpp seals, truncate.cpp truncates, tidy.cpp drops, filling.cpp fills copies from a leader's
-// checkpoint, recovery.cpp opens. Source: docs/storage.md.
+// checkpoint, recovery.cpp opens. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/data_directory.hpp"

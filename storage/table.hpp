@@ -1,5 +1,6 @@
 // A generation's table of contents, which maps each partition's entries to sequence numbers. It is
-// cut into pages that are loaded on demand. Bytes: docs/format.md. Source: docs/storage.md.
+// cut into pages that are loaded on demand. Bytes: docs/internals/format.md. Source:
+// docs/internals/storage.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

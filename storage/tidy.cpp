@@ -1,5 +1,5 @@
 // Dropping: dead generations are destroyed, and nearly dead ones are emptied first. Dropped ranges
-// are synced to the books before anything goes. Source: docs/storage.md.
+// are synced to the books before anything goes. Source: docs/internals/storage.md.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"

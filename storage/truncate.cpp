@@ -1,7 +1,7 @@
 // Drops a log's tail. A tail that lies only in the active generation goes in the same commit
 // that writes its replacement. Otherwise the tail goes from the top down, each generation synced
 // before the next, and the replacement is written last. A crash leaves the old tail, a shorter one,
-// or the new one. Source: docs/storage.md.
+// or the new one. Source: docs/internals/storage.md.
 #include "storage/store_impl.hpp"
 
 #include "storage/model/assert.hpp"

@@ -1,5 +1,5 @@
 // Users and banned nodes as records of the coordinator: their keys and their text (JSON).
-// Source: docs/format.md.
+// Source: docs/internals/format.md.
 #pragma once
 
 #include "actors/rules/access/users.hpp"

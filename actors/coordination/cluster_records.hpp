@@ -1,6 +1,6 @@
 // The facts of a cluster as the coordinator keeps them: nodes, topics, and who leads which
 // partition; their keys and their text (JSON, so that a person can read them where they lie).
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/replication/partition_record.hpp"

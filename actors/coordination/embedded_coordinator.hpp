@@ -1,5 +1,5 @@
 // The coordinator of a single node: it keeps the cluster's facts in the node's own store, through
-// the storage writer. Source: docs/architecture.md.
+// the storage writer. Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,5 +1,5 @@
 // The facts about a topic that a node of a cluster keeps beside its copies. A copy alone does not
-// know its topic, and the coordinator's records can be lost. Bytes: docs/format.md.
+// know its topic, and the coordinator's records can be lost. Bytes: docs/internals/format.md.
 #pragma once
 
 #include "actors/coordination/cluster_records.hpp"

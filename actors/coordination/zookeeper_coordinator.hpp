@@ -1,5 +1,5 @@
 // The coordinator of a cluster: it keeps the cluster's facts in ZooKeeper.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/context.hpp"

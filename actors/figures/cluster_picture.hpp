@@ -1,6 +1,6 @@
 // The figures of all nodes at one moment, and the table that they are gathered in. The list of
 // topics says what exists and who leads it; a report only adds figures. Pure: the caller passes the
-// time. Source: docs/figures.md.
+// time. Source: docs/console.md.
 #pragma once
 
 #include "actors/figures/summary.hpp"

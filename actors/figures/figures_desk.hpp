@@ -1,6 +1,6 @@
 // The actor that records a node's series, tells its figures to other nodes, and gathers theirs. It
 // reads the board, and never asks a leader. It has a thread of its own, so that no leader waits
-// while it works. Source: docs/figures.md.
+// while it works. Source: docs/console.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,6 +1,6 @@
 // The dead letters of one group in one partition, counted by the shape of their reasons. A walk
 // reads them piece by piece. While dead letters only come, the next walk begins at the group's
-// former floor, since no message below it can die. Pure. Source: docs/figures.md.
+// former floor, since no message below it can die. Pure. Source: docs/console.md.
 #pragma once
 
 #include "actors/figures/summary.hpp"

@@ -1,4 +1,4 @@
-// A node's last minutes of flow, and when its disk will be full. Pure. Source: docs/figures.md.
+// A node's last minutes of flow, and when its disk will be full. Pure. Source: docs/console.md.
 #pragma once
 
 #include "actors/figures/slot_mean.hpp"

@@ -1,6 +1,6 @@
 // The history of the groups that a node leads, within a limit of memory, and the sum of several
 // nodes' histories. A point is kept only if it differs from the one before. So a quiet group costs
-// almost nothing. Pure. Source: docs/figures.md.
+// almost nothing. Pure. Source: docs/console.md.
 #pragma once
 
 #include "actors/figures/slot_mean.hpp"

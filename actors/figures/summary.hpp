@@ -1,5 +1,5 @@
 // The figures that one node tells another while somebody looks. Plain values. They cross between
-// nodes (actors/crossing.cpp). Source: docs/figures.md.
+// nodes (actors/crossing.cpp). Source: docs/console.md.
 #pragma once
 
 #include "actors/figures/partition_figures.hpp"

@@ -1,6 +1,6 @@
 // The actors of one other node, as typed handles like any others. Messages to them are written for
 // the line. Incoming messages go to the local actors whose handles were given out.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"

@@ -1,6 +1,6 @@
 // A node's connections to other nodes, on a thread of their own. The hub greets callers, and drops
 // silent nodes. After a valid greeting a node gets the actors here that it may ask.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/limit_gauge.hpp"

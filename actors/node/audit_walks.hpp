@@ -1,5 +1,5 @@
 // The audits under way on a node. Logs are read piece by piece, and the asker hears of the progress
-// until the books are ready. Source: docs/books.md.
+// until the books are ready. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,6 +1,6 @@
 // A node's door to other nodes, and its links to them. Announces the node's address, learns of
 // other nodes, and tells the partition supervisor which are reachable.
-// Source: docs/architecture.md.
+// Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,5 +1,5 @@
 // The lists of lost messages in a node's data directory. An alarm stands for each list until a
-// person removes it, also across restarts. Source: docs/books.md.
+// person removes it, also across restarts. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/limit_gauge.hpp"

@@ -1,6 +1,6 @@
 // Lists for people the messages that a copy has lost, or is about to give up. A message gets a
 // receipt if its entry, or its line in a table of contents, is there. Other messages are listed as
-// ranges of offsets. Source: docs/books.md.
+// ranges of offsets. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/context.hpp"

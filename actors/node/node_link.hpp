@@ -1,6 +1,6 @@
 // This node's link to one other node. It connects, notices a break, finds out whether the other
 // process has ended, and begins again. Runs on its own thread, because it waits for connections.
-// Source: docs/architecture.md.
+// Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

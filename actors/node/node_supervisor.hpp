@@ -1,5 +1,5 @@
 // The root of a node's actors: starts them in order, restarts those that fail, and stops them in
-// order. Source: docs/architecture.md.
+// order. Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

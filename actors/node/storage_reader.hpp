@@ -1,5 +1,5 @@
 // Reads the data that is no longer in memory, on a thread of its own. So a slow group, an audit or
-// a long list of dead letters never slows the writers. Source: docs/storage.md.
+// a long list of dead letters never slows the writers. Source: docs/internals/storage.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,6 +1,6 @@
 // The one writer of a node's store, on a thread of its own, because LevelDB blocks. Group commit:
-// all that waits in the mailbox goes into one synced write. Source: docs/architecture.md,
-// docs/storage.md.
+// all that waits in the mailbox goes into one synced write. Source: docs/internals/architecture.md,
+// docs/internals/storage.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,6 +1,6 @@
 // Brings the newest checkpoint of this node's copy to a replica that is too far behind. Each piece
 // goes when the one before is on the replica's disk.
-// Source: docs/replication.md ("A replica too far behind").
+// Source: docs/internals/replication.md ("A replica too far behind").
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,5 +1,5 @@
 // The actor that hosts a `courier`: it looks the target's leader up, sends, and watches for the
-// answer. Source: docs/transfers.md.
+// answer. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,5 +1,6 @@
 // Turns orders of the delivery rules into chunks of messages. It finds entries in memory, says
-// which must be read, and cuts batches of which only a part goes out. Source: docs/storage.md.
+// which must be read, and cuts batches of which only a part goes out. Source:
+// docs/internals/storage.md.
 #pragma once
 
 #include "actors/messages.hpp"

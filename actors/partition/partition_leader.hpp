@@ -1,5 +1,5 @@
 // The actor that hosts a `served_partition`: it leads one partition in one epoch, and then ends.
-// Source: docs/architecture.md.
+// Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

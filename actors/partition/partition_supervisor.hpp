@@ -1,5 +1,5 @@
 // The actor that keeps a node's topics, and hosts its copies of their partitions.
-// Source: docs/architecture.md.
+// Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/context.hpp"

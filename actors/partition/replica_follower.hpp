@@ -1,5 +1,5 @@
 // The actor that hosts a `follower`: it keeps this node's copy of a partition equal to its leader's
-// log. Source: docs/replication.md ("Follower").
+// log. Source: docs/internals/replication.md ("Follower").
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,6 +1,6 @@
 // One subscription of one client. The session joins its group at every partition's leader, and
 // shares its credit out among them. It passes deliveries to the client, and settlements to the
-// leaders. Source: docs/delivery.md.
+// leaders. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/context.hpp"

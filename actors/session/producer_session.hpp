@@ -1,5 +1,5 @@
 // One open producer of one client: checks its batches, hands them to the partitions' leaders, and
-// answers the client's connection. Source: docs/publishing.md.
+// answers the client's connection. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,6 +1,6 @@
 // One channel: its frames are served strictly in order. Publishes and acks are served at once. Any
 // other method may have to wait for actors, and later frames wait behind it; other channels go on.
-// On the loop. Source: docs/amqp-reference.md.
+// On the loop. Source: docs/amqp.md.
 #pragma once
 
 #include "net/amqp/consuming.hpp"

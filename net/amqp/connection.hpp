@@ -1,5 +1,5 @@
 // One AMQP connection without its socket: bytes in, bytes out. It has the handshake, the channels,
-// heartbeats, back-pressure, and the ways to end. On the loop. Source: docs/amqp-reference.md.
+// heartbeats, back-pressure, and the ways to end. On the loop. Source: docs/amqp.md.
 #pragma once
 
 #include "net/amqp/channel.hpp"

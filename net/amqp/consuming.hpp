@@ -1,5 +1,5 @@
 // The consumers of one channel, and the messages that the client has not acknowledged: delivery
-// tags, prefetch, and what each way of settling means. On the loop. Source: docs/amqp-reference.md.
+// tags, prefetch, and what each way of settling means. On the loop. Source: docs/amqp.md.
 #pragma once
 
 #include "net/amqp/subscription.hpp"

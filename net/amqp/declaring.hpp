@@ -1,5 +1,5 @@
 // The methods of one channel that make, find and delete exchanges, queues and bindings: their
-// grants, their errors, and their answers. On the loop. Source: docs/amqp-reference.md.
+// grants, their errors, and their answers. On the loop. Source: docs/amqp.md.
 #pragma once
 
 #include "net/amqp/scope.hpp"

@@ -1,4 +1,4 @@
-// AMQP 0-9-1 for a node's server. Source: docs/amqp.md, docs/amqp-reference.md.
+// AMQP 0-9-1 for a node's server. Source: docs/amqp.md.
 #pragma once
 
 #include "actors/context.hpp"

@@ -1,5 +1,5 @@
 // Makes, finds, counts and deletes queues: a record, and a topic of one partition with one group.
-// Grants are the caller's matter. On the loop. Source: docs/amqp-reference.md.
+// Grants are the caller's matter. On the loop. Source: docs/amqp.md.
 #pragma once
 
 #include "net/amqp/exchange_desk.hpp"

@@ -105,7 +105,7 @@ std::optional<std::string> error_page(std::string_view code) {
              (retry_can_help(each) ? "The same request may succeed later.\n"
                                    : "The same request will fail again.\n") +
              "The problem's `detail` says where, and what to do. All codes stand in "
-             "docs/guarantees.md.\n";
+             "docs/errors.md.\n";
   return std::nullopt;
 }
 

@@ -1,6 +1,6 @@
 // The client library: publish with confirms, consume with acknowledgement after the work,
 // administer. Needs KJ and OpenSSL only. Every object may be used from any thread; calls block
-// unless their name says otherwise. Source: docs/clients.md, docs/publishing.md, docs/books.md; the
+// unless their name says otherwise. Source: docs/cpp.md, docs/publishing.md, docs/audit.md; the
 // contract: net/waybill.capnp.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Users, as the library lists and changes them. What the words mean: docs/security.md.
+// Users, as the library lists and changes them. What the words mean: docs/users.md.
 #pragma once
 
 #include "storage/model/types.hpp"

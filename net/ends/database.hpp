@@ -1,5 +1,5 @@
 // All that the outbox and the inbox ask of a database. The drivers are net/ends/sqlite.hpp and
-// net/ends/postgresql.hpp. Source: docs/ends.md.
+// net/ends/postgresql.hpp. Source: docs/outbox.md.
 #pragma once
 
 #include "net/client/client.hpp"

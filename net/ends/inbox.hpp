@@ -1,5 +1,5 @@
 // `consume_once`: a message's work, the record that it is done, and the messages that follow from
-// it commit as one transaction. Source: docs/ends.md.
+// it commit as one transaction. Source: docs/outbox.md.
 #pragma once
 
 #include "net/ends/inbox_table.hpp"

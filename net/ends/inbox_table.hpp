@@ -1,6 +1,6 @@
 // The table `waybill_inbox`, which says what is done, for any driver. Every function wants a
 // session outside a transaction, with the tables made, and may throw `sql_error`. Source:
-// docs/ends.md.
+// docs/outbox.md.
 #pragma once
 
 #include "net/ends/database.hpp"

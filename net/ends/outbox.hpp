@@ -1,5 +1,5 @@
 // The sender's end: messages wait in the program's own database, and a relay sends each of them to
-// the broker once, in order per key. Every call may come from any thread. Source: docs/ends.md.
+// the broker once, in order per key. Every call may come from any thread. Source: docs/outbox.md.
 #pragma once
 
 #include "net/client/client.hpp"

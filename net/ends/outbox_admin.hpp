@@ -1,6 +1,6 @@
 // What a person asks of an outbox, and decides about it. No call needs a broker, and all may run
 // while a relay works. Each wants a session without an open transaction, on a database that has the
-// tables, and throws sql_error when the database fails. Source: docs/ends.md.
+// tables, and throws sql_error when the database fails. Source: docs/outbox.md.
 #pragma once
 
 #include "net/client/client.hpp"

@@ -1,4 +1,5 @@
-// Outbox and inbox in PostgreSQL, 13 or newer. Link with waybill::postgresql. Source: docs/ends.md.
+// Outbox and inbox in PostgreSQL, 13 or newer. Link with waybill::postgresql. Source:
+// docs/outbox.md.
 #pragma once
 
 #include "net/ends/database.hpp"

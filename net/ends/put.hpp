@@ -1,4 +1,4 @@
-// A message as a row of `waybill_outbox`, for any driver. Source: docs/ends.md.
+// A message as a row of `waybill_outbox`, for any driver. Source: docs/outbox.md.
 #pragma once
 
 #include "net/ends/database.hpp"

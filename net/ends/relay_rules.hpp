@@ -1,7 +1,7 @@
 // Everything that a relay decides: who has the lease, when it reads, writes and counts, and with
 // `term_work` what it sends. The rules have no I/O, clock or randomness of their own. A host hands
 // them the ports, the time and the broker's answers, all from one thread. Source:
-// docs/ends-reference.md.
+// docs/outbox.md.
 #pragma once
 
 #include "net/ends/relay_ports.hpp"

@@ -1,5 +1,5 @@
 // When an outbox's alarms are raised and over, and what they say. Pure. Source:
-// docs/ends-reference.md.
+// docs/outbox.md.
 #pragma once
 
 #include "net/ends/relay_ports.hpp"

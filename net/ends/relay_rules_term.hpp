@@ -1,5 +1,5 @@
 // What a relay knows during one term: its notes, its topics, and the rows that it has taken. Pure.
-// Source: docs/ends-reference.md.
+// Source: docs/outbox.md.
 //
 // Why no row is lost or sent twice:
 // - A batch is sent only under a note that is on the disk. A number never stands for other rows.

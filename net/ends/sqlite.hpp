@@ -1,5 +1,5 @@
 // Outbox and inbox in an SQLite file, 3.35 or newer. Link with waybill::sqlite. Source:
-// docs/ends.md.
+// docs/outbox.md.
 #pragma once
 
 #include "net/ends/database.hpp"

@@ -1,5 +1,5 @@
 // The tables of the outbox and the inbox, in the program's own database. Source:
-// docs/ends-reference.md.
+// docs/outbox.md.
 #pragma once
 
 #include "net/ends/database.hpp"

@@ -1,5 +1,5 @@
 // Carries work from any thread to the KJ loop. Sessions' messages for a connection wait here, and
-// one wake-up of the loop serves many. Source: docs/architecture.md.
+// one wake-up of the loop serves many. Source: docs/internals/architecture.md.
 #pragma once
 
 #include "net/wake_signal.hpp"

@@ -1,5 +1,5 @@
 // Serves the contract of net/waybill.capnp: one thread with a KJ loop, a bridge to the session
-// actors. Source: docs/architecture.md, docs/clients.md.
+// actors. Source: docs/internals/architecture.md, docs/cpp.md.
 #pragma once
 
 #include "actors/messages.hpp"

@@ -1,5 +1,5 @@
 // A node's folder of certificates (`tls.directory`): read, checked as a whole, and handed to every
-// part that makes connections. The files are in docs/security.md.
+// part that makes connections. The files are in docs/certificates.md.
 #pragma once
 
 #include "net/tls/context.hpp"

@@ -1,6 +1,6 @@
 // Compressed batches, which replace a serialised `Batch` when the producer asks for it. Each is one
 // whole zstd frame that declares its content size and uses no dictionary. A node checks the frame,
-// then stores and delivers it unchanged. Source: docs/format.md, section 5.
+// then stores and delivers it unchanged. Source: docs/internals/format.md, section 5.
 #pragma once
 
 #include "storage/model/error.hpp"

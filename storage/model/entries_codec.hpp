@@ -1,5 +1,5 @@
 // Entries of one partition as a leader sends them to a follower: each as on disk, preceded by its
-// length. Source: docs/replication.md.
+// length. Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

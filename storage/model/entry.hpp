@@ -1,5 +1,6 @@
 // One element of a partition's log, its bytes on disk, and the chain of hashes through them.
-// Layout: docs/format.md. Source: docs/replication.md, docs/storage.md.
+// Layout: docs/internals/format.md. Source: docs/internals/replication.md,
+// docs/internals/storage.md.
 #pragma once
 
 #include "storage/model/error.hpp"

@@ -1,5 +1,5 @@
 // The newest message entries of all partitions, kept in memory so that delivery need not read the
-// disk. Source: docs/storage.md.
+// disk. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

@@ -1,5 +1,5 @@
 // An entry's header apart from its body, so that the journal need not copy bodies.
-// Layout: docs/format.md.
+// Layout: docs/internals/format.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

@@ -1,5 +1,5 @@
 // What names a message for good. An offset alone does not: a topic that is made again, a restore
-// and a forced leader give the same offsets to other messages. Source: docs/delivery.md.
+// and a forced leader give the same offsets to other messages. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "storage/model/types.hpp"

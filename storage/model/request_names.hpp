@@ -1,5 +1,5 @@
 // The producer names under which nodes publish requests over HTTP. No client may open one. Source:
-// docs/format.md.
+// docs/internals/format.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,5 +1,5 @@
 // The unit of the books: how many messages of a partition, and which. Plain values. Source:
-// docs/books.md.
+// docs/internals/audit.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,5 +1,6 @@
 // The nouns that every part of Waybill shares: numbers with one meaning, names, positions,
-// receipts. Plain values: no I/O, no clock, no library of others. Source: docs/architecture.md.
+// receipts. Plain values: no I/O, no clock, no library of others. Source:
+// docs/internals/architecture.md.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // The bytes of a segment: its header, and the frame that one group commit becomes. No I/O.
-// Layout: docs/format.md.
+// Layout: docs/internals/format.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

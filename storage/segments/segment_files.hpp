@@ -1,4 +1,5 @@
-// The segments of one generation: their names, and reading from them. Source: docs/storage.md.
+// The segments of one generation: their names, and reading from them. Source:
+// docs/internals/storage.md.
 #pragma once
 
 #include "storage/level.hpp"

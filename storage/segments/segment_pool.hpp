@@ -1,5 +1,5 @@
 // Files that wait to become segments: the next one, made ahead, and spares that dropped generations
-// have left. All lie in `journal/spare`, where nothing counts. Source: docs/storage.md.
+// have left. All lie in `journal/spare`, where nothing counts. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/level.hpp"

@@ -1,5 +1,5 @@
 // Reads a segment's frames, and tells a torn end from damage by proof and not by looks. The rules
-// do no I/O of their own. Source: docs/format.md, "The end of the active generation".
+// do no I/O of their own. Source: docs/internals/format.md, "The end of the active generation".
 #pragma once
 
 #include "storage/segments/frame.hpp"

@@ -1,5 +1,5 @@
 // The journal's end: each group commit becomes one frame of the newest segment, by one write and
-// one sync. Source: docs/storage.md.
+// one sync. Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/segments/frame.hpp"

@@ -1,5 +1,5 @@
 // The file `SYNCED`: how far the journal was synced. A later frame proves that of every frame but
-// the last; this file proves it of the last. Bytes: docs/format.md.
+// the last; this file proves it of the last. Bytes: docs/internals/format.md.
 #pragma once
 
 #include "storage/level.hpp"

@@ -10,7 +10,7 @@ from typing import Any, Optional
 
 from nodes import Api, Served, a_node, must, parse_bin, say, until
 
-MANUAL = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "http-messages.md"
+MANUAL = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "http.md"
 
 
 def link(topic: str) -> str:
@@ -26,7 +26,7 @@ def in_log(served: Served, topic: str) -> list[dict[str, Any]]:
 
 
 def the_manual_works(served: Served) -> None:
-    lines = re.findall(r"```sh\n(.*?)```", MANUAL.read_text(), re.S)[0].replace("127.0.0.1:7413", served.api.address)
+    lines = re.findall(r"```sh\n(.*?)```", MANUAL.read_text(), re.S)[1].replace("127.0.0.1:7413", served.api.address)
     environment = served.waybill.environment
     path = f"{served.waybill.program.resolve().parent}:{environment['PATH']}"
     said = subprocess.run(["sh", "-ec", lines], cwd=served.work, env=environment | {"PATH": path, "no_proxy": "*"},

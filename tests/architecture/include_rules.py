@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Reads every source's includes, and names the file and line that breaks the rules of the house.
 
-The folder is the architecture (docs/architecture.md): who may include whom, which folders may
+The folder is the architecture (docs/internals/architecture.md): who may include whom, which folders may
 know which library, and that the rules read no clock and no random source. Prints a line for each
 breach, `file:line: what and why`, and exits with 1 if there is one.
 
@@ -240,7 +240,7 @@ def main():
     found, count = breaches(root)
     for line in found:
         print(line)
-    print(f"{count} sources read, {len(found)} breaches of docs/architecture.md")
+    print(f"{count} sources read, {len(found)} breaches of docs/internals/architecture.md")
     # A tree without sources is no clean tree but the wrong directory.
     sys.exit(1 if found or count == 0 else 0)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares the table in docs/alarms.md with the table in actors/rules/alarms/alarms.cpp, or writes it.
 
-It also checks that docs/operating.md says what to do for each alarm.
+It also checks that docs/cluster.md says what to do for each alarm.
 
 Exit status: 0 the pages agree with the code; 1 they do not; 2 wrong usage.
 Example: tests/docs/alarms_page.py --write
@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 SOURCE = "actors/rules/alarms/alarms.cpp"
 PAGE = "docs/alarms.md"
-OPERATING = "docs/operating.md"
+OPERATING = "docs/cluster.md"
 BEGIN = f"<!-- alarms: tests/docs/alarms_page.py writes what follows, from {SOURCE} -->\n"
 END = "<!-- end of alarms -->\n"
 

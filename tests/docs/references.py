@@ -7,7 +7,7 @@ In every Markdown file, outside of blocks of code:
   a test's name in quotes behind one of its folders, as in: rules: "a name", "another name"
 In every other text file:
   a page of docs/, with the headings or the section that follow it, also over several lines of a comment:
-  docs/replication.md ("Leader", "Follower"), or docs/format.md, section 9
+  docs/internals/replication.md ("Leader", "Follower"), or docs/internals/format.md, section 9
 
 Exit status: 0 nothing was found; 1 something was; 2 wrong usage.
 Example: tests/docs/references.py

@@ -1,4 +1,4 @@
-"""Checks the bodies of entries: docs/format.md, section 5."""
+"""Checks the bodies of entries: docs/internals/format.md, section 5."""
 import struct
 from typing import Any
 

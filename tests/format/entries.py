@@ -1,4 +1,4 @@
-"""An entry of the journal, and the hash that proves it: docs/format.md, sections 3 and 4."""
+"""An entry of the journal, and the hash that proves it: docs/internals/format.md, sections 3 and 4."""
 import struct
 from typing import NamedTuple
 

@@ -1,4 +1,4 @@
-"""Flat arrays, read without Cap'n Proto's library: docs/format.md, section 3."""
+"""Flat arrays, read without Cap'n Proto's library: docs/internals/format.md, section 3."""
 import struct
 from typing import Any
 

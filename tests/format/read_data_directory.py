@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""A second reader of a node's data directory, written from docs/format.md alone.
+"""A second reader of a node's data directory, written from docs/internals/format.md alone.
 
 Reads the small store and every generation of the journal, of version 1 or 2, checks frames, tables,
 pages, entries and every partition's chain, and prints what it found. It shares no code with the node,
-so where the two agree, docs/format.md is exact enough.
+so where the two agree, docs/internals/format.md is exact enough.
 
 Opening a LevelDB database may rewrite its log, so give it a copy of a directory that no node uses:
 
@@ -38,7 +38,7 @@ def fault(text):
 
 
 class Reader:
-    """The primitive types of docs/format.md, section 3."""
+    """The primitive types of docs/internals/format.md, section 3."""
 
     def __init__(self, data):
         self.data, self.at = data, 0

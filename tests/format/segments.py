@@ -1,4 +1,4 @@
-"""Segments, their frames, SYNCED, and where the journal ends: written from docs/format.md, section 2."""
+"""Segments, their frames, SYNCED, and where the journal ends: written from docs/internals/format.md, section 2."""
 import struct
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Damages the segments of a data directory that no node uses, as tests want it. Knows docs/format.md, and none of the
-node's code. Prints as JSON what it has damaged.
+"""Damages the segments of a data directory that no node uses, as tests want it. Knows docs/internals/format.md, and
+none of the node's code. Prints as JSON what it has damaged.
 
 One entry with messages of a partition, neither the first nor the last of its generation:
   take     it is gone; the active generation's frames are whole without it

@@ -1,4 +1,4 @@
-// What the fake depot remembers and decides; the rules of docs/delivery.md and docs/publishing.md
+// What the fake depot remembers and decides; the rules of docs/internals/delivery.md
 // in their plainest form.
 #include "tests/support/fake_depot_state.hpp"
 

@@ -28,7 +28,7 @@ import programs
 from programs import say
 
 TOPIC, GROUP = "jobs", "workers"
-LOST_MAX = 2  # attempts that a neighbour in its partition may lose to one that kills (docs/delivery.md)
+LOST_MAX = 2  # attempts that a neighbour in its partition may lose to one that kills (docs/internals/delivery.md)
 
 
 class Consumers:

@@ -1,5 +1,5 @@
 // A leader's desk for people who only look: no group is made, no lease is taken, and nothing is
-// written. Source: docs/looking.md.
+// written. Source: docs/cli.md.
 #pragma once
 
 #include "actors/partition/leading/partition_gauges.hpp"

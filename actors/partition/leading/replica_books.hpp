@@ -1,5 +1,5 @@
 // A partition's books and receipts over all of its replicas: audits, the proof of a receipt, and
-// marks that must agree. Source: docs/books.md.
+// marks that must agree. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/partition/leading/replica_lines.hpp"

@@ -1,6 +1,6 @@
 // A supervisor's desk for copies that nobody serves, since the coordinator has no record of them.
 // All nodes are asked for theirs, and records are written so that the safest copies lead.
-// Source: docs/replication.md ("When the coordinator has lost its records").
+// Source: docs/internals/replication.md ("When the coordinator has lost its records").
 #pragma once
 
 #include "actors/partition/supervising/supervisor_scope.hpp"

@@ -1,5 +1,6 @@
 // Audits that nobody asks for: of each partition that this node leads, one replica after the other.
-// `audit_rota` says which is next, and the auditor tells of a difference. Source: docs/books.md.
+// `audit_rota` says which is next, and the auditor tells of a difference. Source:
+// docs/internals/audit.md.
 #pragma once
 
 #include "actors/partition/supervising/supervisor_scope.hpp"

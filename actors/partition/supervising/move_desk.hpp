@@ -1,5 +1,5 @@
 // A supervisor's desk for replicas: people move them, change their number, and make a leader by
-// force. Source: docs/replication.md ("Moving").
+// force. Source: docs/internals/replication.md ("Moving").
 #pragma once
 
 #include "actors/partition/supervising/topic_table.hpp"

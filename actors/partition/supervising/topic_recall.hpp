@@ -1,6 +1,6 @@
 // What a node remembers of its topics beside their copies, for a coordinator that loses its
 // records. Living nodes write a lost topic back, and copies of unknown topics are kept. Source:
-// docs/replication.md ("When the coordinator has lost its records").
+// docs/internals/replication.md ("When the coordinator has lost its records").
 #pragma once
 
 #include "actors/partition/supervising/topic_table.hpp"

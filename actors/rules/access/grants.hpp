@@ -1,4 +1,4 @@
-// What a user may do: grants, and no denials. Pure. The table of calls is in docs/security.md.
+// What a user may do: grants, and no denials. Pure. The table of calls is in docs/users.md.
 #pragma once
 
 #include "storage/model/error.hpp"

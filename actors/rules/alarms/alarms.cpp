@@ -213,7 +213,7 @@ constexpr std::array kinds{
                "A producer has given up messages after its last try, for a quarter of an hour "
                "after it could tell so.",
                "Look in that program's log for what it did with them: they may or may not be "
-               "stored. An outbox never gives up (docs/ends.md).",
+               "stored. An outbox never gives up (docs/outbox.md).",
                while_told},
     alarm_kind{
         "outbox-late",

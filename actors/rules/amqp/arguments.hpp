@@ -1,5 +1,5 @@
 // What the arguments of a declaration mean, and when two declarations are the same. Errors begin
-// as RabbitMQ's do, because people search for those words. Source: docs/amqp-reference.md.
+// as RabbitMQ's do, because people search for those words. Source: docs/amqp.md.
 #pragma once
 
 #include "actors/rules/amqp/records.hpp"

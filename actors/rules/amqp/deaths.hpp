@@ -1,5 +1,5 @@
 // What a dead letter becomes on its way to a dead-letter exchange: its address, and its story in
-// the header `x-death`. Source: RabbitMQ's page "Dead Letter Exchanges"; docs/amqp-reference.md.
+// the header `x-death`. Source: RabbitMQ's page "Dead Letter Exchanges"; docs/amqp.md.
 #pragma once
 
 #include "actors/rules/amqp/envelope.hpp"

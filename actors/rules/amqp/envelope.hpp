@@ -1,6 +1,6 @@
 // An AMQP message as a message of a topic, and back. The body stays as it is. The header `amqp` has
 // the properties byte for byte, and `amqp-to` the exchange and the routing key.
-// Source: docs/amqp-reference.md.
+// Source: docs/amqp.md.
 #pragma once
 
 #include "actors/rules/amqp/properties.hpp"

@@ -1,4 +1,4 @@
-// The names that AMQP reserves, and the topic that holds a queue. Source: docs/amqp-reference.md.
+// The names that AMQP reserves, and the topic that holds a queue. Source: docs/amqp.md.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // The messages of all of a node's AMQP clients on their way into one partition: batches, their
-// numbers, and repeats. Pure. Source: docs/amqp-reference.md, docs/publishing.md.
+// numbers, and repeats. Pure. Source: docs/amqp.md, docs/internals/delivery.md.
 //
 // Every trouble ends the same way: the producer is opened anew. That fences all earlier sends, and
 // tells the last number that the partition has taken. Batches up to that number are sent again as

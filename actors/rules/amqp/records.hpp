@@ -1,5 +1,5 @@
 // Exchanges, queues and bindings as the coordinator keeps them: their keys and their text.
-// Source: docs/format.md.
+// Source: docs/internals/format.md.
 //
 // Each exchange and queue has a random id, and a binding names ids. So a binding is void as soon as
 // either end is deleted, and never holds for a later one of the same name.

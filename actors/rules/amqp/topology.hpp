@@ -1,5 +1,5 @@
 // The exchanges, queues and bindings that a node knows, and where a message goes. Only the
-// coordinator's records change it. Source: docs/amqp-reference.md.
+// coordinator's records change it. Source: docs/amqp.md.
 #pragma once
 
 #include "actors/rules/amqp/matching.hpp"

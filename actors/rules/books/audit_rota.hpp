@@ -1,5 +1,6 @@
 // Schedules the background audits. Each partition is audited now and then, its replicas in turn.
-// Audits run one at a time, and take at most a tenth of the time. Pure. Source: docs/books.md.
+// Audits run one at a time, and take at most a tenth of the time. Pure. Source:
+// docs/internals/audit.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,5 +1,6 @@
 // Checks that replicas agree about the books. All replicas mark the same places as they apply the
-// log. The books at a mark must be the same on every replica. Pure. Source: docs/books.md.
+// log. The books at a mark must be the same on every replica. Pure. Source:
+// docs/internals/audit.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,5 +1,5 @@
 // An audit's walk along the chain of one partition's log, and the faults that the audit finds. The
-// walk sorts entries into present, dropped and missing. Pure. Source: docs/books.md.
+// walk sorts entries into present, dropped and missing. Pure. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/rules/delivery/offset_ranges.hpp"

@@ -4,7 +4,7 @@
 // a record into the log every few seconds.
 //
 // Nothing depends on the history. A leader that dies loses its unwritten events, and events beyond
-// a bound are only counted. Pure. Source: docs/books.md.
+// a bound are only counted. Pure. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"

@@ -1,5 +1,5 @@
 // The books of one partition. Messages are counted as things happen, and again from the store. The
-// two counts balance, or the audit names what is missing. Pure. Source: docs/books.md.
+// two counts balance, or the audit names what is missing. Pure. Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/rules/books/books_marks.hpp"

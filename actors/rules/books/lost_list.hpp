@@ -1,6 +1,6 @@
 // A list of lost messages for people: one receipt a line, and notes for offsets without a receipt.
 // The totals for the alarm are added up when the list is written, and again when it is read. Pure.
-// Source: docs/books.md, docs/format.md.
+// Source: docs/internals/audit.md, docs/internals/format.md.
 #pragma once
 
 #include "actors/rules/alarms/alarms.hpp"

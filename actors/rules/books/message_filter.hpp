@@ -1,5 +1,5 @@
 // Selects the messages of a partition that a person wants to look at, and bounds how much log one
-// look reads. Pure. Source: docs/looking.md.
+// look reads. Pure. Source: docs/cli.md.
 #pragma once
 
 #include "storage/model/records_codec.hpp"

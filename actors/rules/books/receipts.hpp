@@ -1,5 +1,5 @@
 // Checks a receipt against a node's store: whether exactly that message is in the log, or was.
-// Pure. Source: docs/books.md.
+// Pure. Source: docs/internals/audit.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

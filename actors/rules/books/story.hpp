@@ -1,7 +1,7 @@
 // The life of one message, put together from its partition's log. Ordinary entries tell most of it:
 // the producer, acks, failed attempts, dead letters, seeks. The leaders' history entries
 // (history.hpp) add which consumer had the message, and when it reached which disk. Pure.
-// Source: docs/books.md.
+// Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"

@@ -1,5 +1,5 @@
 // A consumer's credit, shared out among the partitions that it reads. Together they never have more
-// out than the whole credit. Pure. Source: docs/delivery.md.
+// out than the whole credit. Pure. Source: docs/internals/delivery.md.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // The leader's half of a partition's delivery state: consumers, leases, credit, and what is
 // proposed and not committed. It reads the replicated half and cannot change it. Pure.
-// Source: docs/delivery.md.
+// Source: docs/internals/delivery.md.
 //
 // A leader drives it in turns:
 //   1. Events come in: consumers join, settle and leave, time passes, entries commit.

@@ -1,6 +1,6 @@
 // The leader's half of one group in one partition: who consumes, who holds what until when, what is
 // ready again, what waits, and what is being settled. Gone with the leader. Pure.
-// Source: docs/delivery.md.
+// Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"

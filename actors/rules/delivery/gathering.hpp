@@ -1,5 +1,5 @@
 // The changes of all groups that a leader has yet to propose. They are gathered in order into
-// records of bounded size. Pure. Source: docs/delivery.md.
+// records of bounded size. Pure. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"

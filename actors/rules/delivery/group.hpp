@@ -1,6 +1,6 @@
 // The replicated half of one group in one partition: settled messages, failed attempts, dead
 // letters, and the counts. Only committed entries change it, so it is the same on every replica.
-// Pure. Source: docs/delivery.md, docs/books.md.
+// Pure. Source: docs/internals/delivery.md, docs/internals/audit.md.
 #pragma once
 
 #include "actors/rules/delivery/offset_set.hpp"

@@ -1,6 +1,6 @@
 // The replicated half of a partition's delivery state: its groups, and what they have settled.
 // Committed entries alone change it, in log order, so it is the same on every replica. Pure.
-// Source: docs/delivery.md.
+// Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/books/books_marks.hpp"

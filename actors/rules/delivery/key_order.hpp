@@ -1,6 +1,6 @@
 // Which message of each key has its turn, and which consumer gets the key's messages. An ordered
 // group keeps this in each partition beside its leases; it ends with the leader. Pure.
-// Source: docs/delivery.md.
+// Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/delivery/offset_set.hpp"

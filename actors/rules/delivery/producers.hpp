@@ -1,6 +1,6 @@
 // De-duplication in one partition: which batch is new, which is a repeat, and which producer is
 // fenced. Only committed entries change the replicated half; the leader adds its uncommitted
-// entries. Pure. Source: docs/publishing.md.
+// entries. Pure. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "config/limits.hpp"

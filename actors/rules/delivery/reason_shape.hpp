@@ -1,5 +1,5 @@
 // What the reasons of dead letters have in common, once numbers and ids are taken as one. Pure.
-// Source: docs/figures.md.
+// Source: docs/console.md.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // De-duplication of requests over HTTP, in one partition: which key is new, which is a repeat, and
-// which was used for other bytes. Pure. Source: docs/http-messages.md, docs/format.md.
+// which was used for other bytes. Pure. Source: docs/http.md, docs/internals/format.md.
 #pragma once
 
 #include "actors/rules/delivery/producers.hpp"

@@ -1,5 +1,5 @@
 // A topic's retention in one partition. It drops messages that a group has not read, and keeps
-// messages that every group has settled. Pure. Source: docs/delivery.md.
+// messages that every group has settled. Pure. Source: docs/internals/delivery.md.
 //
 // Marks locate the messages. A mark has an offset, the bytes published before it, and the time of
 // the last of those. Marks are few however long the log is, and boundaries lie at marks. So

@@ -1,5 +1,5 @@
 // Transfers: redrives to another topic or partition. Decides what follows from the target's answer
-// to a batch that may have been sent before. Pure. Source: docs/transfers.md.
+// to a batch that may have been sent before. Pure. Source: docs/internals/delivery.md.
 //
 // Why nothing is doubled or lost. Before any send, the source's log names the dead letters, the
 // target, the batch's hash, and ONE producer opening at the target. Every send of the batch uses

@@ -1,5 +1,5 @@
 // The frames between two nodes: at most 64 KiB each, with a piece of one message. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // Joins the frames from another node into messages. Bounds are checked before any memory is taken.
-// Pure. Source: docs/replication.md.
+// Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"

@@ -1,5 +1,5 @@
 // The greeting that two nodes exchange when they meet, and whether they go on. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The messages that wait to be sent to another node, and their order. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/links/link_frames.hpp"

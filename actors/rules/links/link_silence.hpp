@@ -1,5 +1,5 @@
 // Decides when another node counts as silent. It goes by bytes, not messages, because a large
-// message may be under way for minutes. Pure. Source: docs/replication.md.
+// message may be under way for minutes. Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // Plans the adoption of copies that the coordinator no longer knows. The plan says which copy
-// leads, which follow, and what may be missing. Pure. Source: docs/replication.md.
+// leads, which follow, and what may be missing. Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,5 +1,5 @@
 // Finds the partitions that stop confirming when a node is stopped. A rolling restart asks this
-// before each step. Pure. Source: docs/replication.md.
+// before each step. Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include <cstddef>

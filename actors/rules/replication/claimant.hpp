@@ -1,5 +1,6 @@
 // Finds out whether a partition needs a leader, and claims the next epoch for this node's copy. A
-// part of `copy_keeper`; `election` says when to claim. Source: docs/replication.md ("Election").
+// part of `copy_keeper`; `election` says when to claim. Source: docs/internals/replication.md
+// ("Election").
 #pragma once
 
 #include "actors/rules/replication/copy_host.hpp"

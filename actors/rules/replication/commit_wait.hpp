@@ -1,5 +1,5 @@
 // Whether a partition can confirm anything now; if not, which nodes it waits for, and since when.
-// Pure. Source: docs/replication.md.
+// Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,6 +1,7 @@
 // The life of a node's copy of one partition. The copy begins and ends by the record; in between it
 // follows, claims or leads, and it is given up when it has lost something. Pure: the product and
-// the simulation run this class, each with its own hosts. Source: docs/replication.md ("Moving").
+// the simulation run this class, each with its own hosts. Source: docs/internals/replication.md
+// ("Moving").
 #pragma once
 
 #include "actors/rules/replication/claimant.hpp"

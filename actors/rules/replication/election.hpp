@@ -1,7 +1,7 @@
 // When a replica claims the leadership of its partition, and which in-sync set its claim names. The
 // claim itself is a compare-and-set of the coordinator's record. Safety rests only on that and on
 // epochs: a needless claim costs a change of leader, never a message. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/replication/replication.hpp"

@@ -1,5 +1,5 @@
 // A node's answer when a leader calls its copy of a partition to follow. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"

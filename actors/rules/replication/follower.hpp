@@ -1,6 +1,6 @@
 // Keeps a copy equal to its leader's log, one epoch after the other, and applies what is committed.
 // Pure: the product and the simulation run this class, each with its own hosts.
-// Source: docs/replication.md ("Follower").
+// Source: docs/internals/replication.md ("Follower").
 #pragma once
 
 #include "actors/rules/replication/follower_log.hpp"

@@ -1,6 +1,6 @@
 // A follower's log. Decides which entries of a leader's message to take, which own entries to drop,
 // and what to answer. Also says which committed entries to apply next. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/replication/entry_reader.hpp"

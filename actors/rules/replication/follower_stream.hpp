@@ -1,6 +1,6 @@
 // Decides which entries a leader sends to one follower, and when. Sending starts where the two logs
-// match, is pipelined, and bounds the messages under way. Pure. Source: docs/replication.md (rule
-// 3).
+// match, is pipelined, and bounds the messages under way. Pure. Source:
+// docs/internals/replication.md (rule 3).
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,5 +1,5 @@
 // How a leader's log reaches its followers: who follows, what each lacks, and what is on their
-// disks. A part of `leader`. Source: docs/replication.md ("Follower").
+// disks. A part of `leader`. Source: docs/internals/replication.md ("Follower").
 #pragma once
 
 #include "actors/rules/replication/leader_host.hpp"

@@ -1,5 +1,5 @@
 // A leader's in-sync set: who belongs in it, how the coordinator's record of it changes, and whom
-// commits wait for. A part of `leader`. Source: docs/replication.md ("Leader").
+// commits wait for. A part of `leader`. Source: docs/internals/replication.md ("Leader").
 #pragma once
 
 #include "actors/rules/replication/commit_wait.hpp"

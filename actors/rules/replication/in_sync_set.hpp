@@ -1,5 +1,6 @@
 // Which replicas belong in a partition's in-sync set, and how the leader changes the set in the
-// coordinator's record. Pure. Source: docs/replication.md (rules 5 and 6, and rule 4 on proposals).
+// coordinator's record. Pure. Source: docs/internals/replication.md (rules 5 and 6, and rule 4 on
+// proposals).
 #pragma once
 
 #include "actors/rules/replication/replication.hpp"

@@ -1,6 +1,7 @@
 // Leads one partition in one epoch: promises the epoch, appends and commits entries, applies them,
 // and writes checkpoints. Its parts keep the followers and the in-sync set. Pure: the product and
-// the simulation run this class, each with its own hosts. Source: docs/replication.md ("Leader").
+// the simulation run this class, each with its own hosts. Source: docs/internals/replication.md
+// ("Leader").
 #pragma once
 
 #include "actors/rules/delivery/deliveries.hpp"

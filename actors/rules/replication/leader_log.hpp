@@ -1,5 +1,5 @@
 // The end of a leader's log: builds entries, chains them, and keeps those that are not committed
-// yet. Pure. Source: docs/replication.md.
+// yet. Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"

@@ -1,6 +1,6 @@
 // Asks where the other members' logs end before a replica claims. Tracks which nodes to ask, when
 // to ask again, and their answers. actors/rules/replication/election judges the answers. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/replication/election.hpp"

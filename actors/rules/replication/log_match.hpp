@@ -1,6 +1,6 @@
 // Finds an entry that a leader's log and a replica's log share, so that the leader can send the
 // later entries. Otherwise says why there is none, and what follows. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/entry.hpp"

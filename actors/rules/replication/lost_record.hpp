@@ -1,6 +1,6 @@
 // A leader's rules for when the coordinator has lost a partition's record, or has an older one
 // after a restore. They say how to recognise that, and when to write the record back. Pure.
-// Source: docs/replication.md.
+// Source: docs/internals/replication.md.
 #pragma once
 
 #include "actors/rules/replication/in_sync_set.hpp"

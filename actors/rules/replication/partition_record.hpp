@@ -1,5 +1,5 @@
 // The coordinator's record of a partition: its epoch, leader, in-sync set and replicas. Plain
-// values. Source: docs/replication.md ("The record").
+// values. Source: docs/internals/replication.md ("The record").
 #pragma once
 
 #include "actors/rules/replication/replication.hpp"

@@ -1,7 +1,8 @@
 // What a leader does when the coordinator has lost the partition's record, or has an older one. The
 // leader goes on, and writes the record back once no other leader can have confirmed anything. The
 // write begins the next epoch, which fences a leader that the lost record had elected.
-// A part of `leader`. Source: docs/replication.md ("When the coordinator has lost its records").
+// A part of `leader`. Source: docs/internals/replication.md ("When the coordinator has lost its
+// records").
 #pragma once
 
 #include "actors/rules/replication/follower_streams.hpp"

@@ -1,6 +1,6 @@
 // What a partition's committed entries amount to: groups, producers, retention. This state is the
 // same on every replica, and checkpoints hold it. Leader and follower apply entries by the same
-// call, so a follower can lead at once. Pure. Source: docs/replication.md ("Follower").
+// call, so a follower can lead at once. Pure. Source: docs/internals/replication.md ("Follower").
 #pragma once
 
 #include "actors/rules/books/books_marks.hpp"

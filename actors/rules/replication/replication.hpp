@@ -1,5 +1,5 @@
 // The rules of replication: what a leader may commit, and what a follower may append and drop. A
-// single node is the case of one member. Pure. Source: docs/replication.md.
+// single node is the case of one member. Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -23,9 +23,9 @@ struct replica_name {
 };
 [[nodiscard]] bool contains(std::span<const replica_name> set, const replica_name& who);
 
-/// The leader's commit rule within one epoch (rule 4 of docs/replication.md). The recorded in-sync
-/// set counts. So do replicas about to be added or proposed for removal, until the proposal is
-/// settled. Invariants:
+/// The leader's commit rule within one epoch (rule 4 of docs/internals/replication.md). The
+/// recorded in-sync set counts. So do replicas about to be added or proposed for removal, until the
+/// proposal is settled. Invariants:
 /// - `committed()` never goes back, and never passes what every counted replica has on disk.
 /// - Nothing commits while the recorded set is smaller than `min_in_sync`.
 /// - An entry of an earlier epoch commits only with a later entry of this epoch.
@@ -116,8 +116,8 @@ struct accept_entries {
 };
 using follower_verdict = std::variant<refuse_epoch, ask_earlier, accept_entries>;
 
-/// Log matching (docs/replication.md): compares entry by entry, and drops only from the first
-/// difference.
+/// Log matching (docs/internals/replication.md): compares entry by entry, and drops only from the
+/// first difference.
 /// @param at the position of the follower's entry at an index; none beyond the log's end, and
 ///   perhaps for committed entries; index 0 is the empty log's position
 /// @pre the epoch was promised on disk before entries are appended. `entries` are consecutive from

@@ -1,5 +1,5 @@
 // Lets work for thousands of partitions begin a few at a time. Pure.
-// Source: docs/replication.md ("Many elections at once").
+// Source: docs/internals/replication.md ("Many elections at once").
 #pragma once
 
 #include "storage/model/assert.hpp"

@@ -1,5 +1,5 @@
 // Places replicas and preferred leaders: for a new topic, when a node leaves, and to even the load.
-// Pure. Source: docs/replication.md.
+// Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include <cstddef>

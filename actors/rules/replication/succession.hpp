@@ -1,6 +1,6 @@
 // Hand-overs: a leader gives its partition to a follower when it stops, when it shall have no
 // replica any more, and when the preferred leader is back. A part of `leader`.
-// Source: docs/replication.md ("Moving").
+// Source: docs/internals/replication.md ("Moving").
 #pragma once
 
 #include "actors/rules/replication/hosts.hpp"

@@ -1,5 +1,5 @@
 // Whether a copy may claim by the coordinator's record without asking the other members first.
-// Pure. Source: docs/replication.md.
+// Pure. Source: docs/internals/replication.md.
 #pragma once
 
 #include "storage/model/types.hpp"

@@ -1,6 +1,6 @@
 // Decides when acks wait for the next batch, so that both share one commit. A commit costs the same
 // whatever small things it carries: a sync on each replica, and the messages between them. Pure.
-// Source: docs/delivery.md.
+// Source: docs/internals/delivery.md.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // A leader's desk for partitions that are used as queues: it counts what a group has before it, and
-// closes the partition on a condition. Source: docs/delivery.md.
+// closes the partition on a condition. Source: docs/internals/delivery.md.
 //
 // A look at the count and a later deletion would lose what was confirmed in between. So the leader
 // decides and closes in one step, and the log tells every later leader.

@@ -1,5 +1,5 @@
 // A leader's desk for consumers: joining, settling, proposals, and deliveries.
-// Source: docs/delivery.md.
+// Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/ack_rides.hpp"

@@ -1,5 +1,5 @@
 // Carries one transfer's batch to its target. It sends the same bytes under the same opening and
-// number until the answer is final. Pure. Source: docs/transfers.md.
+// number until the answer is final. Pure. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/serving_hosts.hpp"

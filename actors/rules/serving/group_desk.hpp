@@ -1,5 +1,5 @@
 // A leader's desk for groups: they are made, changed, removed, sent to another place, and purged.
-// Each call is answered once its entry is committed. Source: docs/delivery.md.
+// Each call is answered once its entry is committed. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/desk_context.hpp"

@@ -1,5 +1,5 @@
 // Feeds a leader's `history` with what happens, and writes it into the log for `waybill trace`.
-// Source: docs/books.md.
+// Source: docs/internals/audit.md.
 #pragma once
 
 #include "actors/rules/books/history.hpp"

@@ -1,5 +1,5 @@
 // A leader's desk for dead letters: they are sent back to their group, or purged. One call at a
-// time has a letter in hand. Source: docs/delivery.md.
+// time has a letter in hand. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/desk_context.hpp"

@@ -1,4 +1,5 @@
-// A leader's desk for producers: openings, batches, and receipts. Source: docs/publishing.md.
+// A leader's desk for producers: openings, batches, and receipts. Source:
+// docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/consumer_desk.hpp"

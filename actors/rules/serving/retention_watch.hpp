@@ -1,5 +1,5 @@
 // A leader's watch over its topic's retention: people are warned first, and then an entry drops the
-// messages. It also lets go of what seeks have skipped. Source: docs/delivery.md.
+// messages. It also lets go of what seeks have skipped. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/desk_context.hpp"

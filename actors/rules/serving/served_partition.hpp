@@ -1,5 +1,5 @@
 // A leader with the desks that serve its clients, and the order of one turn. Pure: the product and
-// the simulation run this class, each with its own hosts. Source: docs/architecture.md.
+// the simulation run this class, each with its own hosts. Source: docs/internals/architecture.md.
 #pragma once
 
 #include "actors/rules/serving/close_desk.hpp"

@@ -1,7 +1,7 @@
 // A leader's desk for transfers, which send dead letters to another partition. The producer at the
 // target is opened, an entry begins the transfer, a courier carries the batch, and an entry ends
 // it. actors/rules/delivery/transfers.hpp argues that nothing is lost or doubled. Source:
-// docs/transfers.md.
+// docs/internals/delivery.md.
 #pragma once
 
 #include "actors/rules/serving/letter_desk.hpp"

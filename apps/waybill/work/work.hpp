@@ -1,5 +1,5 @@
 // What `waybill consume` does with each message when it does not write it out: a command, a worker,
-// a server, and an inbox around any of these. Source: docs/ends-reference.md.
+// a server, and an inbox around any of these. Source: docs/outbox.md.
 #pragma once
 
 #include "apps/waybill/consume.hpp"

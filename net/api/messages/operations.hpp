@@ -1,5 +1,5 @@
 // The operations on messages (openapi/messages.json). Each blocks, on any thread, and throws
-// `problem`. Source: docs/http-messages.md.
+// `problem`. Source: docs/http.md.
 #pragma once
 
 #include "net/api/endpoint.hpp"

@@ -10,7 +10,7 @@ namespace {
 
 constexpr milliseconds try_again_first{2}, try_again_max{200};
 
-/// As docs/guarantees.md lists them, for the answer to one send.
+/// As docs/errors.md lists them, for the answer to one send.
 bool is_surely_not_taken(ec code) {
   constexpr std::array refusals{
       ec::overloaded,        ec::disk_full,        ec::partition_offline, ec::unknown_topic,

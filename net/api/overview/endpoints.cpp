@@ -1,5 +1,5 @@
 // All that a console refreshes. The answers come from the figures desk, and never from a leader.
-// Source: docs/figures.md.
+// Source: docs/console.md.
 #include "actors/figures/letter_count.hpp"
 #include "actors/figures/node_trends.hpp"
 #include "actors/figures/series.hpp"

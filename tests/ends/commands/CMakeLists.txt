@@ -1,8 +1,8 @@
-# The commands of both ends as users call them, and the recipes of docs/ends.md. The scripts name
+# The commands of both ends as users call them, and the recipes of docs/outbox.md. The scripts name
 # Debian's Python themselves, which has pika and psycopg2.
 add_custom_command(OUTPUT page_program.cpp
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_program.py page_program.cpp
-  DEPENDS page_program.py ${PROJECT_SOURCE_DIR}/docs/ends.md VERBATIM)
+  DEPENDS page_program.py ${PROJECT_SOURCE_DIR}/docs/outbox.md VERBATIM)
 add_executable(waybill-ends-page ${CMAKE_CURRENT_BINARY_DIR}/page_program.cpp)
 target_link_libraries(waybill-ends-page PRIVATE waybill_sqlite waybill_postgresql)
 target_compile_options(waybill-ends-page PRIVATE ${WAYBILL_UNOPTIMISED})

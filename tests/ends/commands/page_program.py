@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes the blocks of C++ in docs/ends.md as one program, whose argument names the block that it runs.
+"""Writes the blocks of C++ in docs/outbox.md as one program, whose argument names the block that it runs.
 
 Example: tests/ends/commands/page_program.py page_program.cpp
 """
@@ -10,7 +10,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 from desk import ROOT, page  # noqa: E402
 
-BEGINNING = """// Written from docs/ends.md.
+BEGINNING = """// Written from docs/outbox.md.
 #include "net/ends/inbox.hpp"
 #include "net/ends/outbox.hpp"
 #include "net/ends/postgresql.hpp"
@@ -27,7 +27,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("source", type=Path, help="the file to write")
     source = parser.parse_args().source
-    blocks = page.sections(ROOT / "docs" / "ends.md")["C++"].files
+    blocks = page.sections(ROOT / "docs" / "outbox.md")["C++"].files
     cases = [f'if (words[1] == std::string{{"{name}"}}) {{\n{text}return 0;\n}}\n' for name, text in blocks.items()]
     source.write_text(BEGINNING + "".join(cases) + "return 2;\n}\n", encoding="utf-8")
 

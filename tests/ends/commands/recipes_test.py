@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The recipes of docs/ends.md as they stand there. Each consumer is killed between its commit and its answer.
+"""The recipes of docs/outbox.md as they stand there. Each consumer is killed between its commit and its answer.
 
 Every order must take effect once all the same. Last come the commands' own dealings with PostgreSQL, since a server
 is there.
@@ -19,7 +19,7 @@ sys.dont_write_bytecode = True
 from desk import ROOT, Desk, Terminal, a_desk, free_port, must, page, say, until  # noqa: E402
 from private_postgresql import USER, Postgresql, a_postgresql  # noqa: E402
 
-PAGE = ROOT / "docs" / "ends.md"
+PAGE = ROOT / "docs" / "outbox.md"
 ORDERS = [("order-1",), ("order-2",), ("order-3",)]
 
 # Python reads this file at its start, so the recipe stays as it is.
