@@ -131,6 +131,11 @@ interface Session {
   # of the others `last` says nothing. `topicId`: else `unknownTopic`, and nothing is opened: the
   # address led to another cluster. `naming`: where there are too many producers (`producers.producers-max`),
   # those are forgotten first whose names nobody opens again.
+  openProducerWithin @39 (topic :Text, name :Text, instance :UInt64, takeOver :Bool, topicId :UInt64,
+                          partitions :List(UInt32), naming :Naming, waitMs :UInt32)
+      -> (outcome :OpenProducerOutcome);
+  # As `openProducer`. Once `waitMs` have passed (3 s at the most) and a partition is open, the answer waits
+  # for no other: those are `outOfService`, with `notLeader`.
 
   subscribe @1 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
                 creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool = false,
@@ -231,6 +236,8 @@ interface Session {
   # are to have them: those catch up and join, or go, as after `movePartition`.
   listNodes @22 () -> (outcome :NodesOutcome);
   # Of the cluster, as this node sees them.
+  findNodes @40 () -> (outcome :NodesOutcome);
+  # Where else a client can connect. Needs no grant, and tells only `name`, `clients` and `started`.
   movePartition @23 (topic :Text, partition :UInt32, nodes :List(Text)) -> (outcome :Done);
   # From now on these nodes are to have the replicas; the first is the preferred leader. Answers when that is
   # recorded. Then replicas catch up and join, the others go after them, and the leader hands over if it should:

@@ -6,8 +6,10 @@
 #include "actors/process_figures.hpp"
 #include "actors/rules/alarms/told_alarms.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -130,7 +132,9 @@ struct tell_alarms_call {
 struct node_stats_call {
   bool reset_memory_peak = false; ///< once the answer is made
 };
-struct list_nodes_call {};
+struct list_nodes_call {
+  bool only_addresses = false; ///< what every client may know
+};
 struct move_partition_call {
   move_wish wish;
 };
@@ -262,6 +266,8 @@ struct open_producer_call {
   std::vector<std::uint32_t> partitions{}; ///< of these alone; none: of all
   naming named = naming::untold;
   std::string user{}; ///< whose the name is to be; empty: an administrator asks
+  /// How long partitions that are open wait for the others. None: the session decides.
+  std::optional<std::chrono::milliseconds> wait_max{};
 };
 struct subscribe_call {
   subscription_id subscription; ///< chosen by the connection

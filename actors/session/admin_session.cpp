@@ -20,6 +20,16 @@ constexpr milliseconds follow_patience_max{60'000};
 /// its node.
 constexpr milliseconds describe_patience{3'000};
 
+node_list shown(node_list nodes, const list_nodes_call& what) {
+  if (what.only_addresses)
+    for (auto& each : nodes) {
+      each.record.actors.clear();
+      each.record.rack.clear();
+      each.reachable = false;
+    }
+  return nodes;
+}
+
 } // namespace
 
 struct admin_session_state : admin_letter_calls {
@@ -421,9 +431,9 @@ struct admin_session_state : admin_letter_calls {
 
   // ---- The cluster ------------------------------------------------------------------------------
 
-  void operator()(call_id call, const list_nodes_call&) {
+  void operator()(call_id call, const list_nodes_call& what) {
     self->request(partitions(), patience(), atom::nodes_v)
-        .then([this, call](const node_list& nodes) { answer(call, nodes); },
+        .then([this, call, what](const node_list& nodes) { answer(call, shown(nodes, what)); },
               [this, call](const caf::error& why) { refuse(call, why); });
   }
   void operator()(call_id call, const move_partition_call& what) {

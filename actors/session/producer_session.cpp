@@ -2,6 +2,7 @@
 #include "actors/session/producer_session.hpp"
 
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/serving/opening_wait.hpp"
 #include "actors/topic_leaders.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
@@ -13,15 +14,6 @@
 #include <type_traits>
 
 namespace waybill {
-
-namespace {
-
-/// How long an opening for all partitions waits, once some are open, for those without a leader or
-/// an answer. Most elections take less. The value follows from the client library, which gives an
-/// opening 10 s.
-constexpr milliseconds opening_patience{3'000};
-
-} // namespace
 
 struct producer_session_state {
   static inline const char* name = "producer-session";
@@ -62,7 +54,7 @@ struct producer_session_state {
   std::size_t settled_once = 0;   ///< earlier places were settled, so no answer scans them all
   std::optional<call_id> closing; ///< the client's call that ends the session
   bool looking = false;
-  milliseconds opens_by{}; ///< then it opens with the partitions that are open
+  milliseconds opening_since{};
   std::optional<failure> last_refusal;
 
   [[nodiscard]] const std::string& topic_name() const { return args.producer.topic; }
@@ -108,11 +100,11 @@ struct producer_session_state {
                                                 std::to_string(places.size() - 1) + " only"});
     if (const auto* why = not_ready(found); why && is_whole())
       return refuse(*why);
-    opens_by = now_of(*self).steady + opening_patience;
+    opening_since = now_of(*self).steady;
     for (std::uint32_t number = 0; number < places.size(); ++number)
       if (places[number].is_asked_for)
         open_first(number, found.partitions[number]);
-    if (is_whole())
+    if (is_whole() || (args.producer.wait_max && args.producer.partitions.size() > 1))
       look_up_later();
     answer_if_settled();
   }
@@ -133,11 +125,13 @@ struct producer_session_state {
             [this, number](const caf::error& error) { not_opened_at(number, to_failure(error)); });
   }
 
-  /// For a producer that is to be open everywhere: partitions that are not open yet may still come.
+  /// Partitions that are not open yet may still come.
   void go_on_opening(const topic_ptr& found) {
-    if (now_of(*self).steady >= opens_by) {
-      if (std::ranges::none_of(places, &place::open))
-        return refuse(last_refusal.value_or(without_leader(0)));
+    const auto step = next_step({now_of(*self).steady - opening_since, args.producer.wait_max,
+                                 is_whole(), std::ranges::any_of(places, &place::open)});
+    if (step == opening_step::refuse)
+      return refuse(last_refusal.value_or(without_leader(0)));
+    if (step == opening_step::answer) {
       for (std::uint32_t number = 0; number < places.size(); ++number)
         if (!is_settled(places[number]))
           not_opened(number,

@@ -424,6 +424,8 @@ public:
   /// The exchanges and queues that AMQP clients have declared, as the answering node knows them.
   amqp_info describe_amqp();
   std::vector<node_info> list_nodes();
+  /// The nodes that this client would turn to, for `client_options::cluster`. Needs no grant.
+  known_cluster cluster();
   /// Assigns the partition's replicas to these nodes, the preferred leader first. Returns when that
   /// is recorded; `describe_topic` shows the progress. Repeating the call hurries nodes that have
   /// not heard of the move.

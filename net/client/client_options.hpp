@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace waybill {
 
@@ -16,6 +17,20 @@ enum class tls_use : std::uint8_t {
   automatic,
   always,
   never ///< for closed networks; no secret is sent to another machine then
+};
+
+/// A node that a client has heard of from another node.
+struct known_node {
+  std::string name;
+  std::string address;      ///< HOST:PORT, as the nodes see it
+  std::int64_t started = 0; ///< of its process: tells it from a namesake in another cluster
+};
+
+/// What a client has learned about its cluster.
+struct known_cluster {
+  std::vector<known_node> nodes{};
+  std::string user{};     ///< whom the cluster takes the client for
+  bool needs_tls = false; ///< these addresses are used only with TLS
 };
 
 struct client_options {
@@ -45,6 +60,11 @@ struct client_options {
   /// For a client inside a node: it speaks to no other node, and calls end with `stopping` as soon
   /// as its server takes no connection.
   bool is_in_node = false;
+  /// The client learns the cluster's other nodes, and turns to them while no given server answers.
+  /// Turn it off for questions about one node, such as `alarms` and `stats`.
+  bool learns_nodes = true;
+  /// What an earlier client of the same servers and user has learned: see `client::cluster`.
+  known_cluster cluster{};
 };
 
 } // namespace waybill

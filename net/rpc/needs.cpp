@@ -37,7 +37,9 @@ struct terms_by_call {
   call_terms operator()(const list_alarms_call&) const { return {{{oversee}}}; }
   call_terms operator()(const tell_alarms_call&) const { return {}; }
   call_terms operator()(const node_stats_call&) const { return {{{oversee}}}; }
-  call_terms operator()(const list_nodes_call&) const { return {{{oversee}}}; }
+  call_terms operator()(const list_nodes_call& c) const {
+    return c.only_addresses ? call_terms{} : call_terms{{{oversee}}};
+  }
 
   call_terms operator()(const create_topic_call& c) const {
     return managing(c.name, "topic create");

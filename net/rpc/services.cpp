@@ -55,7 +55,12 @@ class session_service final : public wire::Session::Server {
 public:
   explicit session_service(std::shared_ptr<connection> over) : over_{std::move(over)} {}
 
-  kj::Promise<void> openProducer(OpenProducerContext context) override {
+  kj::Promise<void> openProducer(OpenProducerContext context) override { return open(context); }
+  kj::Promise<void> openProducerWithin(OpenProducerWithinContext context) override {
+    return open(context);
+  }
+  template <class Context>
+  kj::Promise<void> open(Context context) {
     const auto params = context.getParams();
     const auto supervisor = over_->options().sessions();
     if (auto why = no_session(supervisor, {params.getTopic(), params.getName()})) {
@@ -68,12 +73,14 @@ public:
     }
     const need on{need::kind::publish, read(params.getTopic())};
     if (!over_->guest().may({&on, 1}))
-      return refuse_unless(on, context, &session_service::openProducer);
+      return refuse_unless(on, context, &session_service::open<Context>);
     open_producer_call asked{read(params.getTopic()), read(params.getName()), params.getInstance(),
                              params.getTakeOver(), topic_id{params.getTopicId()}};
     for (const auto each : params.getPartitions())
       asked.partitions.push_back(each);
     asked.named = read(params.getNaming());
+    if constexpr (std::is_same_v<Context, OpenProducerWithinContext>)
+      asked.wait_max = std::chrono::milliseconds{params.getWaitMs()};
     if (!over_->guest().administers())
       asked.user = over_->guest().who().user;
     over_->opens();
@@ -294,6 +301,9 @@ public:
   }
   kj::Promise<void> listNodes(ListNodesContext context) override {
     return ask(context, list_nodes_call{});
+  }
+  kj::Promise<void> findNodes(FindNodesContext context) override {
+    return ask(context, list_nodes_call{.only_addresses = true});
   }
   kj::Promise<void> movePartition(MovePartitionContext context) override {
     const auto params = context.getParams();
