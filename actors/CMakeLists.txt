@@ -32,7 +32,8 @@ add_library(waybill_rules STATIC
   rules/serving/group_desk.cpp rules/serving/history_writer.cpp rules/serving/letter_desk.cpp
   rules/serving/publish_desk.cpp rules/serving/retention_watch.cpp
   rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp
-  rules/delivery/reason_shape.cpp)
+  rules/delivery/reason_shape.cpp
+  rules/replication/upgrade.cpp)
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
@@ -85,7 +86,8 @@ add_library(waybill_actors STATIC
   partition/supervising/topic_desk.cpp partition/supervising/topic_recall.cpp
   partition/supervising/topic_table.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
-  figures/figures_desk.cpp)
+  figures/figures_desk.cpp
+  node/version_keeper.cpp)
 waybill_use_precompiled(waybill_actors caf)
 set_target_properties(waybill_actors PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core

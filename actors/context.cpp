@@ -3,6 +3,14 @@
 
 namespace waybill {
 
+node_record with_versions(node_record record, const node_context& node) {
+  record.protocol = node.cluster_version;
+  record.protocol_max = newest_cluster_version;
+  record.format = static_cast<std::uint32_t>(node.data->format_version());
+  record.release = node.label.version;
+  return record;
+}
+
 moment now_of(caf::local_actor& self) {
   return {std::chrono::duration_cast<milliseconds>(self.clock().now().time_since_epoch()),
           std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now())};

@@ -7,6 +7,7 @@
 #include "actors/messages.hpp"
 #include "actors/partition_bell.hpp"
 #include "actors/rules/alarms/near_limit.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "config/limits.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/plain_batches.hpp"
@@ -68,8 +69,16 @@ struct node_context {
   std::atomic<bool> pending_near{false};
   /// Free space is below `storage.disk-free-min`: leaders refuse to take new messages.
   std::atomic<bool> disk_full{false};
+
+  /// Only ever rises; kept by the version keeper.
+  std::atomic<std::uint32_t> cluster_version{newest_cluster_version};
+  /// Whether the node may send and store what the previous release cannot read.
+  [[nodiscard]] bool is_finalized() const { return cluster_version >= newest_cluster_version; }
 };
 using context_ptr = std::shared_ptr<node_context>;
+
+/// The record with the release and the versions that this node has now.
+[[nodiscard]] node_record with_versions(node_record record, const node_context& node);
 
 namespace role {
 inline constexpr auto storage_writer = caf::atom("writer");
@@ -82,6 +91,7 @@ inline constexpr auto session_supervisor = caf::atom("sessions");
 inline constexpr auto alarm_desk = caf::atom("alarms");
 inline constexpr auto figures_desk = caf::atom("figures");
 inline constexpr auto extensions = caf::atom("extensions");
+inline constexpr auto version_keeper = caf::atom("version");
 inline constexpr auto links = caf::atom("links"); ///< in a cluster
 } // namespace role
 

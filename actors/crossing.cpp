@@ -2,7 +2,9 @@
 // enumerators, and shared values.
 #include "actors/figures/summary.hpp"
 #include "actors/links/bytes_source.hpp"
+#include "actors/links/link_version.hpp"
 #include "actors/messages.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "actors/tie_members.hpp"
 
 #include <memory>
@@ -138,16 +140,27 @@ caf::error read_shared(caf::deserializer& from, std::shared_ptr<const T>& x) {
   return why;
 }
 
-template <std::size_t Count, class Inspector, class T>
+template <class Inspector, class Members, std::size_t... At>
+caf::error members_at(Inspector& f, const Members& all, std::index_sequence<At...>) {
+  return f(as_crossing(std::get<At>(all))...);
+}
+
+template <std::size_t Count, std::size_t OldestCount = Count, class Inspector, class T>
 caf::error each_member(Inspector& f, T& x) {
-  return std::apply([&f](auto&... each) { return f(as_crossing(each)...); }, tie_members<Count>(x));
+  static_assert(OldestCount <= Count);
+  const auto all = tie_members<Count>(x);
+  if constexpr (OldestCount < Count)
+    if (const auto* link = dynamic_cast<const versioned_stream*>(&f);
+        link && link->link_version <= oldest_cluster_version)
+      return members_at(f, all, std::make_index_sequence<OldestCount>{});
+  return members_at(f, all, std::make_index_sequence<Count>{});
 }
 
 } // namespace
 
-#define WAYBILL_DEFINE(type, count)                                                                \
-  caf::error inspect(caf::serializer& to, type& x) { return each_member<count>(to, x); }           \
-  caf::error inspect(caf::deserializer& from, type& x) { return each_member<count>(from, x); }
+#define WAYBILL_DEFINE(type, ...)                                                                  \
+  caf::error inspect(caf::serializer& to, type& x) { return each_member<__VA_ARGS__>(to, x); }     \
+  caf::error inspect(caf::deserializer& from, type& x) { return each_member<__VA_ARGS__>(from, x); }
 WAYBILL_CROSSING_STRUCTS(WAYBILL_DEFINE)
 WAYBILL_CROSSING_FIGURES(WAYBILL_DEFINE)
 #undef WAYBILL_DEFINE

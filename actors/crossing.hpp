@@ -2,8 +2,9 @@
 // actors/messages.hpp, which has the types and says which messages cross.
 //
 // A struct crosses member by member, in order; the list below gives only the number of its members.
-// A wrong number does not compile, so a new member cannot be left behind. The error also reminds
-// the member's author that nodes of the previous version do not understand it.
+// A wrong number does not compile, so a new member cannot be left behind. Structs only grow at
+// their end. One that has grown gets a second number: its members in the oldest cluster version.
+// Over a link of that version the others are left out, and keep their defaults.
 //
 // Too few bytes, or an unknown enumerator, make an incoming message an error. Memory follows the
 // bytes that are there, not a stated length. CAF 0.17.6 loses that error and hands on an empty

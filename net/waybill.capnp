@@ -238,6 +238,10 @@ interface Session {
   # Of the cluster, as this node sees them.
   findNodes @40 () -> (outcome :NodesOutcome);
   # Where else a client can connect. Needs no grant, and tells only `name`, `clients` and `started`.
+  finalizeCluster @41 (dryRun :Bool) -> (outcome :Done);
+  # Raises the cluster's version to the newest that this release knows, for good. Every node first changes its data
+  # directory to a format that the previous release refuses. `versionUnsupported`: a node runs an older release.
+  # `notAllowed`: a node with replicas is not running. `dryRun`: only these checks. For administrators.
   movePartition @23 (topic :Text, partition :UInt32, nodes :List(Text)) -> (outcome :Done);
   # From now on these nodes are to have the replicas; the first is the preferred leader. Answers when that is
   # recorded. Then replicas catch up and join, the others go after them, and the leader hands over if it should:
@@ -955,6 +959,9 @@ struct NodeInfo {
   rack @3 :Text;
   started @4 :Int64;
   reachable @5 :Bool;             # from the node that answers
+  release @6 :Text;               # such as "0.2.0"; "": not known
+  clusterVersion @7 :UInt32;      # as far as that node knows; 0: not known
+  format @8 :UInt32;              # of its data directory; 0: not known
 }
 
 struct NodesOutcome {

@@ -69,8 +69,8 @@ configure_package_config_file(waybillConfig.cmake.in waybillConfig.cmake
                               INSTALL_DESTINATION ${package_directory}
                               PATH_VARS schema_directory
                               NO_CHECK_REQUIRED_COMPONENTS_MACRO)
-# Before 1.0 a new minor version may change what programs are written against.
-write_basic_package_version_file(waybillConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# A program that was written against an earlier release works with this one.
+write_basic_package_version_file(waybillConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/waybillConfig.cmake
               ${CMAKE_CURRENT_BINARY_DIR}/waybillConfigVersion.cmake
         DESTINATION ${package_directory} COMPONENT dev)

@@ -83,7 +83,8 @@ result<void> data_directory::take_lock() {
   const auto status = env.LockFile(path_ + "/LOCK", &lock_);
   if (!status.ok()) {
     lock_ = nullptr;
-    if (!env.FileExists(path_ + "/LOCK"))
+    // LevelDB begins the text with "lock" only if it has opened the file and the lock is refused.
+    if (status.ToString().find("lock " + path_) == std::string::npos)
       return failure{ec::storage_failed, "the data directory " + path_ +
                                              " cannot be used: " + status.ToString() +
                                              "; look at its owner and permissions"};
@@ -111,11 +112,11 @@ result<void> data_directory::read_format() {
       version_ = version;
       return {};
     }
-  if (text == format_text(2))
+  if (text == format_text(2) || text == format_text(3))
     return failure{
         ec::version_unsupported,
         "the data directory " + path_ +
-            " has format version 2, which cannot be "
+            " has format version 2 or later, which cannot be "
             "written through this program's own leveldb::Env: start the node without that"};
   if (text.starts_with(format_begins))
     return failure{ec::version_unsupported, "the data directory " + path_ + " says '" +
@@ -137,18 +138,34 @@ result<void> data_directory::sync_names() const {
 }
 
 result<void> data_directory::write_format() {
-  if (version_ == newest_version()) // an earlier start may have ended before it synced the name
+  // An earlier start may have ended before it synced the name.
+  if (version_ >= std::min(2, newest_version()))
     return levels_.sync_directory(path_);
   if (levels_.disk())
     if (auto made = synced_mark::create(levels_, journal(), 0); !made)
       return made.error();
+  return write_version(has_format() ? 2 : newest_version());
+}
+
+result<void> data_directory::raise_format() {
+  if (sync_failed_)
+    return *sync_failed_;
+  if (version_ == newest_version())
+    return {};
+  auto written = write_version(newest_version());
+  if (!written && written.error().code == ec::storage_failed)
+    sync_failed_ = written.error();
+  return written;
+}
+
+result<void> data_directory::write_version(int version) {
   auto& env = *levels_.env();
   const auto temporary = path_ + "/FORMAT.new";
   leveldb::WritableFile* opened = nullptr;
   auto status = env.NewWritableFile(temporary, &opened);
   if (status.ok()) {
     const std::unique_ptr<leveldb::WritableFile> file{opened};
-    status = file->Append(format_text(newest_version()));
+    status = file->Append(format_text(version));
     if (status.ok())
       status = file->Sync();
     if (status.ok())
@@ -156,11 +173,14 @@ result<void> data_directory::write_format() {
   }
   if (status.ok())
     status = env.RenameFile(temporary, path_ + "/FORMAT");
+  // Nothing has changed while the new file lacks its name.
+  if (!status.ok() && read_failure(status, path_).code == ec::disk_full && version_ > 1)
+    return failure{ec::disk_full, path_ + "/FORMAT cannot be written: make room on the disk"};
   if (!status.ok())
     return write_failure(status, path_ + "/FORMAT");
   if (auto synced = sync_names(); !synced)
     return synced;
-  version_ = newest_version();
+  version_ = version;
   return {};
 }
 

@@ -6,7 +6,9 @@
 #include "storage/level.hpp"
 #include "storage/model/error.hpp"
 
+#include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace leveldb {
@@ -31,11 +33,13 @@ public:
   [[nodiscard]] std::string state() const { return path_ + "/state"; }
   /// True if the directory was set up completely: its small store must then exist.
   [[nodiscard]] bool has_format() const { return version_ != 0; }
-  /// Of the format: 1 or 2; 0 before it is written.
+  /// Of the format: 1 to 3; 0 before it is written. Any thread.
   [[nodiscard]] int version() const { return version_; }
-  /// Writes the newest version that the Env can hold, with the files that this one needs. A
-  /// directory that has that version keeps its files. @errors `storage_failed`
+  /// Gives a new directory the newest version that the Env can hold, and one of version 1 version
+  /// 2, with the files that these need. Others keep their files. @errors `storage_failed`
   [[nodiscard]] result<void> write_format();
+  /// See `store::raise_format`. @pre `write_format` has succeeded
+  [[nodiscard]] result<void> raise_format();
 
 private:
   data_directory(const level_context& levels, std::string path);
@@ -43,12 +47,14 @@ private:
   [[nodiscard]] result<void> take_lock();
   [[nodiscard]] result<void> read_format();
   [[nodiscard]] result<void> sync_names() const;
-  [[nodiscard]] int newest_version() const { return levels_.disk() ? 2 : 1; }
+  [[nodiscard]] result<void> write_version(int version);
+  [[nodiscard]] int newest_version() const { return levels_.disk() ? 3 : 1; }
 
   const level_context& levels_;
   std::string path_;
   leveldb::FileLock* lock_ = nullptr;
-  int version_ = 0;
+  std::atomic<int> version_{0};
+  std::optional<failure> sync_failed_; ///< a failed sync is never tried again
 };
 
 } // namespace waybill

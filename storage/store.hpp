@@ -292,6 +292,11 @@ public:
   [[nodiscard]] virtual store_statistics statistics() const = 0;
   /// `statistics` without `table_bytes`, which takes a walk over all partitions.
   [[nodiscard]] virtual store_statistics counters() const { return statistics(); }
+  /// Of the directory. The previous release opens 1 and 2; a new directory has 3.
+  [[nodiscard]] virtual int format_version() const { return 3; }
+  /// Changes the directory to the newest format that its Env can hold; synced. One thread.
+  /// @errors `disk_full`: it may be repeated; `storage_failed`: every later call answers the same
+  [[nodiscard]] virtual result<void> raise_format() { return {}; }
   /// Bytes free on the directory's file system.
   [[nodiscard]] virtual result<std::uint64_t> disk_free() const = 0;
 };

@@ -110,6 +110,8 @@ public:
   std::unique_ptr<store_pin> pin() const override;
   store_statistics statistics() const override;
   store_statistics counters() const override;
+  int format_version() const override { return directory_->version(); }
+  result<void> raise_format() override { return directory_->raise_format(); }
   result<std::uint64_t> disk_free() const override;
 
 private:

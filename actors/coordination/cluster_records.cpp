@@ -60,10 +60,20 @@ std::string to_text(const topic_record& r) {
 }
 
 std::string to_text(const node_record& r) {
-  return json{{"process", r.process.value}, {"actors", r.actors},
-              {"clients", r.clients},       {"rack", r.rack},
-              {"protocol", r.protocol},     {"started", r.started.time_since_epoch().count()}}
+  return json{{"process", r.process.value},
+              {"actors", r.actors},
+              {"clients", r.clients},
+              {"rack", r.rack},
+              {"protocol", r.protocol},
+              {"started", r.started.time_since_epoch().count()},
+              {"protocol_max", r.protocol_max},
+              {"format", r.format},
+              {"release", r.release}}
       .dump();
+}
+
+std::string to_text(const version_record& r) {
+  return json{{"version", r.version}, {"target", r.target}}.dump();
 }
 
 std::string to_text(const partition_record& r) {
@@ -108,7 +118,19 @@ result<node_record> parse_node_record(std::string_view text) {
                        from.at("clients").get<std::string>(),
                        from.at("rack").get<std::string>(),
                        from.at("protocol").get<std::uint32_t>(),
-                       wall_time{milliseconds{from.at("started").get<std::int64_t>()}}};
+                       wall_time{milliseconds{from.at("started").get<std::int64_t>()}},
+                       from.value("protocol_max", from.at("protocol").get<std::uint32_t>()),
+                       from.value("format", std::uint32_t{0}),
+                       from.value("release", std::string{})};
+  });
+}
+
+result<version_record> parse_version_record(std::string_view text) {
+  if (text.empty())
+    return version_record{};
+  return parse<version_record>(text, "version's record", [](const json& from) {
+    return version_record{from.at("version").get<std::uint32_t>(),
+                          from.value("target", std::uint32_t{0})};
   });
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/rules/replication/partition_record.hpp"
+#include "actors/rules/replication/upgrade.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/records.hpp"
 #include "storage/model/types.hpp"
@@ -34,11 +35,27 @@ struct node_record {
   std::string actors;         ///< HOST:PORT: where other nodes connect
   std::string clients;        ///< HOST:PORT: where clients connect
   std::string rack;           ///< empty: not said
-  std::uint32_t protocol = 0; ///< which one it speaks with other nodes
+  std::uint32_t protocol = 0; ///< the cluster's version, as far as the node knows
   wall_time started{};
+  std::uint32_t protocol_max = 0; ///< the highest version that its release can run
+  std::uint32_t format = 0;       ///< of its data directory; 0: not announced
+  std::string release{};          ///< empty: not announced
   friend bool operator==(const node_record&, const node_record&) = default;
 };
 
+[[nodiscard]] inline node_versions versions_of(const node_record& r) {
+  return {r.protocol, r.protocol_max, r.format};
+}
+
+/// Key: `cluster/version`. A cluster without this record has the oldest version.
+struct version_record {
+  std::uint32_t version = oldest_cluster_version;
+  std::uint32_t target = 0; ///< the nodes are to raise their directories' format for this version
+  friend bool operator==(const version_record&, const version_record&) = default;
+};
+
+inline constexpr std::string_view cluster_prefix = "cluster/";
+inline constexpr std::string_view version_key = "cluster/version";
 inline constexpr std::string_view topic_prefix = "topics/";
 inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string topic_key(std::string_view name);
@@ -49,9 +66,12 @@ inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string to_text(const topic_record& r);
 [[nodiscard]] std::string to_text(const partition_record& r);
 [[nodiscard]] std::string to_text(const node_record& r);
-/// All three @errors `damaged`: not such a record.
+[[nodiscard]] std::string to_text(const version_record& r);
+/// All four @errors `damaged`: not such a record.
 [[nodiscard]] result<topic_record> parse_topic_record(std::string_view text);
 [[nodiscard]] result<partition_record> parse_partition_record(std::string_view text);
 [[nodiscard]] result<node_record> parse_node_record(std::string_view text);
+/// @param text empty: there is no record
+[[nodiscard]] result<version_record> parse_version_record(std::string_view text);
 
 } // namespace waybill

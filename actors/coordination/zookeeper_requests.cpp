@@ -204,20 +204,25 @@ void zookeeper_coordinator_state::write_announced(const std::string& key) {
 /// process of this node, whose session would take the record along when it expires.
 void zookeeper_coordinator_state::replace_announced(const std::string& key,
                                                     const std::string& value) {
-  session->get(
-      path(key), zookeeper_session::watch::no, [this, key, value](const zookeeper_answer& told) {
-        const bool is_there = told.code == zookeeper_code::done;
-        const bool is_ours = is_there && told.node.owner == session_id && told.node.value == value;
-        if (is_ours || !is_there)
-          return on_announced(key, value, told);
-        session->remove(path(key), told.node.version,
-                        [this, key, value](const zookeeper_answer& removed) {
-                          if (removed.code == zookeeper_code::done)
-                            unwritten.insert(key);
-                          else
-                            on_announced(key, value, removed);
-                        });
-      });
+  session->get(path(key), zookeeper_session::watch::no,
+               [this, key, value](const zookeeper_answer& told) {
+                 const bool is_there = told.code == zookeeper_code::done;
+                 const bool is_ours = is_there && told.node.owner == session_id;
+                 if (!is_there || (is_ours && told.node.value == value))
+                   return on_announced(key, value, told);
+                 if (is_ours) // a record that went for a moment would start elections
+                   return session->set(path(key), value, told.node.version,
+                                       [this, key, value](const zookeeper_answer& written) {
+                                         on_announced(key, value, written);
+                                       });
+                 session->remove(path(key), told.node.version,
+                                 [this, key, value](const zookeeper_answer& removed) {
+                                   if (removed.code == zookeeper_code::done)
+                                     unwritten.insert(key);
+                                   else
+                                     on_announced(key, value, removed);
+                                 });
+               });
 }
 
 void zookeeper_coordinator_state::on_announced(const std::string& key, const std::string& value,

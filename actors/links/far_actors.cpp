@@ -181,7 +181,7 @@ bool far_actors::send(caf::mailbox_element_ptr& what, caf::actor_id to, caf::err
   link_message made;
   head first{kind::message, to, from ? from->aid : 0, what->mid.integer_value()};
   {
-    far_writer writer{&context_, made};
+    far_writer writer{&context_, made, version()};
     if (auto failed = writer(first);
         failed || (failed = caf::message::save(writer, what->content())))
       return refuse(ec::internal, "a message could not be written: " + caf::to_string(failed));

@@ -56,6 +56,7 @@ public:
     std::function<void(std::string)> refused{};
     std::function<std::uint64_t()> waiting{};     ///< bytes that are not sent yet. Any thread
     std::uint64_t waiting_bytes_max = UINT64_MAX; ///< beyond that the line is cut
+    std::uint32_t version = UINT32_MAX;           ///< of the link
   };
   /// @param peer the other node's name, as its `name_of` wrote it
   /// @returns null if that is no such name
@@ -89,6 +90,7 @@ public:
   /// Whether the other node may name this node's actor with that number.
   [[nodiscard]] bool was_given(caf::actor_id number) { return given(number) != nullptr; }
   [[nodiscard]] const std::string& own_name() const { return own_name_; }
+  [[nodiscard]] std::uint32_t version() const { return options_.version; }
   [[nodiscard]] const incoming_types& types() const { return *options_.types; }
 
   /// The token that identifies this line's watch on an actor that was given out.

@@ -4,6 +4,7 @@
 
 #include "actors/links/bytes_source.hpp"
 #include "actors/links/far_actors.hpp"
+#include "actors/links/link_version.hpp"
 
 #include <caf/all.hpp>
 
@@ -34,10 +35,10 @@ inline constexpr std::size_t node_name_bytes = 4 + caf::node_id::default_data::h
 
 /// Writes into a message for the line. Large values are referred to, so the sender keeps them
 /// alive. None of them may be a temporary made for the writing.
-class far_writer final : public caf::serializer {
+class far_writer final : public caf::serializer, public versioned_stream {
 public:
-  far_writer(caf::execution_unit* context, link_message& to)
-      : serializer{context}, to_{to}, inner_{context, to.bytes} {}
+  far_writer(caf::execution_unit* context, link_message& to, std::uint32_t version)
+      : serializer{context}, versioned_stream{version}, to_{to}, inner_{context, to.bytes} {}
   /// The places in `to.bytes` that may hold a handle; each is the place of the actor's number.
   [[nodiscard]] const std::vector<std::size_t>& handles() const { return handles_; }
 
@@ -80,13 +81,13 @@ private:
 
 /// Reads a message from the line. Errors: a type that does not cross, a length beyond the bytes, or
 /// a local actor whose handle the other node was not given.
-class far_reader final : public caf::deserializer, public bytes_source {
+class far_reader final : public caf::deserializer, public bytes_source, public versioned_stream {
 public:
   /// @param owner holds `bytes`; empty: they are valid only while this reads
   far_reader(caf::execution_unit* context, far_actors& from, std::string_view bytes,
              shared_bytes owner = {})
-      : deserializer{context}, from_{from}, owner_{std::move(owner)}, inner_{context, bytes.data(),
-                                                                             bytes.size()} {}
+      : deserializer{context}, versioned_stream{from.version()}, from_{from},
+        owner_{std::move(owner)}, inner_{context, bytes.data(), bytes.size()} {}
 
   /// A value shares the message only if it is nearly all of it, since it keeps the whole alive.
   caf::error read(shared_bytes& x) override {

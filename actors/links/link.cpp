@@ -85,7 +85,7 @@ link::link(caf::actor_system& system, const link_hub_options& hub, std::uint64_t
            std::optional<call> by_us, milliseconds now)
     : system_{system}, hub_{hub}, number_{number}, line_{std::move(line)},
       outlet_{std::make_shared<link_outlet>(std::move(bell))}, by_us_{std::move(by_us)},
-      own_{.protocol = hub.protocol,
+      own_{.protocol = by_us_ && by_us_->protocol != 0 ? by_us_->protocol : hub.protocol,
            .node = hub.node,
            .wanted = by_us_ ? by_us_->wanted : std::string{},
            .cluster = hub.cluster,
@@ -123,7 +123,12 @@ bool link::break_off(std::string words) {
 
 /// The first message of the other node.
 std::optional<std::string> link::greeted(std::string_view message) {
-  const auto other = decode_greeting(message, own_.protocol);
+  auto other = decode_greeting(message, own_.protocol);
+  if (other && !by_us_ && other->protocol < own_.protocol && hub_.lowest_protocol &&
+      other->protocol >= hub_.lowest_protocol()) { // the caller chooses the link's version
+    own_.protocol = other->protocol;
+    other = decode_greeting(message, own_.protocol);
+  }
   if (!other)
     return "what came is no greeting of another node's";
   if (auto why = hub_.terms.why_not(*line_, other->node))
@@ -150,7 +155,8 @@ std::optional<std::string> link::greeted(std::string_view message) {
              tell({"link-refused", node, alarm_level::warning, std::move(words)});
            },
        .waiting = [of = outlet_] { return of->bytes(); },
-       .waiting_bytes_max = hub_.bounds.waiting_bytes_max});
+       .waiting_bytes_max = hub_.bounds.waiting_bytes_max,
+       .version = own_.protocol});
   if (!actors_)
     return "node " + peer_ + " has a name for its actors that cannot be read";
   outlet_->begin(other->gathered_bytes_max);

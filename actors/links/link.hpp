@@ -78,6 +78,7 @@ public:
     std::string wanted;
     std::set<std::string> interface;
     waiter greeted;
+    std::uint32_t protocol = 0; ///< 0: the highest
   };
 
   link(caf::actor_system& system, const link_hub_options& hub, std::uint64_t number,

@@ -279,8 +279,8 @@ std::uint16_t link_hub::port() const noexcept { return loop_->port; }
 void link_hub::stop() { loop_->stop(); }
 
 result<far_door> link_hub::greet(std::unique_ptr<link_stream> line, std::string wanted,
-                                 const std::set<std::string>& interface) {
-  loop::wish what{std::move(line), {std::move(wanted), interface, {}}};
+                                 const std::set<std::string>& interface, std::uint32_t protocol) {
+  loop::wish what{std::move(line), {std::move(wanted), interface, {}, protocol}};
   auto answer = what.by_us.greeted.get_future();
   if (!loop_->add(std::move(what)))
     return is_ending;

@@ -19,7 +19,7 @@ namespace waybill {
 [[nodiscard]] std::shared_ptr<const incoming_types> types_between_nodes(caf::actor_system& system);
 
 struct link_hub_options {
-  std::uint32_t protocol = 0;
+  std::uint32_t protocol = 0;    ///< the highest version that a link may have
   std::string node{}, cluster{}; ///< `node.id`, `coordinator.root`
   std::uint64_t process = 0;
   link_limits bounds{};
@@ -29,6 +29,7 @@ struct link_hub_options {
   std::shared_ptr<const incoming_types> types{};
   alarm_way alarms{}; ///< any thread
   link_terms terms{};
+  std::function<std::uint32_t()> lowest_protocol{}; ///< any thread; empty: `protocol`
 };
 
 /// What an accepted greeting gives.
@@ -54,10 +55,12 @@ public:
   /// Greets the node at the other end. Blocks until it has answered, at most for
   /// `links.greeting-timeout`. Any thread, except an actor's thread that other actors need.
   /// @param interface messages that the node's door must understand
+  /// @param protocol the version of the link; 0: the highest
   /// @errors `version_unsupported`: the node is not `wanted` or is not understood, or either node
   ///   has refused the other; `unreachable`: it has not answered
   [[nodiscard]] result<far_door> greet(std::unique_ptr<link_stream> line, std::string wanted,
-                                       const std::set<std::string>& interface);
+                                       const std::set<std::string>& interface,
+                                       std::uint32_t protocol = 0);
   /// Does nothing if the link has ended already. Any thread.
   void end(std::uint64_t link);
 

@@ -135,6 +135,9 @@ struct node_stats_call {
 struct list_nodes_call {
   bool only_addresses = false; ///< what every client may know
 };
+struct finalize_call {
+  bool dry_run = false;
+};
 struct move_partition_call {
   move_wish wish;
 };
@@ -169,7 +172,7 @@ using admin_call =
                  saw_dropped_call, list_letters_call, redrive_call, audit_call, verify_call,
                  list_alarms_call, node_stats_call, list_nodes_call, move_partition_call,
                  force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
-                 count_group_call, close_partition_call, tell_alarms_call>;
+                 count_group_call, close_partition_call, tell_alarms_call, finalize_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,

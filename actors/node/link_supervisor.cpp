@@ -18,7 +18,7 @@ constexpr milliseconds look_interval{100}; ///< for siblings that were started a
 node_greeting greeting_of(const node_context& node, caf::local_actor& self) {
   const auto partitions =
       find_role<partition_supervisor_actor>(self.system(), role::partition_supervisor);
-  return {node_protocol, node.node, node.process, caf::actor_cast<peer_actor>(partitions)};
+  return {node.cluster_version, node.node, node.process, caf::actor_cast<peer_actor>(partitions)};
 }
 
 struct link_supervisor_state {
@@ -58,7 +58,7 @@ struct link_supervisor_state {
 
   [[nodiscard]] link_hub_options options_of_hub() {
     auto& system = self->system(); // alarms can come while a far actor's handle is held
-    return {.protocol = node_protocol,
+    return {.protocol = newest_cluster_version,
             .node = args.node->node,
             .cluster = args.cluster,
             .process = args.node->process.value,
@@ -68,7 +68,8 @@ struct link_supervisor_state {
             .interface = system.message_types<link_door_actor>(),
             .types = types_between_nodes(system),
             .alarms = alarms_to_desk(system),
-            .terms = args.terms};
+            .terms = args.terms,
+            .lowest_protocol = [node = args.node] { return node->cluster_version.load(); }};
   }
 
   /// A restarted sibling knows nothing. A new coordinator is told this node's address again. A new
@@ -76,14 +77,8 @@ struct link_supervisor_state {
   void tick() {
     self->delayed_send(self, look_interval, atom::tick_v);
     const auto records = find_role<coordinator_actor>(self->system(), role::coordinator);
-    if (records && records.address() != coordinator) {
-      coordinator = records.address();
-      self->request(records, caf::infinite, atom::announce_v, node_key(args.node->node),
-                    to_text(args.record)) // it waits for the coordinator as long as it takes
-          .then([](done) {}, [](const caf::error&) {});
-      self->send(records, atom::follow_v, caf::actor_cast<record_follower_actor>(self),
-                 std::string{node_prefix});
-    }
+    if (records)
+      announce(records);
     const auto now =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
     if (!now || now.address() == partitions)
@@ -101,6 +96,19 @@ struct link_supervisor_state {
                    greeting_of(*args.node, *self));
   }
 
+  /// The record changes when an upgrade is finalized.
+  void announce(const coordinator_actor& records) {
+    const bool is_new = std::exchange(coordinator, records.address()) != records.address();
+    const auto before = std::exchange(args.record, with_versions(args.record, *args.node));
+    if (is_new || args.record != before)
+      self->request(records, caf::infinite, atom::announce_v, node_key(args.node->node),
+                    to_text(args.record)) // it waits for the coordinator as long as it takes
+          .then([](done) {}, [](const caf::error&) {});
+    if (is_new)
+      self->send(records, atom::follow_v, caf::actor_cast<record_follower_actor>(self),
+                 std::string{node_prefix});
+  }
+
   void changed(const versioned_list& records) {
     for (const auto& [key, stored] : records) {
       const auto peer = key.substr(node_prefix.size());
@@ -108,8 +116,9 @@ struct link_supervisor_state {
       if (peer == args.node->node || stored.version == 0 || !record)
         continue; // a node that is gone is still called: perhaps only its session ended
       auto& each = others[peer];
-      if (each.link && each.record == *record)
-        continue;
+      if (each.link && each.record.process == record->process &&
+          each.record.actors == record->actors)
+        continue; // new versions are no reason to break a link
       each.record = *record;
       each.news.node = peer;
       begin_link(peer, each);
@@ -126,12 +135,6 @@ struct link_supervisor_state {
   }
 
   caf::result<node_greeting> hello(const node_greeting& from) {
-    if (from.protocol != node_protocol)
-      return to_error({ec::version_unsupported, "node " + args.node->node + " speaks version " +
-                                                    std::to_string(node_protocol) +
-                                                    " with other nodes, and node " + from.node +
-                                                    " version " + std::to_string(from.protocol) +
-                                                    ": run versions of Waybill that go together"});
     // Both are empty if the connection broke meanwhile.
     if (!self->current_sender() || !from.partitions)
       return to_error({ec::unreachable, "there is no way back to node " + from.node + " yet"});

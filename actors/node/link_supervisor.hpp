@@ -8,9 +8,6 @@
 
 namespace waybill {
 
-/// The version of the messages between nodes; raised when they change.
-inline constexpr std::uint32_t node_protocol = 9;
-
 struct link_supervisor_args {
   context_ptr node;
   node_record record;  ///< of this node: where it listens

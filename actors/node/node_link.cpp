@@ -68,10 +68,11 @@ struct node_link_state {
     auto called = dial(args.record.actors, dial_patience);
     if (called.state == port_state::refused && !is_gone)
       tell(peer_news::state::gone);
-    if (args.record.protocol != node_protocol) // both nodes see this, whichever would connect
-      refuse("node " + args.node->node + " speaks version " + std::to_string(node_protocol) +
-             " with other nodes, and node " + args.peer + " version " +
-             std::to_string(args.record.protocol) + ": run versions of Waybill that go together");
+    if (!version()) // both nodes see this, whichever would connect
+      refuse("node " + args.node->node + " speaks version " +
+             std::to_string(args.node->cluster_version) + " with other nodes, and node " +
+             args.peer + " version " + std::to_string(args.record.protocol) +
+             ": upgrade the older one to a release that has its cluster's version");
     else if (auto why = args.terms.why_banned(args.peer))
       refuse(*std::move(why));
     else if (called.state == port_state::open && connects_to(args.node->node, args.peer))
@@ -79,9 +80,14 @@ struct node_link_state {
     later();
   }
 
+  [[nodiscard]] std::optional<std::uint32_t> version() const {
+    return link_version({args.node->cluster_version, newest_cluster_version},
+                        versions_of(args.record));
+  }
+
   [[nodiscard]] result<far_door> greet(std::unique_ptr<link_stream> to) const {
     return args.hub->greet(std::move(to), args.peer,
-                           self->system().message_types<link_door_actor>());
+                           self->system().message_types<link_door_actor>(), version().value_or(0));
   }
 
   /// @errors as `link_hub::greet`; `not_found`: the other node has no certificate

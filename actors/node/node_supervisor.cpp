@@ -9,6 +9,7 @@
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/storage_reader.hpp"
 #include "actors/node/storage_writer.hpp"
+#include "actors/node/version_keeper.hpp"
 #include "actors/partition/partition_supervisor.hpp"
 #include "actors/restart_intensity.hpp"
 #include "actors/session/session_supervisor.hpp"
@@ -21,11 +22,10 @@ namespace waybill {
 namespace {
 
 /// In the order in which they are started; they end in the opposite one.
-constexpr std::array roles{
-    role::alarm_desk,     role::extensions,        role::storage_writer,
-    role::storage_reader, role::auditor,           role::onlooker,
-    role::figures_desk,   role::coordinator,       role::partition_supervisor,
-    role::links,          role::session_supervisor};
+constexpr std::array roles{role::alarm_desk,           role::extensions,  role::storage_writer,
+                           role::storage_reader,       role::auditor,     role::onlooker,
+                           role::figures_desk,         role::coordinator, role::version_keeper,
+                           role::partition_supervisor, role::links,       role::session_supervisor};
 constexpr std::chrono::seconds stop_patience{30};
 constexpr std::uint64_t log_waiting_max = 10'000; ///< alarms that wait to be written
 
@@ -87,6 +87,8 @@ struct node_supervisor_state {
       return strong(spawn_zookeeper_coordinator(system, args.node, args.cluster->coordinator));
     if (what == role::coordinator)
       return strong(spawn_embedded_coordinator(system, args.node));
+    if (what == role::version_keeper)
+      return strong(spawn_version_keeper(system, args.node));
     if (what == role::links)
       return strong(
           spawn_link_supervisor(system, {args.node, args.cluster->self,

@@ -1,6 +1,7 @@
 // Passes each administrative call to the leaders or supervisors concerned, and answers the client.
 #include "actors/session/admin_session.hpp"
 
+#include "actors/node/version_keeper.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/session/admin_letter_calls.hpp"
 #include "actors/session/count_sum.hpp"
@@ -435,6 +436,13 @@ struct admin_session_state : admin_letter_calls {
     self->request(partitions(), patience(), atom::nodes_v)
         .then([this, call, what](const node_list& nodes) { answer(call, shown(nodes, what)); },
               [this, call](const caf::error& why) { refuse(call, why); });
+  }
+  void operator()(call_id call, const finalize_call& what) {
+    const auto keeper = find_role<version_keeper_actor>(self->system(), role::version_keeper);
+    if (what.dry_run)
+      answer_done(call, self->request(keeper, patience() * 4, atom::verify_v));
+    else
+      answer_done(call, self->request(keeper, patience() * 4, atom::finalize_v));
   }
   void operator()(call_id call, const move_partition_call& what) {
     answer_done(call, self->request(partitions(), patience() * 4, atom::move_v, what.wish));

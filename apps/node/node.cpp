@@ -7,6 +7,7 @@
 #include "actors/node/alarm_log.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/node_supervisor.hpp"
+#include "actors/node/version_keeper.hpp"
 #include "apps/node/http_front.hpp"
 #include "apps/node/security.hpp"
 #include "net/amqp/gateway.hpp"
@@ -58,7 +59,7 @@ std::optional<cluster_place> place_of(const node_settings& from, const node_cont
     clients.host = from.node.actor_listen.host;
   cluster_place place{{c.servers, c.session_timeout, c.root, {}, {}},
                       {context.process, to_string(from.node.actor_listen), to_string(clients),
-                       from.node.rack, node_protocol, context.started}};
+                       from.node.rack, context.cluster_version, context.started}};
   closed.close(place);
   return place;
 }
@@ -165,6 +166,10 @@ struct node::impl {
     context->cluster = {.is_clustered = !settings.coordinator.servers.empty(),
                         .session_timeout = settings.coordinator.session_timeout,
                         .replica_lag = settings.node.replica_lag};
+    const auto version = stored_cluster_version(*context);
+    if (!version)
+      return version.error();
+    context->cluster_version = *version;
     context->extensions.fill(config.extensions(), places_of(settings));
     if (auto read = closed->read_users(context); !read)
       return read;

@@ -24,7 +24,7 @@ add_library(waybill_commands STATIC
   topic.cpp topic_purge.cpp trace.cpp trace_text.cpp verify.cpp why_text.cpp
   access.cpp certs.cpp certs_folder.cpp login.cpp user.cpp user_views.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
-  cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp
+  cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp cluster/finalize.cpp
   amqp.cpp consume_options.cpp publish_options.cpp
   work/behind_inbox.cpp work/bound_statement.cpp work/http_line.cpp work/post.cpp work/sql_work.cpp
   work/work.cpp work/worker.cpp work/worker_process.cpp

@@ -1,4 +1,5 @@
 // `waybill node`: list, drain.
+#include "actors/rules/cluster_version.hpp"
 #include "apps/waybill/backlog.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/partition_moves.hpp"
@@ -6,29 +7,47 @@
 #include "apps/waybill/text.hpp"
 #include "net/admin/cluster.hpp"
 #include "net/admin/placement.hpp"
+#include "net/admin/upgrading.hpp"
 
 namespace waybill::cli {
 
 namespace {
 
+/// Empty unless an upgrade is unfinished.
+std::string upgrade_note(const std::vector<node_info>& nodes) {
+  const auto version = admin::cluster_version_of(nodes);
+  if (version == 0 || version >= newest_cluster_version)
+    return {};
+  std::vector<std::string> changed;
+  for (const auto& each : nodes)
+    if (each.format > 2)
+      changed.push_back(each.name);
+  return "\nThe cluster has version " + std::to_string(version) +
+         ". When every node is upgraded, run `waybill cluster finalize`.\n" +
+         (changed.empty() ? "" : "These nodes cannot go back: " + joined(changed, ", ") + ".\n");
+}
+
 status list_nodes(context& c) {
   client depot = c.connect();
-  const auto nodes = loads_of(depot.list_nodes(), depot.list_topics());
+  const auto listed = depot.list_nodes();
+  const auto nodes = loads_of(listed, depot.list_topics());
   table t{{{"NODE"},
            {"CLIENTS"},
            {"RACK"},
            {"AGE", align::right},
            {"LEADERS", align::right},
            {"REPLICAS", align::right},
+           {"RELEASE"},
            {"STATE"}}};
   std::string lines;
   for (const auto& each : nodes) {
     lines += json_line(node_json(each));
     const auto& n = each.node;
     t.add({n.name, n.clients.empty() ? "-" : n.clients, n.rack.empty() ? "-" : n.rack,
-           age_text(n.started), grouped(each.leaders), grouped(each.replicas), each.state()});
+           age_text(n.started), grouped(each.leaders), grouped(each.replicas),
+           n.release.empty() ? "-" : n.release, each.state()});
   }
-  print(c.json_wanted ? lines : t.text());
+  print(c.json_wanted ? lines : t.text() + upgrade_note(listed));
   return status::done;
 }
 

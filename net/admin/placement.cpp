@@ -58,9 +58,12 @@ std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
 
 json node_json(const node_load& load) {
   const auto& n = load.node;
-  return {{"node", n.name},          {"state", load.state()},    {"clients", n.clients},
-          {"nodes", n.actors},       {"rack", n.rack},           {"started", iso_time(n.started)},
-          {"leaders", load.leaders}, {"replicas", load.replicas}};
+  return {{"node", n.name},          {"state", load.state()},
+          {"clients", n.clients},    {"nodes", n.actors},
+          {"rack", n.rack},          {"started", iso_time(n.started)},
+          {"leaders", load.leaders}, {"replicas", load.replicas},
+          {"release", n.release},    {"cluster_version", n.cluster_version},
+          {"format", n.format}};
 }
 
 std::vector<replica_nodes> placed::replicas() const {

@@ -294,7 +294,10 @@ struct node_info {
   std::string actors;  ///< HOST:PORT, where other nodes connect
   std::string rack;
   wall_time started{};
-  bool reachable = false; ///< from the node that was asked
+  bool reachable = false;            ///< from the node that was asked
+  std::string release{};             ///< such as `0.2.0`; empty: not known
+  std::uint32_t cluster_version = 0; ///< as far as that node knows; 0: not known
+  std::uint32_t format = 0;          ///< of its data directory; 0: not known
 };
 /// A forced leader, and what is known to be lost.
 struct forced_info {

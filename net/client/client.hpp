@@ -426,6 +426,12 @@ public:
   std::vector<node_info> list_nodes();
   /// The nodes that this client would turn to, for `client_options::cluster`. Needs no grant.
   known_cluster cluster();
+  /// Ends a rolling upgrade: turns the new features on, after which no node can go back.
+  /// @throws client_error `version_unsupported`: a node runs an older release; `not_allowed`: a
+  ///   node with replicas is not running
+  void finalize();
+  /// Throws what would stop `finalize` now, and changes nothing.
+  void check_finalize();
   /// Assigns the partition's replicas to these nodes, the preferred leader first. Returns when that
   /// is recorded; `describe_topic` shows the progress. Repeating the call hurries nodes that have
   /// not heard of the move.

@@ -20,7 +20,8 @@ admin_answer<nodes> read_nodes(wire::NodesOutcome::Reader outcome) {
   for (const auto each : outcome.getOk())
     all.push_back({to_text(each.getName()), to_text(each.getClients()), to_text(each.getActors()),
                    to_text(each.getRack()), client_parts::to_time(each.getStarted()),
-                   each.getReachable()});
+                   each.getReachable(), to_text(each.getRelease()), each.getClusterVersion(),
+                   each.getFormat()});
   return {std::move(all), false};
 }
 
@@ -75,7 +76,23 @@ admin_answer<adoption_info> read_adoption(wire::AdoptOutcome::Reader outcome) {
   return {std::move(told), false};
 }
 
+auto finalize_request(bool dry_run) {
+  return [dry_run](wire::Session::Client session, bool) {
+    auto request = session.finalizeClusterRequest();
+    request.setDryRun(dry_run);
+    return client_parts::asked<void>(std::move(request), read_move);
+  };
+}
+
 } // namespace
+
+void client::finalize() {
+  client_parts::call<void>(impl_->core, "finalize", finalize_request(false));
+}
+
+void client::check_finalize() {
+  client_parts::call<void>(impl_->core, "check_finalize", finalize_request(true));
+}
 
 adoption_info client::adopt_copies(const adoption_wish& wish) {
   return client_parts::call<adoption_info>(

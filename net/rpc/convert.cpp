@@ -437,22 +437,6 @@ void write(wire::NodeStatsOutcome::Builder to, const client_answer& from) {
     put(to.initOk(), **found);
 }
 
-void write(wire::NodesOutcome::Builder to, const client_answer& from) {
-  const auto* found = expect<node_list>(to, from);
-  if (!found)
-    return;
-  auto list = to.initOk(static_cast<kj::uint>(found->size()));
-  for (kj::uint i = 0; i < list.size(); ++i) {
-    const auto& [name, record, reachable, partitions] = (*found)[i];
-    list[i].setName(text(name));
-    list[i].setClients(text(record.clients));
-    list[i].setActors(text(record.actors));
-    list[i].setRack(text(record.rack));
-    list[i].setStarted(millis(record.started));
-    list[i].setReachable(reachable);
-  }
-}
-
 void write(wire::ForceLeaderOutcome::Builder to, const client_answer& from) {
   const auto* found = expect<forced_leader>(to, from);
   if (!found)

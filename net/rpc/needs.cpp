@@ -93,6 +93,9 @@ struct terms_by_call {
     return {{need{}},
             "partition force-leader " + c.topic + in_partition(c.partition) + " on " + c.node};
   }
+  call_terms operator()(const finalize_call& c) const {
+    return unless(c.dry_run, {{need{}}, "cluster finalize"});
+  }
   call_terms operator()(const adopt_call& c) const {
     if (!c.wish.only_tells)
       return {{need{}}, "cluster adopt"};

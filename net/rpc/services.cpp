@@ -305,6 +305,9 @@ public:
   kj::Promise<void> findNodes(FindNodesContext context) override {
     return ask(context, list_nodes_call{.only_addresses = true});
   }
+  kj::Promise<void> finalizeCluster(FinalizeClusterContext context) override {
+    return ask(context, finalize_call{context.getParams().getDryRun()});
+  }
   kj::Promise<void> movePartition(MovePartitionContext context) override {
     const auto params = context.getParams();
     if (params.getNodes().size() > replicas_max) {

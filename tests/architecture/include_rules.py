@@ -22,7 +22,7 @@ BOTH_ENDS = {"net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp
 # Of TLS, what needs no KJ.
 TLS = {f"net/tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
 # What every room of actors/rules may include.
-RULES = STORE | {"config/limits.hpp"}
+RULES = STORE | {"config/limits.hpp", "actors/rules/cluster_version.hpp"}
 
 
 def rooms(*names):

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A second reader of a node's data directory, written from docs/internals/format.md alone.
 
-Reads the small store and every generation of the journal, of version 1 or 2, checks frames, tables,
+Reads the small store and every generation of the journal, of version 1 to 3, checks frames, tables,
 pages, entries and every partition's chain, and prints what it found. It shares no code with the node,
 so where the two agree, docs/internals/format.md is exact enough.
 
@@ -261,7 +261,7 @@ def read_journal(root, state, first_of, begun):
     if any(each.state == BEGUN and each.in_segments for each in state["g"].values()):
         synced = max(synced, begun)
     version = (root / "FORMAT").read_text()
-    if version == "waybill data directory, version 2\n":
+    if version in ("waybill data directory, version 2\n", "waybill data directory, version 3\n"):
         try:
             synced = max(synced, segments.read_synced(root / "journal" / "SYNCED"))
         except ValueError as why:

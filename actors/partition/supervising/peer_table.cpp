@@ -63,6 +63,7 @@ node_list peer_table::list() const {
   all[here.node].reachable = true;
   for (const auto& [node, record] : listed_)
     all[node].record = record;
+  all[here.node].record = with_versions(all[here.node].record, here);
   for (const auto& [node, each] : news_) {
     all[node].reachable = each.now == peer_state::up;
     all[node].partitions = each.partitions;

@@ -2,6 +2,7 @@
 // it.
 #include "apps/waybill/cluster/adopt.hpp"
 #include "apps/waybill/cluster/control.hpp"
+#include "apps/waybill/cluster/finalize.hpp"
 #include "apps/waybill/cluster/plan.hpp"
 #include "apps/waybill/cluster/status.hpp"
 #include "apps/waybill/cluster/up.hpp"
@@ -117,6 +118,7 @@ void add_cluster_commands(CLI::App& app, context& c) {
   add_up(all, c);
   cluster::add_status_command(all, c);
   cluster::add_adopt_command(all, c);
+  cluster::add_finalize_command(all, c);
 
   auto t = std::make_shared<target>();
   auto* every = all.add_subcommand("list", "The processes of the cluster: their state, pid, ports");

@@ -5,6 +5,7 @@
 #include "net/admin/cluster.hpp"
 #include "net/admin/placement.hpp"
 #include "net/admin/topics.hpp"
+#include "net/admin/upgrading.hpp"
 #include "net/api/commands/jobs.hpp"
 
 #include <charconv>
@@ -112,6 +113,19 @@ reply adopt_copies(jobs& work, const call& c) {
                     [wish](job& j, client& depot) { return adopt(j, depot, wish); });
 }
 
+reply finalize_cluster(jobs& work, const call& c) {
+  c.by()->require({need::kind::administer});
+  const admin::finalize_options options{is_dry(c)};
+  if (!options.dry_run && c.text("confirm") != "finalize")
+    throw bad_argument("no node can go back afterwards: to go on, repeat it with confirm=finalize");
+  return work.start(c, {"finalize", "", options.dry_run}, [options](job& j, client& cluster) {
+    std::uint64_t audited = 0;
+    return admin::finalize_cluster(cluster, options,
+                                   {j.stop_check(), [](const auto&, const auto&) {},
+                                    [&j, &audited](const auto&) { j.set_done(++audited); }});
+  });
+}
+
 template <class Declared>
 reply declared_list(std::vector<Declared> all, json (*write)(const Declared&)) {
   std::ranges::sort(all, {}, &Declared::name);
@@ -134,6 +148,7 @@ endpoints cluster_endpoints(jobs& work) {
           {"drainNode", lane::asking, with_jobs(drain_node)},
           {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
           {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
+          {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},
           {"banNode", lane::asking, standing(node_standing::banned)},
           {"unbanNode", lane::asking, standing(node_standing::welcome)},
           {"listAmqpExchanges", lane::asking,

@@ -272,10 +272,10 @@ json node_rows(const cluster_picture& picture) {
   for (const auto& each : picture.nodes) {
     const auto& [name, record, reachable, partitions] = each.node;
     const auto& facts = each.news->facts;
-    auto row = admin::node_json(
-        {{name, record.clients, record.actors, record.rack, record.started, reachable},
-         each.leaders,
-         each.replicas});
+    auto row = admin::node_json({{name, record.clients, record.actors, record.rack, record.started,
+                                  reachable, record.release, record.protocol, record.format},
+                                 each.leaders,
+                                 each.replicas});
     row.update(json{{"version", or_null(facts.version)},
                     {"http_address", or_null(facts.http_address)},
                     {"disk", facts.disk ? disk_json(*facts.disk) : json()},

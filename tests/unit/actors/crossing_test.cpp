@@ -35,7 +35,7 @@ template <>
 constexpr std::size_t member_count<offset_range> = 2;
 template <>
 constexpr std::size_t member_count<tally> = 2;
-#define COUNT(type, count)                                                                         \
+#define COUNT(type, count, ...)                                                                    \
   template <>                                                                                      \
   constexpr std::size_t member_count<type> = count;
 WAYBILL_CROSSING_STRUCTS(COUNT)

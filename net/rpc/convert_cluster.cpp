@@ -1,4 +1,4 @@
-// Copies that were taken in again, as the contract tells of them.
+// Writes the answers about a cluster: its nodes, and adopted replicas.
 #include "net/rpc/convert_parts.hpp"
 
 namespace waybill::rpc {
@@ -20,6 +20,25 @@ void put_adopted(wire::AdoptedPartition::Builder to, const adopted_partition& fr
 }
 
 } // namespace
+
+void write(wire::NodesOutcome::Builder to, const client_answer& from) {
+  const auto* found = expect<node_list>(to, from);
+  if (!found)
+    return;
+  auto list = to.initOk(static_cast<kj::uint>(found->size()));
+  for (kj::uint i = 0; i < list.size(); ++i) {
+    const auto& [name, record, reachable, partitions] = (*found)[i];
+    list[i].setName(text(name));
+    list[i].setClients(text(record.clients));
+    list[i].setActors(text(record.actors));
+    list[i].setRack(text(record.rack));
+    list[i].setStarted(millis(record.started));
+    list[i].setReachable(reachable);
+    list[i].setRelease(text(record.release));
+    list[i].setClusterVersion(record.protocol);
+    list[i].setFormat(record.format);
+  }
+}
 
 void write(wire::AdoptOutcome::Builder to, const client_answer& from) {
   const auto* found = expect<adoption_ptr>(to, from);

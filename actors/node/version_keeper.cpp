@@ -1,0 +1,272 @@
+// Follows the record of the cluster's version. Finalizing takes two writes: the first asks every
+// node to raise its directory's format, and the second, once all have announced it, raises the
+// version. After a crash between them the new features are still off, and the request is repeated.
+#include "actors/node/version_keeper.hpp"
+
+#include "actors/partition/actor_hosts.hpp"
+#include "actors/rules/replication/upgrade.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+/// In the node's store: the version record as this node last knew it.
+constexpr const char* own_version_key = "cluster-version";
+/// Every record in the store begins with a line like this.
+constexpr std::string_view own_version_head = "1\n";
+constexpr milliseconds version_check_interval{1'000};
+
+class version_keeper {
+public:
+  static inline const char* name = "version-keeper";
+
+  version_keeper(version_keeper_actor::pointer self, context_ptr node)
+      : self_{self}, node_{std::move(node)} {
+    if (const auto stored = node_->data->record(own_version_key); stored && *stored)
+      saved_ = **stored;
+    is_undecided_ = saved_.empty() && !node_->is_finalized();
+  }
+
+  void tick() {
+    self_->delayed_send(self_, version_check_interval, atom::tick_v);
+    if (const auto now = find_role<coordinator_actor>(self_->system(), role::coordinator);
+        now && now != coordinator_) {
+      coordinator_ = now;
+      record_.reset();
+      running_.reset();
+      for (const auto prefix : {cluster_prefix, node_prefix})
+        self_->send(now, atom::follow_v, caf::actor_cast<record_follower_actor>(self_),
+                    std::string{prefix});
+    }
+    step();
+  }
+
+  void changed(const std::string& prefix, const versioned_list& records) {
+    if (prefix == node_prefix)
+      take_nodes(records);
+    else if (const auto found =
+                 std::ranges::find(records, version_key, &versioned_list::value_type::first);
+             found != records.end())
+      record_ = found->second;
+    else if (!record_)
+      record_.emplace();
+    step();
+  }
+
+  void check(const answer_to<void>& answer) {
+    if (node_->is_finalized())
+      return answer({});
+    survey([answer](const result<node_names>& found) {
+      answer(found ? result<void>{} : found.error());
+    });
+  }
+
+  void finalize(const answer_to<void>& answer) {
+    if (node_->is_finalized())
+      return answer({});
+    survey([this, answer](const result<node_names>& found) {
+      if (!found)
+        return answer(found.error());
+      requests_.push_back({answer, *found, now_of(*self_).steady + timeout()});
+      step();
+    });
+  }
+
+private:
+  using node_names = std::set<std::string>;
+  struct finalize_request {
+    answer_to<void> answer;
+    node_names with_replicas;
+    milliseconds deadline;
+  };
+
+  [[nodiscard]] milliseconds timeout() const { return node_->bounds.storage.request_timeout; }
+
+  void take_nodes(const versioned_list& records) {
+    if (!running_)
+      running_.emplace();
+    for (const auto& [key, stored] : records)
+      if (const auto record = parse_node_record(stored.value))
+        (*running_)[key.substr(node_prefix.size())] = versions_of(*record);
+      else
+        running_->erase(key.substr(node_prefix.size()));
+  }
+
+  /// This node's own record may be late, and a single node has none.
+  [[nodiscard]] versions_by_node running() const {
+    auto all = running_.value_or(versions_by_node{});
+    all[node_->node] = versions_of(with_versions({}, *node_));
+    return all;
+  }
+
+  /// Answers with the nodes that have replicas, or with what stops the upgrade.
+  void survey(const answer_to<node_names>& answer) {
+    if (!node_->cluster.is_clustered)
+      return answer(node_names{});
+    if (!running_ || !node_->coordinator_up)
+      return answer(failure{ec::overloaded, "ZooKeeper cannot be reached; repeat"});
+    when_answered<versioned_list>(
+        self_->request(coordinator_, timeout(), atom::list_v, std::string{"partitions/"}),
+        [this, answer](const result<versioned_list>& listed) {
+          if (!listed)
+            return answer(listed.error());
+          node_names nodes;
+          for (const auto& [key, stored] : *listed)
+            if (const auto record = parse_partition_record(stored.value))
+              nodes.insert(record->replicas.begin(), record->replicas.end());
+          const auto obstacle = finalize_obstacle(running(), nodes);
+          answer(obstacle ? result<node_names>{*obstacle} : nodes);
+        });
+  }
+
+  void step() {
+    const auto record = record_ ? parse_version_record(record_->value) : failure{};
+    if (record && running_) {
+      follow(*record);
+      if (is_undecided_)
+        decide_if_new();
+    }
+    answer_requests();
+    save();
+    if (record && running_)
+      write(*record);
+  }
+
+  /// The format comes first: nothing new is stored in a directory that the old release would open.
+  void follow(const version_record& record) {
+    if (std::max(record.version, record.target) < newest_cluster_version)
+      return;
+    format_ = node_->data->raise_format();
+    if (format_ && record.version >= newest_cluster_version) {
+      node_->cluster_version = newest_cluster_version;
+      is_undecided_ = false;
+    }
+  }
+
+  /// A cluster is new if no node of it could go back. A node decides this once, when it first sees
+  /// its cluster: later, an emptied coordinator would make an old cluster look new.
+  void decide_if_new() {
+    if (!nodes_that_can_go_back(running()).empty() || !node_->cluster.is_clustered) {
+      is_undecided_ = false;
+    } else if (!is_new_ && !std::exchange(is_surveying_, true)) {
+      survey([this](const result<node_names>& found) {
+        is_surveying_ = false;
+        if (!found && retry_can_help(found.error().code))
+          return;
+        is_undecided_ = is_new_ = found && nodes_that_can_go_back(running()).empty();
+        step();
+      });
+    }
+  }
+
+  void answer_requests() {
+    std::erase_if(requests_, [this](const finalize_request& request) {
+      if (node_->is_finalized())
+        request.answer({});
+      else if (const auto why = why_given_up(request))
+        request.answer(*why);
+      else
+        return false;
+      return true;
+    });
+  }
+
+  [[nodiscard]] std::optional<failure> why_given_up(const finalize_request& request) const {
+    if (!format_)
+      return format_.error();
+    if (auto obstacle = finalize_obstacle(running(), request.with_replicas))
+      return obstacle;
+    if (now_of(*self_).steady < request.deadline)
+      return std::nullopt;
+    const auto late = nodes_that_can_go_back(running());
+    return failure{ec::timed_out, late.empty()
+                                      ? "ZooKeeper has not taken the new version; repeat"
+                                      : "node " + late.front() +
+                                            " has not changed its data directory's format: see "
+                                            "its log and its free space, then repeat"};
+  }
+
+  void save() {
+    const auto text =
+        std::string{own_version_head} + to_text(version_record{node_->cluster_version});
+    if (is_undecided_ || saved_ == text || node_->disk_full)
+      return;
+    saved_ = text;
+    caf::anon_send(find_role<storage_writer_actor>(self_->system(), role::storage_writer),
+                   atom::record_v, record_list{{own_version_key, text}});
+  }
+
+  /// Neither number ever falls, so the higher of this node's and the coordinator's counts.
+  void write(const version_record& record) {
+    auto wanted = record;
+    const bool is_ready = !requests_.empty() && nodes_that_can_go_back(running()).empty();
+    if (node_->is_finalized() || is_ready || (is_undecided_ && is_new_))
+      wanted.version = std::max(wanted.version, newest_cluster_version);
+    else if (!requests_.empty())
+      wanted.target = std::max(wanted.target, newest_cluster_version);
+    if (wanted == record || std::exchange(is_writing_, true))
+      return;
+    when_answered<versioned_record>( // the result also comes as a change
+        self_->request(coordinator_, timeout(), atom::put_v, std::string{version_key},
+                       record_->version, to_text(wanted)),
+        [this](const result<versioned_record>&) { is_writing_ = false; });
+  }
+
+  const version_keeper_actor::pointer self_;
+  const context_ptr node_;
+  coordinator_actor coordinator_;
+  std::optional<versioned_record> record_;  ///< none: not read yet
+  std::optional<versions_by_node> running_; ///< likewise
+  std::string saved_;                       ///< in the node's store
+  result<void> format_;                     ///< of the last attempt to raise it
+  std::vector<finalize_request> requests_;
+  bool is_undecided_ = false; ///< whether the cluster is new
+  bool is_new_ = false;
+  bool is_surveying_ = false;
+  bool is_writing_ = false;
+};
+
+version_keeper_actor::behavior_type
+keep_version(version_keeper_actor::stateful_pointer<state_holder<version_keeper>> self,
+             context_ptr node) {
+  auto& keeper = self->state.held.emplace(self, std::move(node));
+  keeper.tick();
+  return {
+      [&keeper](atom::changed, const std::string& prefix, const versioned_list& records) {
+        keeper.changed(prefix, records);
+      },
+      [](atom::session, coordinator_session) {},
+      [self, &keeper](atom::verify) {
+        return answer_later<void>(self, [&](const auto& answer) { keeper.check(answer); });
+      },
+      [self, &keeper](atom::finalize) {
+        return answer_later<void>(self, [&](const auto& answer) { keeper.finalize(answer); });
+      },
+      [&keeper](atom::tick) { keeper.tick(); },
+  };
+}
+
+} // namespace
+
+result<std::uint32_t> stored_cluster_version(const node_context& node) {
+  const auto stored = node.data->record(own_version_key);
+  if (!stored)
+    return stored.error();
+  const auto text = stored->value_or("");
+  const auto record = parse_version_record(text.substr(text.find('\n') + 1));
+  if (!record)
+    return record.error();
+  // A single node is its own cluster. Under an Env of its own its format never changes.
+  const auto format = node.data->format_version();
+  const bool is_new = format == 1 ? !*stored && node.data->recovered().empty() : format > 2;
+  return !node.cluster.is_clustered && is_new ? newest_cluster_version
+                                              : std::min(record->version, newest_cluster_version);
+}
+
+version_keeper_actor spawn_version_keeper(caf::actor_system& system, context_ptr node) {
+  return system.spawn<caf::detached>(keep_version, std::move(node));
+}
+
+} // namespace waybill

@@ -1,0 +1,25 @@
+// Keeps the node at its cluster's version, writes that version back to a coordinator that has lost
+// it, and raises it on request. Runs on its own thread, because it syncs the directory's format.
+// Source: docs/upgrading.md.
+#pragma once
+
+#include "actors/context.hpp"
+
+namespace waybill {
+
+/// VERSION KEEPER.
+using version_keeper_actor = record_follower_actor::extend<
+    // From an admin session: fails with what would stop `finalize` now.
+    caf::replies_to<atom::verify>::with<done>,
+    // Likewise: answers when every node has the newest format and the record is raised.
+    caf::replies_to<atom::finalize>::with<done>,
+    // To itself.
+    caf::reacts_to<atom::tick>>;
+
+/// The cluster version that a node starts with, from its store alone.
+[[nodiscard]] result<std::uint32_t> stored_cluster_version(const node_context& node);
+
+[[nodiscard]] version_keeper_actor spawn_version_keeper(caf::actor_system& system,
+                                                        context_ptr node);
+
+} // namespace waybill

@@ -1,0 +1,43 @@
+// The rules of a rolling upgrade.
+#include "actors/rules/replication/upgrade.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+/// Format 1 stays only under a program's own `leveldb::Env`, where no format marks the upgrade.
+constexpr std::uint32_t previous_release_format = 2;
+
+} // namespace
+
+std::optional<std::uint32_t> link_version(const node_versions& own, const node_versions& other) {
+  const auto common = std::min(own.highest, other.highest);
+  return common >= std::max(own.cluster, other.cluster) ? std::optional{common} : std::nullopt;
+}
+
+std::optional<failure> finalize_obstacle(const versions_by_node& running,
+                                         const std::set<std::string>& with_replicas) {
+  for (const auto& [node, versions] : running)
+    if (versions.highest < newest_cluster_version)
+      return failure{ec::version_unsupported,
+                     "node " + node + " still runs an older release: upgrade it, then repeat"};
+  for (const auto& node : with_replicas)
+    if (!running.contains(node))
+      return failure{ec::not_allowed, "node " + node +
+                                          " has replicas and is not running: start it, or move "
+                                          "its replicas with `waybill node drain " +
+                                          node + "`, then repeat"};
+  return std::nullopt;
+}
+
+std::vector<std::string> nodes_that_can_go_back(const versions_by_node& running) {
+  std::vector<std::string> nodes;
+  for (const auto& [node, versions] : running)
+    if (versions.highest < newest_cluster_version || versions.format == previous_release_format)
+      nodes.push_back(node);
+  return nodes;
+}
+
+} // namespace waybill

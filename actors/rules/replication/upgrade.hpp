@@ -1,0 +1,37 @@
+// Decides which version two nodes link at, and when a cluster's version may be raised.
+// Source: docs/upgrading.md.
+#pragma once
+
+#include "actors/rules/cluster_version.hpp"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+/// What a node announces about its versions.
+struct node_versions {
+  std::uint32_t cluster = oldest_cluster_version; ///< as far as the node knows
+  std::uint32_t highest = oldest_cluster_version; ///< that its release can run
+  std::uint32_t format = 0;                       ///< of its data directory; 0: not announced
+};
+using versions_by_node = std::map<std::string, node_versions>;
+
+/// The version of the link between two nodes; none: one of them is too old for the other's cluster.
+[[nodiscard]] std::optional<std::uint32_t> link_version(const node_versions& own,
+                                                        const node_versions& other);
+
+/// Why the cluster's version cannot be raised now; none: it can.
+/// @param running nodes that have a session with the coordinator
+/// @param with_replicas nodes that some partition's record names
+[[nodiscard]] std::optional<failure> finalize_obstacle(const versions_by_node& running,
+                                                       const std::set<std::string>& with_replicas);
+
+/// The nodes whose data directory the previous release would still open.
+[[nodiscard]] std::vector<std::string> nodes_that_can_go_back(const versions_by_node& running);
+
+} // namespace waybill
