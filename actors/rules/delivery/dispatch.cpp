@@ -63,6 +63,12 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
     return;
   unreserve(who);
   auto& c = found->second;
+  if (how == leaving::vanished)
+    for (const auto each : spared_suspects(g, who))
+      take(who, c, just(each), [this](offset_range piece, const lease&) {
+        suspects_.add(piece);
+        solitary_.add(piece);
+      });
   const failing why{.why = failed_because::disconnected, .reason = {}, .consumer = c.name};
   const offset_range everything{message_offset{}, message_offset{UINT64_MAX}};
   take(who, c, everything, [&](offset_range piece, const lease& of) {
@@ -74,7 +80,7 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
   leave_keys(who);
   open_.erase(who);
   silent_.erase(who);
-  suspected_.erase(who);
+  probations_.erase(who);
   consumers_.erase(found);
 }
 
@@ -388,6 +394,7 @@ void dispatch::settled(offset_range range) {
   expiring_.remove(range);
   overdue_.remove(range);
   seen_.remove(range);
+  solitary_.remove(range);
   if (ordered_)
     settle_keys(range);
   if (settling_.remove(range) == range.end.value - range.first.value)

@@ -186,6 +186,13 @@ private:
     std::optional<milliseconds> delay = std::nullopt; ///< none: by policy
     after_failure then = after_failure::again;
   };
+  /// The suspects of one consumer.
+  struct probation {
+    std::vector<message_offset> held; ///< begun for it; some may have been settled since
+    std::size_t allowed = 1;          ///< at the same time
+    milliseconds since{};             ///< the last one was begun; on the steady clock
+    std::optional<milliseconds> due;  ///< `allowed` may grow then
+  };
   struct run; // what is being put together for one consumer
 
   template <class Act>
@@ -202,10 +209,8 @@ private:
   void give_up(const group& g, gathering& out, message_offset offset, const attempts_state& state,
                const moment& now);
   void make_ready(const group& g, offset_range range);
-  void ready_to_start(const group& g, message_offset offset);
   void ready_at_first(message_offset offset);
   void begin_attempt(const group& g, gathering& out, message_offset offset, consumer_id who);
-  void begin_suspects(const group& g, gathering& out);
   [[nodiscard]] bool has(consumer_id who, message_offset offset) const;
   void place(const group& g, message_offset offset, const moment& now);
   bool forget_waiting(message_offset offset);
@@ -235,6 +240,17 @@ private:
   void deliver_ready(const group& g, message_offset next, const message_lookup& look,
                      std::size_t room, run& making, std::set<message_offset>& wanted);
   [[nodiscard]] static std::uint32_t attempt_of(const group& g, message_offset offset);
+
+  // Suspects (dispatch_suspects.cpp).
+  void ready_to_start(const group& g, message_offset offset);
+  [[nodiscard]] std::optional<message_offset> next_suspect(consumer_id who) const;
+  void review_probation(consumer_id who, const moment& now);
+  void begin_suspects(const group& g, gathering& out, const moment& now);
+  void begin_suspect(const group& g, gathering& out, message_offset offset, consumer_id who,
+                     const moment& now);
+  void end_probations(const moment& now);
+  [[nodiscard]] std::optional<milliseconds> next_probation_end() const;
+  [[nodiscard]] std::vector<message_offset> spared_suspects(const group& g, consumer_id who) const;
 
   // Ordered groups (dispatch_ordered.cpp).
   [[nodiscard]] bool is_switching(const group& g) const { return ordered_ != g.policy().ordered; }
@@ -278,10 +294,10 @@ private:
   offset_set returned_; ///< may go out as it is: a first delivery, or an attempt that is recorded
   offset_set come_;     ///< ready for a first delivery: its time has come, or a seek went back
   offset_set to_start_; ///< ready, once its next attempt is recorded
-  /// As `to_start_`, but perhaps what its consumers died of: one at a time for each consumer, so
-  /// that none of them has to die of another.
+  /// As `to_start_`, but perhaps what its consumers died of: each consumer gets few at a time.
   offset_set suspects_;
-  std::map<consumer_id, message_offset> suspected_; ///< the last one begun for each consumer
+  offset_set solitary_; ///< suspects that go out with no other: they were spared once
+  std::map<consumer_id, probation> probations_;
   offset_set settling_;  ///< acked, failed or dead in a proposal that is not committed
   schedule delayed_;     ///< due when, on the steady clock
   schedule expiring_;    ///< unsettled messages that will expire, wherever they are

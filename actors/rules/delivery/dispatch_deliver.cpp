@@ -43,47 +43,13 @@ void dispatch::prepare(const group& g, gathering& out, const moment& now) {
   bury_expired(g, out, now);
   if (is_switching(g))
     return;
-  begin_suspects(g, out);
+  begin_suspects(g, out, now);
   if (ordered_)
     return start_in_order(g, out);
   while (!to_start_.empty() && !open_.empty()) {
     const auto offset = to_start_.first();
     to_start_.remove(just(offset));
     begin_attempt(g, out, offset, next_open());
-  }
-}
-
-/// What failed twice or more, the last time because its consumer vanished, or has one attempt left
-/// after that, may be what consumers die of. Nobody can tell it from its neighbours, which were in
-/// the same hands. So from here on each of them is in different ones, and only what kills fails.
-void dispatch::ready_to_start(const group& g, message_offset offset) {
-  constexpr std::uint32_t failures = 2; // a single one may be the network's
-  const auto found = g.attempts().find(offset);
-  const bool suspect =
-      found != g.attempts().end() && found->second.why == failed_because::disconnected &&
-      (found->second.failed >= failures || found->second.failed + 1 >= g.policy().attempts_max);
-  (suspect ? suspects_ : to_start_).add(just(offset));
-}
-
-/// To each consumer with room that has none in hand, one.
-void dispatch::begin_suspects(const group& g, gathering& out) {
-  if (suspects_.empty())
-    return; // the common case, at no cost
-  const std::vector<consumer_id> takers{open_.begin(), open_.end()};
-  for (const auto who : takers) {
-    if (suspects_.empty())
-      return;
-    const auto last = suspected_.find(who);
-    if (last != suspected_.end() && has(who, last->second))
-      continue;
-    const auto offset = suspect_for(who);
-    if (!offset)
-      continue;
-    suspects_.remove(just(*offset));
-    suspected_[who] = *offset;
-    begin_attempt(g, out, *offset, who);
-    if (ordered_ && keys_.turn_of(*offset))
-      keys_.hold(*offset, who);
   }
 }
 
@@ -133,9 +99,7 @@ void dispatch::set_taking(consumer_id who, taking now) {
 bool dispatch::may_get_soon(consumer_id who) const {
   if (!begun_ || pauses_ > 0 || lacks_message_ || consumers_.at(who).reserved > 0)
     return true;
-  const auto last = suspected_.find(who);
-  if (!suspects_.empty() && (last == suspected_.end() || !has(who, last->second)) &&
-      suspect_for(who))
+  if (next_suspect(who))
     return true;
   if (!ordered_)
     return !to_start_.empty();

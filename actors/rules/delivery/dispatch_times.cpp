@@ -17,13 +17,14 @@ void dispatch::tick(const group& g, gathering& out, const moment& now, spread ra
     else
       ready_at_first(*offset);
   }
+  end_probations(now);
 }
 
 std::optional<milliseconds> dispatch::next_tick() const {
   std::optional<milliseconds> next;
   if (!deadlines_.empty())
     next = std::get<0>(*deadlines_.begin());
-  for (const auto& other : {delayed_.next(), expiring_.next()})
+  for (const auto& other : {delayed_.next(), expiring_.next(), next_probation_end()})
     if (other && (!next || *other < *next))
       next = other;
   return next;
