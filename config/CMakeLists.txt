@@ -1,6 +1,7 @@
 # The page of limits, amounts and times as people write them, names that are near a mistyped one, and
 # texts for a terminal, without CAF: what rules, their tests and the command line need.
-add_library(waybill_limits STATIC amounts.cpp limit_values.cpp limits.cpp limits_doors.cpp moments.cpp nearest.cpp wrap.cpp)
+add_library(waybill_limits STATIC amounts.cpp limit_values.cpp limits.cpp limits_doors.cpp moments.cpp nearest.cpp wrap.cpp
+  memory_plan.cpp)
 target_link_libraries(waybill_limits PUBLIC waybill_nouns)
 
 add_library(waybill_config STATIC

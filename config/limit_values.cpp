@@ -71,6 +71,8 @@ std::string_view to_text(limit_alarm what) {
     return "actor-restarted or leader-restarted, at each restart.";
   case limit_alarm::answered:
     return "None: whoever meets it is answered.";
+  case limit_alarm::memory:
+    return "memory-full, as soon as one publisher is held back.";
   case limit_alarm::none:
     break;
   }
@@ -101,6 +103,14 @@ std::optional<limit_conflict> find_conflict(const limits& values) {
     detail += ", since " + std::string{rule.why} + ".";
     return limit_conflict{rule.key, rule.other, std::move(detail)};
   }
+  if (const auto bound = values.memory.bytes_max, batch = values.net.batch_bytes_max;
+      bound != 0 && bound < memory_batches_least * batch)
+    return limit_conflict{"memory.bytes-max", "net.batch-bytes-max",
+                          "memory.bytes-max = " + std::to_string(bound) +
+                              " and net.batch-bytes-max = " + std::to_string(batch) +
+                              " contradict each other: the first must be 0 or at least " +
+                              std::to_string(memory_batches_least) +
+                              " times the second, since every buffer must hold the largest batch."};
   return std::nullopt;
 }
 

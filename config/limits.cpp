@@ -29,6 +29,16 @@ void add_users(keys& to) {
       "Its deliveries wait, while their leases run.", none));
 }
 
+void add_memory(keys& to) {
+  to.push_back(count<&limits::memory, &memory_limits::bytes_max>(
+      "memory.bytes-max", "bytes", {0, std::uint64_t{1} << 50},
+      "What the node's caches and buffers may take together; 0: half of its cgroup's limit, or of "
+      "the machine's memory.",
+      "Publishers are held back: AMQP connections are blocked, and other publishes are refused "
+      "with overloaded and may be repeated.",
+      limit_alarm::memory));
+}
+
 void add_storage_sizes(keys& to) {
   constexpr auto g = &limits::storage;
   using m = storage_limits;
@@ -363,6 +373,7 @@ keys make_keys() {
   add_users(all);
   add_http(all);
   add_amqp(all);
+  add_memory(all);
   add_storage_sizes(all);
   add_storage_flow(all);
   add_delivery_policy(all);

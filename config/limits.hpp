@@ -131,6 +131,14 @@ struct amqp_limits {
   milliseconds consumer_timeout{1'800'000}; ///< from a delivery to its acknowledgement
 };
 
+struct memory_limits {
+  /// Of all caches and buffers together (config/memory_plan.hpp); 0: half of what the process may
+  /// use.
+  std::uint64_t bytes_max = 0;
+};
+/// `memory.bytes-max` has room for at least so many of the largest batch.
+inline constexpr std::uint64_t memory_batches_least = 16;
+
 struct limits {
   net_limits net;
   http_limits http;
@@ -143,6 +151,7 @@ struct limits {
   extension_limits extensions;
   user_limits users{};
   amqp_limits amqp{};
+  memory_limits memory{};
 };
 
 /// A limit's value: a count, a span of time, or a factor.
@@ -158,6 +167,7 @@ enum class limit_alarm : std::uint8_t {
   each,     ///< every step towards the limit raises an alarm of its own
   answered, ///< the limit bounds one peer's requests: that peer gets an error code
   none,     ///< the limit refuses nothing: it says how the work is done
+  memory,   ///< `memory-full`, as soon as one publisher is held back
 };
 
 /// One line of the page of limits. The default is what `limits{}` holds.

@@ -23,6 +23,8 @@ std::string_view group_title(std::string_view group) {
     return "the console, its API, health and metrics";
   if (group == "amqp")
     return "clients that speak AMQP 0-9-1";
+  if (group == "memory")
+    return "the one bound of all caches and buffers";
   if (group == "storage")
     return "the journal on disk";
   if (group == "delivery")

@@ -40,10 +40,13 @@ public:
   /// Names the network that writes here. Its queue tells whether more is about to come.
   void serve(capnp::TwoPartyVatNetwork& network) { network_ = &network; }
 
+  /// Messages are read through `input` instead of from the socket. It must outlive the line.
+  void read_from(kj::AsyncInputStream& input) { input_ = &input; }
+
   kj::Promise<kj::Maybe<capnp::MessageReaderAndFds>>
   tryReadMessage(kj::ArrayPtr<kj::AutoCloseFd>, capnp::ReaderOptions options,
                  kj::ArrayPtr<capnp::word> scratch) override {
-    return capnp::tryReadMessage(socket_, options, scratch)
+    return capnp::tryReadMessage(*input_, options, scratch)
         .then([](kj::Maybe<kj::Own<capnp::MessageReader>>&& read) {
           return read.map([](kj::Own<capnp::MessageReader>& reader) {
             return capnp::MessageReaderAndFds{kj::mv(reader), nullptr};
@@ -140,6 +143,7 @@ private:
   kj::Promise<void> whenWriteDisconnected() override { return socket_.whenWriteDisconnected(); }
 
   kj::AsyncIoStream& socket_;
+  kj::AsyncInputStream* input_ = &socket_;
   kj::Timer& timer_;
   const capnp::rpc::twoparty::Side side_;
   capnp::TwoPartyVatNetwork* network_ = nullptr;

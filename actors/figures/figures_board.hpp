@@ -9,6 +9,7 @@
 #include "actors/figures/partition_figures.hpp"
 #include "actors/rules/alarms/alarms.hpp"
 #include "storage/model/error.hpp"
+#include "storage/model/memory_pool.hpp"
 #include "storage/store.hpp"
 
 #include <atomic>
@@ -117,6 +118,7 @@ public:
   std::atomic<std::int64_t> page_took{0}; ///< the last writing of the metrics, in microseconds
   std::array<std::atomic<std::uint64_t>, verdict_names.size()> audits{};
   std::array<std::atomic<std::uint64_t>, 256> refused{}; ///< requests of producers, by `ec`
+  const std::shared_ptr<node_memory> memory = std::make_shared<node_memory>();
 
   /// A batch was confirmed to its producer, `took` after it came. `first`: its first message.
   void confirmed(std::string_view topic, std::uint32_t partition, message_offset first,

@@ -5,6 +5,7 @@
 #include "config/limits.hpp"
 #include "net/http/exchange.hpp"
 #include "storage/model/error.hpp"
+#include "storage/model/memory_pool.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -38,6 +39,8 @@ struct server_options {
   /// time. Empty: such a request is refused.
   std::function<void(std::shared_ptr<const request>, answerer)> others{};
   std::uint64_t body_bytes_max = 0; ///< of one request to `others`
+  /// Counts the bodies of all requests to `others`.
+  std::shared_ptr<memory_pool> bodies = std::make_shared<memory_pool>();
   /// With certificates in it, TLS and plain text share the port. Null: plain text alone.
   std::shared_ptr<const tls::key_ring> keys{};
 };

@@ -4,6 +4,7 @@
 
 #include "actors/messages.hpp"
 #include "config/limits.hpp"
+#include "storage/model/memory_pool.hpp"
 
 #include <chrono>
 #include <functional>
@@ -62,6 +63,7 @@ struct server_options {
   /// Called once, on the server's thread, before anything listens; empty: there is no gateway.
   std::function<std::unique_ptr<gateway>(gate&, std::shared_ptr<outbox>)> make_gateway{};
   std::vector<gateway_door> gateway_doors{};
+  std::shared_ptr<node_memory> memory = std::make_shared<node_memory>();
 };
 
 /// One loop serves all connections. Bounds: `net.*`; beyond `connection_bytes_max` of unanswered

@@ -99,6 +99,7 @@ std::string another(const option& key) {
       {"http.hosts", "depot-1"},
       {"http.access", "look"},
       {"http.bodies", "false"},
+      {"memory.bytes-max", "1073741824"},
       {"amqp.listen", "127.0.0.1:5672"},
       {"amqp.tls-listen", "127.0.0.1:5671"},
       {"amqp.product", "RabbitMQ"},
