@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <limits>
@@ -234,6 +235,13 @@ written_size parse_count(std::string_view text) {
   if (!n || n->begins_with_zero || n->has_point || !text.empty())
     return {};
   return sized(*n, 1, is_negative);
+}
+
+std::optional<bool> parse_boolean(std::string_view text) {
+  const auto is = [text](std::string_view word) {
+    return std::ranges::equal(text, word, {}, [](unsigned char c) { return std::tolower(c); });
+  };
+  return is("true") || is("false") ? std::optional{is("true")} : std::nullopt;
 }
 
 } // namespace waybill

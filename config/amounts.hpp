@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -37,5 +38,8 @@ struct written_size {
 [[nodiscard]] written_size parse_size(std::string_view text);
 /// `1000`, `1_000`, `0x3e8`. Not `010`, which some read as octal and some do not.
 [[nodiscard]] written_size parse_count(std::string_view text);
+
+/// `true` or `false` in any case, since languages differ in how they print them. None: other text.
+[[nodiscard]] std::optional<bool> parse_boolean(std::string_view text);
 
 } // namespace waybill

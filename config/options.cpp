@@ -1,6 +1,7 @@
 // The table of keys, and how values of each type are read and written.
 #include "config/options.hpp"
 
+#include "actors/rules/access/ip_network.hpp"
 #include "actors/rules/delivery/placement.hpp"
 #include "config/amounts.hpp"
 #include "config/nearest.hpp"
@@ -249,6 +250,17 @@ void add_net(std::vector<option>& to) {
   to.push_back(toggle(
       "net.allow-insecure", "Whether other machines may connect without TLS and without users.",
       [](auto& in) -> auto& { return in.net.allow_insecure; }));
+  to.push_back(placing(
+      "net.proxy-from",
+      "addresses or networks with commas between, such as 10.0.0.5,10.0.1.0/28; or an empty text",
+      "The load balancers that send their clients' addresses by PROXY protocol v2; empty: none.",
+      [](auto& in) -> auto& { return in.net.proxy_from; },
+      [](const std::string& text) { return ip_network::parse_list(text).has_value(); }));
+  to.push_back(choice(
+      "net.local-logins",
+      "Where a process logs in as its system user, without a secret: on any connection within "
+      "this machine, or only at net.socket.",
+      {"machine", "socket"}, [](auto& in) -> auto& { return in.net.local_logins; }));
 }
 
 void add_tls(std::vector<option>& to) {

@@ -52,8 +52,10 @@ struct node_settings {
   struct {
     listen_address listen;
     bool allow_insecure = false;
-    std::string tls = "required"; ///< for other machines; or `allowed`
-    std::string socket{};         ///< the path of a Unix socket; empty: there is none
+    std::string tls = "required";         ///< for other machines; or `allowed`
+    std::string socket{};                 ///< the path of a Unix socket; empty: there is none
+    std::string proxy_from{};             ///< networks of load balancers, with commas between
+    std::string local_logins = "machine"; ///< where a system user is recognised; or `socket`
   } net;
   struct {
     std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: no HTTP is served

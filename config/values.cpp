@@ -62,8 +62,8 @@ read_value read_as(const setting_value& like, const option& key, const written_v
   if (written.quoted)
     return {};
   if (std::holds_alternative<bool>(like)) {
-    const bool known = written.text == "true" || written.text == "false";
-    return {known ? reading::fine : reading::wrong_type, written.text == "true"};
+    const auto given = parse_boolean(written.text);
+    return {given ? reading::fine : reading::wrong_type, given.value_or(false)};
   }
   if (std::holds_alternative<std::uint64_t>(like))
     return read_count(key.unit == "bytes" ? parse_size(written.text) : parse_count(written.text));

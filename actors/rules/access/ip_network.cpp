@@ -37,6 +37,22 @@ std::optional<ip_network> ip_network::parse(const std::string& text) {
   return made.cut_to(before + bits);
 }
 
+std::optional<std::vector<ip_network>> ip_network::parse_list(const std::string& text) {
+  std::vector<ip_network> all;
+  for (std::size_t from = 0; !text.empty() && from <= text.size();) {
+    const auto comma = std::min(text.find(',', from), text.size());
+    auto item = text.substr(from, comma - from);
+    item.erase(item.find_last_not_of(' ') + 1);
+    item.erase(0, item.find_first_not_of(' '));
+    const auto parsed = parse(item);
+    if (!parsed)
+      return std::nullopt;
+    all.push_back(*parsed);
+    from = comma + 1;
+  }
+  return all;
+}
+
 ip_network ip_network::of_client(const std::string& address) {
   const auto made = parse(address).value_or(ip_network{});
   return address.find(':') == std::string::npos ? made : made.cut_to(64);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace waybill {
 
@@ -14,6 +15,9 @@ public:
   /// Parses `10.0.0.0/8` or `fd00::/64`; a bare address is a network of one. None: the text is
   /// invalid.
   [[nodiscard]] static std::optional<ip_network> parse(const std::string& text);
+  /// Parses networks with commas between, and ignores spaces around them. An empty text is an
+  /// empty list. None: an item is invalid.
+  [[nodiscard]] static std::optional<std::vector<ip_network>> parse_list(const std::string& text);
   /// The network that counts as one client: an IPv4 address, or the /64 of an IPv6 address. All
   /// invalid texts give the same network.
   [[nodiscard]] static ip_network of_client(const std::string& address);

@@ -92,6 +92,8 @@ std::string another(const option& key) {
       {"coordinator.secret-file", "/srv/secret"},
       {"net.socket", "/run/w.sock"},
       {"net.tls", "allowed"},
+      {"net.proxy-from", "10.0.0.5,fd00::/64"},
+      {"net.local-logins", "socket"},
       {"tls.directory", "/srv/tls"},
       {"net.listen", "[::1]:7413"},
       {"http.listen", "[::1]:7414"},

@@ -124,9 +124,18 @@ TEST_CASE("a factor is a finite number", "[config]") {
 TEST_CASE("a switch is true or false, and nothing else", "[config]") {
   CHECK(read_as<bool>("node.allow-single", "true"));
   CHECK_FALSE(read_as<bool>("node.allow-single", "false"));
-  for (const auto* text : {"", "yes", "1", "0", "True", "on"})
+  CHECK(read_as<bool>("node.allow-single", "True"));
+  CHECK_FALSE(read_as<bool>("node.allow-single", "FALSE"));
+  for (const auto* text : {"", "yes", "1", "0", "Truer", "on"})
     CHECK(problem("node.allow-single", text) == "is of the wrong type: allowed is true or false");
   CHECK(wrong_type(problem("node.allow-single", "true", true)));
+}
+
+TEST_CASE("load balancers are listed by address or network", "[config]") {
+  for (const std::string text : {"", "10.0.0.5", "10.0.1.0/28, fd00::/64"})
+    CHECK(read_as<std::string>("net.proxy-from", text) == text);
+  for (const auto* text : {"balancer", "10.0.0.5,", "10.0.0.5:80", "10.0.0.0/33"})
+    CHECK(problem("net.proxy-from", text).starts_with("is not valid"));
 }
 
 TEST_CASE("a text is checked by what it stands for", "[config]") {
