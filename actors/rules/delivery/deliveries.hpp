@@ -120,6 +120,8 @@ public:
                                                      message_offset before) const;
   /// Without `unused_for`, which the leader fills in.
   [[nodiscard]] std::optional<group_count> count_of(std::string_view group) const;
+  /// Whether the group holds dead letters, or has messages that are about to become some.
+  [[nodiscard]] bool has_letters(std::string_view group) const;
   /// The group of a consumer. @pre it has joined
   [[nodiscard]] const std::string& group_of(consumer_id who) const;
   [[nodiscard]] std::optional<group_fill> fill_of(std::string_view group) const;

@@ -43,6 +43,14 @@ std::optional<group_count> deliveries::count_of(std::string_view group) const {
                      .is_closed = impl_->state.is_closed};
 }
 
+bool deliveries::has_letters(std::string_view group) const {
+  const auto* const member = impl_->find(group);
+  if (!member)
+    return false;
+  const auto& [state, leading] = *member;
+  return state.dead_held() > 0 || leading.has_pending_letters();
+}
+
 const std::string& deliveries::group_of(consumer_id who) const {
   return impl_->consumers.at(who)->state.name();
 }

@@ -128,6 +128,10 @@ public:
   /// Out, on its way out, or in a proposal that is not committed.
   [[nodiscard]] std::uint64_t out_count() const;
   [[nodiscard]] std::uint64_t delayed_count() const noexcept { return delayed_.size(); }
+  /// Whether a message has expired, was given up, or is being settled: it may become a dead letter.
+  [[nodiscard]] bool has_pending_letters() const {
+    return !overdue_.empty() || !expired_.empty() || !settling_.empty();
+  }
   [[nodiscard]] std::vector<offset_range> out_ranges() const;
   [[nodiscard]] std::vector<offset_range> delayed_ranges() const;
   [[nodiscard]] bool is_out(message_offset offset) const;

@@ -31,7 +31,7 @@ close_verdict close_desk::judge(const close_wish& wish) const {
   if (wish.if_one_group && groups.size() > 1)
     return close_verdict::in_use;
   for (const auto& each : groups)
-    if (wish.if_no_letters && context_.leases().count_of(each)->dead_held > 0)
+    if (wish.if_no_letters && context_.leases().has_letters(each))
       return close_verdict::not_empty;
   if (wish.if_empty &&
       (lead.log().next_offset() != lead.state().next_offset() || !context_.groups().is_empty()))
