@@ -52,7 +52,7 @@ target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 add_library(waybill_figures STATIC
   figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/partitions_page.cpp figures/metrics_text.cpp
   figures/partition_figures.cpp figures/publish_times.cpp figures/topic_sums.cpp
-  figures/letter_count.cpp figures/node_trends.cpp figures/own_summary.cpp figures/series.cpp)
+  figures/letter_count.cpp figures/node_trends.cpp figures/own_summary.cpp figures/series.cpp figures/edge_counters.cpp)
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The actors: thin shells around the rules and the store.
@@ -88,7 +88,8 @@ add_library(waybill_actors STATIC
   partition/supervising/topic_table.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp
-  node/version_keeper.cpp)
+  node/version_keeper.cpp
+  partition/leading/drop_counter.cpp session/edge_survey.cpp)
 waybill_use_precompiled(waybill_actors caf)
 set_target_properties(waybill_actors PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core

@@ -35,7 +35,7 @@
   X(node_greeting, 4)                                                                              \
   /* publishing */                                                                                 \
   X(publish_request, 10)                                                                           \
-  X(publish_outcome, 6)                                                                            \
+  X(publish_outcome, 7, 6)                                                                         \
   X(opened_here, 3)                                                                                \
   /* consuming */                                                                                  \
   X(join_request, 6)                                                                               \

@@ -186,6 +186,9 @@ interface Session {
   # replica; empty: the leader's. Another one's is compared with the leader's as well.
   # A long one answers within a second with `underWay`: the same call with that `number` asks on. When
   # nobody has asked for 30 s it ends. `notLeader`: it has ended, and 0 begins another one.
+  auditEdges @42 () -> (outcome :EdgesOutcome);
+  # For each node of the cluster, since it started: what each protocol confirmed against what the partitions
+  # stored, and the messages that were dropped by rule or on request. Empty without the grant `look *`.
   verify @13 (topic :Text, partition :UInt32, offset :UInt64, entry :Position)
       -> (outcome :VerifyOutcome);
 
@@ -840,6 +843,39 @@ struct PartitionBooks {
   nextOffset @12 :UInt64;
   epochs @13 :List(WrittenEpoch); # whose leaders have written messages, ascending; the newest 1,000 at most
   notCompared @14 :Text;          # of a follower's: why its groups' books were not held against its leader's
+}
+
+struct EdgesOutcome {
+  union {
+    ok @0 :List(NodeEdges);
+    error @1 :Error;
+  }
+}
+
+struct NodeEdges {
+  node @0 :Text;
+  whyUnknown @1 :Text;            # not empty: the node gave no counts
+  since @2 :Int64;                # its start
+  gateways @3 :List(GatewayCounts);
+  dropped @4 :List(DropCount);
+}
+
+struct GatewayCounts {
+  protocol @0 :Text;              # native, amqp, http
+  confirmed @1 :UInt64;           # + fanout + unconfirmed = stored + unroutable + returned + queueDeleted;
+                                  # what the right side lacks is missing
+  fanout @2 :UInt64;              # for each queue beyond the first that a confirmed message went to
+  unconfirmed @3 :UInt64;         # taken for stored, with no confirm to a client
+  stored @4 :UInt64;              # in the batches that partitions reported as committed
+  unroutable @5 :UInt64;
+  returned @6 :UInt64;            # unroutable, and sent back to the publisher
+  queueDeleted @7 :UInt64;        # while the message was on its way
+}
+
+struct DropCount {
+  reason @0 :Text;                # unroutable, returned, expired, retention, skipped, purged, dead-letters-purged,
+                                  # group-deleted, queue-deleted, topic-deleted
+  messages @1 :UInt64;
 }
 
 struct WrittenEpoch {

@@ -29,6 +29,7 @@ public:
     peers();
     disk();
     books();
+    edges();
     clients();
     limits_used();
     http();
@@ -238,6 +239,26 @@ private:
       to_.add({}, since_1970(sums_.oldest_check));
     one("waybill_messages_lost", gauge, "Messages that this node's lists of losses name.",
         board_.lost.load());
+  }
+
+  void edges() {
+    const auto now = board_.edges.read();
+    std::vector<labelled<gateway_counts>> rows;
+    rows.reserve(now.gateways.size());
+    for (std::size_t i = 0; i < now.gateways.size(); ++i)
+      rows.push_back({label("protocol", edge_protocol_names[i]), now.gateways[i]});
+    each(rows, "waybill_edge_confirmed", counter, "Messages that a gateway confirmed to clients.",
+         [](const auto& g) { return g.confirmed; });
+    each(rows, "waybill_edge_stored", counter,
+         "Messages that partitions stored for a gateway, once for each queue.",
+         [](const auto& g) { return g.stored; });
+    each(rows, "waybill_edge_missing", gauge,
+         "Messages that a gateway confirmed, and that were neither stored nor dropped by rule.",
+         [](const auto& g) { return g.missing(); });
+    to_.begin("waybill_messages_dropped", counter,
+              "Confirmed messages that were dropped by rule or on request, and why.");
+    for (std::size_t i = 0; i < now.dropped.size(); ++i)
+      to_.add(label("reason", drop_reason_names[i]), now.dropped[i]);
   }
 
   void clients() {

@@ -6,6 +6,7 @@
 #include "actors/rules/alarms/alarm_book.hpp"
 #include "actors/rules/books/ledger.hpp"
 #include "actors/rules/serving/partition_view.hpp"
+#include "storage/model/edge_counts.hpp"
 
 #include <map>
 #include <memory>
@@ -75,7 +76,8 @@ struct disk_outlook {
 struct node_facts {
   std::string version, http_address;
   std::optional<disk_outlook> disk{};
-  std::vector<flow_point> flow{}; ///< ascending
+  std::vector<flow_point> flow{};     ///< ascending
+  std::optional<edge_counts> edges{}; ///< none: the node runs an older release
 };
 
 /// A type of its own, because CAF leaves an `alarm_report` out when it writes a message.
@@ -148,7 +150,9 @@ struct group_part {
   X(partition_report, 5)                                                                           \
   X(flow_point, 4)                                                                                 \
   X(disk_outlook, 4)                                                                               \
-  X(node_facts, 4)                                                                                 \
+  X(gateway_counts, 7)                                                                             \
+  X(edge_counts, 3)                                                                                \
+  X(node_facts, 5, 4)                                                                              \
   X(alarm_copy, 10)                                                                                \
   X(alarm_summary, 4)                                                                              \
   X(node_summary, 6)                                                                               \

@@ -5,6 +5,7 @@
 #include "actors/messages/topics.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/rules/alarms/told_alarms.hpp"
+#include "storage/model/edge_counts.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -115,6 +116,7 @@ struct audit_call {
   std::string node{};       ///< whose replica; empty: the leader's
   std::uint64_t number = 0; ///< of an audit that was begun; 0: begin one
 };
+struct audit_edges_call {};
 struct verify_call {
   std::string topic;
   std::uint32_t partition = 0;
@@ -165,14 +167,13 @@ struct browse_call {
   std::uint32_t partition = 0;
   browse_wish wish;
 };
-using admin_call =
-    std::variant<create_topic_call, set_topic_call, list_topics_call, describe_topic_call,
-                 delete_topic_call, find_leaders_call, list_groups_call, set_group_call,
-                 delete_group_call, seek_group_call, purge_topic_call, explain_group_call,
-                 saw_dropped_call, list_letters_call, redrive_call, audit_call, verify_call,
-                 list_alarms_call, node_stats_call, list_nodes_call, move_partition_call,
-                 force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
-                 count_group_call, close_partition_call, tell_alarms_call, finalize_call>;
+using admin_call = std::variant<
+    create_topic_call, set_topic_call, list_topics_call, describe_topic_call, delete_topic_call,
+    find_leaders_call, list_groups_call, set_group_call, delete_group_call, seek_group_call,
+    purge_topic_call, explain_group_call, saw_dropped_call, list_letters_call, redrive_call,
+    audit_call, audit_edges_call, verify_call, list_alarms_call, node_stats_call, list_nodes_call,
+    move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
+    count_group_call, close_partition_call, tell_alarms_call, finalize_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
@@ -237,9 +238,9 @@ using client_answer =
     std::variant<failure, done, logged_in, opened_producer, publish_outcome, subscribed,
                  settle_outcome, std::vector<topic_details>, std::vector<group_details>,
                  letters_page, redrive_result, seek_result, purge_result, findings, audit_answer,
-                 verify_result, alarms_answer, figures_ptr, node_list, forced_leader, adoption_ptr,
-                 topic_ptr, story_ptr, found_messages, browsed_ptr, taken_message, group_count,
-                 close_result>;
+                 std::vector<node_edges>, verify_result, alarms_answer, figures_ptr, node_list,
+                 forced_leader, adoption_ptr, topic_ptr, story_ptr, found_messages, browsed_ptr,
+                 taken_message, group_count, close_result>;
 
 /// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
 /// none blocks; after the connection is gone they do nothing.

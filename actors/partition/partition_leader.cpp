@@ -2,6 +2,7 @@
 // actors/rules/serving/served_partition.cpp.
 #include "actors/partition/partition_leader.hpp"
 
+#include "actors/partition/leading/drop_counter.hpp"
 #include "actors/partition/leading/letter_herald.hpp"
 #include "actors/partition/leading/lookup_desk.hpp"
 #include "actors/partition/leading/message_feed.hpp"
@@ -49,7 +50,8 @@ public:
         served_(terms_of(args), args.retention, scope_.node->bounds,
                 {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_}) {
     for (auto* const each : std::initializer_list<partition_observer*>{
-             &clients_, &feed_, &alarms_, &gauges_, &figures_, &herald_, &policies_, &books_, this})
+             &clients_, &feed_, &alarms_, &gauges_, &figures_, &drops_, &herald_, &policies_,
+             &books_, this})
       served_.observe(*each);
   }
 
@@ -186,6 +188,7 @@ private:
   replica_alarms alarms_{scope_, served_.lead()};
   partition_gauges gauges_{scope_, served_.lead()};
   figures_teller figures_{scope_, served_.lead(), alarms_};
+  drop_counter drops_{scope_, served_.lead()};
   letter_herald herald_{scope_, served_.lead()};
   policy_desk policies_{scope_, served_, clients_};
   replica_books books_{scope_, served_.lead(), replicas_};
@@ -238,6 +241,7 @@ auto partition_leader_state::messages_of_people() {
         return by<seek_result>(served_.groups(now()), &group_desk::seek, group, target);
       },
       [this](atom::purge, const purge_wish& wish) {
+        drops_.purge_requested(wish);
         return by<purge_result>(served_.groups(now()), &group_desk::purge, wish);
       },
       [this](atom::alarm, text group) {

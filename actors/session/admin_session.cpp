@@ -5,6 +5,7 @@
 #include "actors/process_figures.hpp"
 #include "actors/session/admin_letter_calls.hpp"
 #include "actors/session/count_sum.hpp"
+#include "actors/session/edge_survey.hpp"
 #include "actors/topic_leaders.hpp"
 
 #include <algorithm>
@@ -348,6 +349,8 @@ struct admin_session_state : admin_letter_calls {
                           });
                 });
   }
+
+  void operator()(call_id call, const audit_edges_call&) { survey_edges(*this, call); }
 
   /// A leader whose node is gone never answers, so clients that wait for its books must ask the
   /// next.

@@ -34,7 +34,7 @@ struct producer_session_state {
   leader_watch watch;
   struct asked {
     call_id call;
-    std::uint32_t partition = 0;
+    std::uint32_t partition = 0, messages = 0;
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
   };
   std::map<std::uint64_t, asked> unanswered; ///< by question
@@ -289,16 +289,21 @@ struct producer_session_state {
                        {ec::overloaded, "the batches that wait for the " + interceptor->title() +
                                             " weigh as much as net.connection-bytes-max allows; "
                                             "repeat later"});
-    auto& p = places[partition];
     const auto question = next_question++;
-    unanswered.emplace(question, asked{call, partition});
-    publish_request request{question, args.producer.name,    p.told.opened,     number,
-                            previous, hash_of(batch.view()), checked->messages, checked->timed,
+    unanswered.emplace(question, asked{call, partition, checked->messages});
+    publish_request request{question,
+                            args.producer.name,
+                            places[partition].told.opened,
+                            number,
+                            previous,
+                            hash_of(batch.view()),
+                            checked->messages,
+                            checked->timed,
                             {}};
     if (interceptor)
       return offer(partition, std::move(request), batch);
     request.body = body_of(request, std::move(batch), std::nullopt);
-    pass_on(p, std::move(request));
+    pass_on(places[partition], std::move(request));
   }
 
   [[nodiscard]] static shared_bytes body_of(const publish_request& r, shared_bytes batch,
@@ -480,6 +485,7 @@ struct producer_session_state {
       if (const auto found = unanswered.extract(outcome.question)) {
         const auto& leader = places[found.mapped().partition].leader;
         outcome.elsewhere = leader && leader.node() != self->system().node();
+        outcome.messages = outcome.why.code == ec::none ? found.mapped().messages : 0;
         count(outcome, found.mapped());
         args.port->answer(found.mapped().call, std::move(outcome));
       }

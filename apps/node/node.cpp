@@ -255,6 +255,7 @@ struct node::impl {
         config.bounds().users,
         closed->access(),
     };
+    serving.edges = {context->figures, &context->figures->edges};
     const auto& asked = settings.amqp;
     amqp::add_gateway(serving, *system, context,
                       {asked.product, asked.nack_counts, asked.keep_expired});

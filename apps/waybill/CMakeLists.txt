@@ -21,7 +21,7 @@ add_library(waybill_commands STATIC
   input_options.cpp
   lost.cpp
   node.cpp node_alarms.cpp other_input.cpp partition.cpp partition_moves.cpp publish.cpp rebalance.cpp
-  topic.cpp topic_purge.cpp trace.cpp trace_text.cpp verify.cpp why_text.cpp
+  topic.cpp topic_purge.cpp trace.cpp trace_text.cpp edges_text.cpp verify.cpp why_text.cpp
   access.cpp certs.cpp certs_folder.cpp login.cpp user.cpp user_views.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/status.cpp cluster/up.cpp cluster/wholeness.cpp cluster/finalize.cpp

@@ -1,5 +1,6 @@
 // `waybill audit`: the books of every partition and group, checked, and the verdict.
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/edges_text.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/table.hpp"
@@ -30,6 +31,10 @@ many messages and which (a sum of hashes of their offsets):
   a group       arrived = acked + ready + leased + delayed + dead + redriven + purged + for others,
                 with what seeks skipped and what retention dropped unread on the right, and what
                 seeks opened again on the left
+  a gateway     confirmed + fanout + unconfirmed = stored + unroutable + returned + queue deleted,
+                for each protocol of each node, since that node started; needs the grant `look *`
+Messages that were dropped by rule or on request are listed by reason, likewise since each node started.
+With TOPIC, a gateway is named only if it misses messages, since its counts cover all topics.
 A partition that is offline, cannot be read or does not answer in time was NOT AUDITED: nothing was
 compared, so nothing is said of its books; the others are told. An audit takes as long as its log is
 long; --timeout is for each sign of life.
@@ -86,7 +91,7 @@ public:
     client depot = c_.connect();
     const auto plan = plan_audit(depot, {topic, how_, ends_});
     expected_ = plan.places.size();
-    return tell(carry_out(depot, plan));
+    return tell(carry_out(depot, plan), topic);
   }
 
 private:
@@ -179,7 +184,7 @@ private:
                  printable(all.strays_unknown, 2'000) + "\n";
   }
 
-  status tell(const audit_verdict& all) {
+  status tell(const audit_verdict& all, const std::string& topic) {
     const bool proved = all.is_proved();
     if (c_.json_wanted) {
       print(json_line(verdict_json(all)));
@@ -191,7 +196,11 @@ private:
     std::string text = partitions_.empty() ? "No topics.\n\n" : partitions_.text() + "\n";
     if (!groups_.empty())
       text += groups_.text() + "\n";
-    text += ends_text_ + faults_;
+    if (topic.empty())
+      text += edge_tables(all.edges);
+    text += ends_text_ + faults_ + edge_faults(all.edges);
+    if (!all.edges_unknown.empty())
+      text += "The gateways were NOT AUDITED: " + printable(all.edges_unknown, 2'000) + "\n";
     const char* const audited = how_ == audit_depth::leaders ? "partition" : "replica";
     if (all.unread > 0)
       text += counted(all.unread, audited) + " NOT AUDITED, for the reasons above.\n";
@@ -200,6 +209,9 @@ private:
     std::string verdict;
     if (all.wrong > 0)
       verdict = "THE BOOKS DO NOT BALANCE in " + counted(all.wrong, audited) + ": ";
+    else if (all.has_fault())
+      verdict = "THE BOOKS DO NOT BALANCE at the gateways, which miss " +
+                counted(missing_at_edges(all.edges), "message") + ": ";
     else if (proved)
       verdict = "The books balance: ";
     else if (all.unread < all.partitions)

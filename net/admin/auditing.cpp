@@ -54,6 +54,15 @@ void look_for_strays(client& depot, const std::string& topic, audit_verdict& all
   }
 }
 
+void read_edges(client& depot, audit_verdict& all) {
+  try {
+    all.edges = depot.audit_edges();
+  } catch (const client_error& e) {
+    if (e.code() != ec::version_unsupported)
+      all.edges_unknown = e.what();
+  }
+}
+
 /// Only the leader's books are compared with the clients' ledgers. A follower's books end where it
 /// has applied the log, so clients may rightly know of more.
 void read_books(client& depot, const audit_wish& wish, const audit_hooks& hooks, audited& one) {
@@ -157,7 +166,10 @@ json verdict_json(const audit_verdict& all) {
               {"not_balanced", all.wrong},
               {"not_audited", all.unread},
               {"not_served", std::move(strays)},
-              {"balances", all.wrong == 0 && !all.is_proved() ? json() : json(all.wrong == 0)}};
+              {"edges", all.edges.empty() ? json() : edges_json(all.edges)},
+              {"balances", all.has_fault() || all.is_proved() ? json(all.is_proved()) : json()}};
+  if (!all.edges_unknown.empty())
+    object["edges_unknown"] = all.edges_unknown;
   if (!all.strays_unknown.empty())
     object["not_served_unknown"] = all.strays_unknown;
   return object;
@@ -186,6 +198,8 @@ audit_verdict run_audit(client& depot, const audit_plan& plan, const audit_hooks
     hooks.tell(one);
   }
   look_for_strays(depot, plan.wish.topic, all);
+  if (!is_node_gone)
+    read_edges(depot, all);
   return all;
 }
 

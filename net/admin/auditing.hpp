@@ -1,6 +1,7 @@
 // Audits partitions one after the other, checks their books again, and comes to a verdict.
 #pragma once
 
+#include "net/admin/edges.hpp"
 #include "net/admin/ends.hpp"
 #include "net/admin/operation.hpp"
 
@@ -53,7 +54,13 @@ struct audit_verdict {
   std::uint64_t partitions = 0, groups = 0, confirmed = 0, entries = 0, wrong = 0, unread = 0;
   std::vector<stray> strays;
   std::string strays_unknown; ///< why nobody could tell of them; counts as unread
-  [[nodiscard]] bool is_proved() const { return wrong == 0 && unread == 0 && strays.empty(); }
+  /// Empty: the caller lacks the grant `look *`, or the node runs an older release.
+  std::vector<node_edges> edges;
+  std::string edges_unknown; ///< why the question for them failed
+  [[nodiscard]] bool has_fault() const { return wrong > 0 || missing_at_edges(edges) > 0; }
+  [[nodiscard]] bool is_proved() const {
+    return !has_fault() && unread == 0 && strays.empty() && edges_unknown.empty();
+  }
 };
 [[nodiscard]] json verdict_json(const audit_verdict& all);
 

@@ -51,6 +51,9 @@ public:
   [[nodiscard]] loop& on() const { return loop_; }
   [[nodiscard]] caf::actor_system& system() const { return system_; }
   [[nodiscard]] node_context& node() const { return *node_; }
+  /// The gateway's edge counts. The node sees them after `report_counts`.
+  [[nodiscard]] gateway_counts& counts() { return counts_; }
+  void report_counts() const { node_->figures->edges.set(edge_protocol::amqp, counts_); }
   [[nodiscard]] port_ptr port() const { return port_; }
   /// `amqp.confirm-timeout` from now.
   [[nodiscard]] milliseconds deadline() const;
@@ -102,6 +105,7 @@ private:
   loop& loop_;
   caf::actor_system& system_;
   const context_ptr node_;
+  gateway_counts counts_;
   const port_ptr port_;
   std::uint64_t last_number_ = 0;
   std::map<call_id, open_call> calls_;

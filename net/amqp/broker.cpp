@@ -23,6 +23,7 @@ void broker::tick() {
   sessions.tick();
   records.tick();
   out.tick();
+  sessions.report_counts();
   if (!is_stopping)
     keeper.tick();
   std::erase_if(unroutable_,

@@ -64,16 +64,20 @@ private:
 /// One letter on its way to one queue.
 class letter_forwarder::arrival final : public publish_waiter {
 public:
-  arrival(std::shared_ptr<forwarded> of, std::string topic)
-      : of_{std::move(of)}, topic_{std::move(topic)} {}
+  arrival(std::shared_ptr<forwarded> of, std::string topic, gateway_counts& counts)
+      : of_{std::move(of)}, topic_{std::move(topic)}, counts_{counts} {}
 
 private:
-  void stored() override { of_->stored_in(topic_); }
+  void stored() override {
+    ++counts_.unconfirmed;
+    of_->stored_in(topic_);
+  }
   void queue_gone() override { of_->one_less(); }
   void failed(const failure& /*why*/) override { of_->failed(); }
 
   const std::shared_ptr<forwarded> of_;
   const std::string topic_;
+  gateway_counts& counts_;
 };
 
 void letter_forwarder::send(const queue_record& queue, const dead_letter& letter,
@@ -107,7 +111,7 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
       waiter->one_less();
     else
       out_.send(each, partition,
-                {std::make_shared<arrival>(waiter, each->topic), content,
+                {std::make_shared<arrival>(waiter, each->topic, bridge_.counts()), content,
                  spans_of(given, each->terms, delay)});
 }
 

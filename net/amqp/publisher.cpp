@@ -91,6 +91,8 @@ private:
   void answered(batch_number number, const client_answer& what) {
     calls_.erase(number);
     const auto& why = failure_in(what) ? *failure_in(what) : std::get<publish_outcome>(what).why;
+    if (why.code == ec::none)
+      bridge_.counts().stored += std::get<publish_outcome>(what).messages;
     lane_.answered(number, why);
     if (why.code != ec::none)
       return ended(why);

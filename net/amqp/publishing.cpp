@@ -2,6 +2,7 @@
 #include "net/amqp/publishing.hpp"
 
 #include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/publish_tally.hpp"
 
 namespace waybill::amqp {
 
@@ -28,6 +29,7 @@ public:
     if (confirms_)
       number_ = confirms_->begin();
     open_ = queues;
+    tally_.routed(queues);
     if (open_ == 0)
       finish();
   }
@@ -40,9 +42,13 @@ public:
 private:
   void stored() override {
     is_stored_ = true;
+    tally_.stored();
     one_less();
   }
-  void queue_gone() override { one_less(); }
+  void queue_gone() override {
+    tally_.queue_deleted();
+    one_less();
+  }
   void failed(const failure& why) override {
     why_ = why;
     one_less();
@@ -58,6 +64,8 @@ private:
       return;
     if (!is_stored_ && !why_)
       found_no_queue(*scope);
+    if (!why_)
+      tally_.confirmed();
     if (why_ && confirms_)
       scope->client.who.tell("a message gets basic.nack: " + why_->detail);
     else if (why_ && scope->is_transactional)
@@ -75,6 +83,7 @@ private:
 
   void found_no_queue(channel_scope& scope) {
     if (is_mandatory_) {
+      tally_.returned();
       scope.write(id::basic_return)
           .u16(static_cast<std::uint16_t>(reply::no_route))
           .short_text("NO_ROUTE")
@@ -91,6 +100,7 @@ private:
 
   const bool is_mandatory_;
   const std::shared_ptr<channel_scope*> scope_;
+  publish_tally tally_{(*scope_)->all.sessions.counts()};
   std::shared_ptr<confirm_window> confirms_;
   std::uint64_t number_ = 0;
   open_calls::round in_channel_, in_connection_;
@@ -339,6 +349,7 @@ void publishing::drop_gathered() {
 
 void publishing::flush() {
   ++turns_;
+  scope_.all.sessions.report_counts();
   if (confirms_)
     for (const auto& each : confirms_->take_answers())
       scope_.write(each.what == confirm_window::fate::stored ? id::basic_ack : id::basic_nack)

@@ -2,6 +2,7 @@
 // structs (net/waybill.capnp). Included by client.hpp, which has the calls.
 #pragma once
 
+#include "storage/model/edge_counts.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/types.hpp"
 

@@ -464,6 +464,9 @@ public:
   /// Waits for news after `known`, for at most `patience` and at most half of the call time-out.
   /// After a restart of the node, returns all remembered news without waiting.
   alarm_list alarms_after(const alarm_list& known, milliseconds patience);
+  /// What each node has confirmed, stored and dropped since it started. Empty without the grant
+  /// `look *`.
+  std::vector<node_edges> audit_edges();
   /// `reset`: later answers count the peak from this answer on.
   node_stats stats(memory_peak peak = memory_peak::keep);
 

@@ -27,6 +27,7 @@ void write(wire::ExplainOutcome::Builder to, const client_answer& from);
 void write(wire::PurgeOutcome::Builder to, const client_answer& from);
 void write(wire::RedriveOutcome::Builder to, const client_answer& from);
 void write(wire::AuditOutcome::Builder to, const client_answer& from);
+void write(wire::EdgesOutcome::Builder to, const client_answer& from);
 void write(wire::VerifyOutcome::Builder to, const client_answer& from);
 void write(wire::AlarmsOutcome::Builder to, const client_answer& from);
 void write(wire::NodeStatsOutcome::Builder to, const client_answer& from);

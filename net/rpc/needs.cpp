@@ -31,6 +31,8 @@ struct terms_by_call {
   }
   call_terms operator()(const browse_call& c) const { return {{{read, c.topic}}}; }
   call_terms operator()(const audit_call& c) const { return {{{look, c.topic}}}; }
+  /// Every audit asks this, so a caller without the grant gets an empty list and no refusal.
+  call_terms operator()(const audit_edges_call&) const { return {}; }
   call_terms operator()(const verify_call& c) const { return {{{look, c.topic}}}; }
   call_terms operator()(const trace_call& c) const { return {{{look, c.topic}}}; }
   call_terms operator()(const find_messages_call& c) const { return {{{look, c.topic}}}; }
@@ -122,6 +124,9 @@ void leave_out_unseen(client_answer& answer, std::span<const grant> grants,
     std::erase_if(seen->groups, [&](const standing& each) { return hides(topic, each.group); });
     *page = std::move(seen);
   }
+  if (auto* edges = std::get_if<std::vector<node_edges>>(&answer);
+      edges && !allows(grants, {need::kind::oversee}))
+    edges->clear();
   auto* topics = std::get_if<std::vector<topic_details>>(&answer);
   if (!topics)
     return;

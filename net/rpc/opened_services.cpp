@@ -5,6 +5,7 @@
 #include "net/rpc/convert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <kj/debug.h>
 
@@ -21,6 +22,15 @@ std::uint64_t stand_on(connection& over, const need& on, const caf::actor_addr& 
 }
 
 // ---- Producers ----------------------------------------------------------------------------------
+
+/// @param sent none: the batch is compressed, so only its session has counted it
+void count_confirm(edge_counters& edges, std::optional<std::uint32_t> sent,
+                   const client_answer& answer) {
+  const auto* const outcome = std::get_if<publish_outcome>(&answer);
+  if (outcome && outcome->why.code == ec::none)
+    edges.count(edge_protocol::native, {.confirmed = sent.value_or(std::max(outcome->messages, 1U)),
+                                        .stored = outcome->messages});
+}
 
 class producer_service final : public wire::Producer::Server {
 public:
@@ -58,10 +68,13 @@ public:
                         .timer()
                         .afterDelay(wait.count() * kj::MILLISECONDS)
                         .then([answer = kj::mv(call.answer)]() mutable { return kj::mv(answer); });
+    const auto sent = messages_in_batch({batch.begin(), batch.size()});
     context.releaseParams();
-    return call.answer.then([context](client_answer what) mutable {
-      write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), what);
-    });
+    return call.answer.then(
+        [context, sent, edges = over_->options().edges.get()](client_answer what) mutable {
+          count_confirm(*edges, sent, what);
+          write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), what);
+        });
   }
 
   kj::Promise<void> close(CloseContext) override {

@@ -2,6 +2,7 @@
 // actors. Source: docs/internals/architecture.md, docs/cpp.md.
 #pragma once
 
+#include "actors/figures/edge_counters.hpp"
 #include "actors/messages.hpp"
 #include "config/limits.hpp"
 #include "storage/model/memory_pool.hpp"
@@ -64,6 +65,7 @@ struct server_options {
   std::function<std::unique_ptr<gateway>(gate&, std::shared_ptr<outbox>)> make_gateway{};
   std::vector<gateway_door> gateway_doors{};
   std::shared_ptr<node_memory> memory = std::make_shared<node_memory>();
+  std::shared_ptr<edge_counters> edges = std::make_shared<edge_counters>(); ///< the node's
 };
 
 /// One loop serves all connections. Bounds: `net.*`; beyond `connection_bytes_max` of unanswered

@@ -251,6 +251,9 @@ public:
     return ask(context, audit_call{read(params.getTopic()), params.getPartition(),
                                    read(params.getNode()), params.getNumber()});
   }
+  kj::Promise<void> auditEdges(AuditEdgesContext context) override {
+    return ask(context, audit_edges_call{});
+  }
   kj::Promise<void> verify(VerifyContext context) override {
     const auto params = context.getParams();
     return ask(context, verify_call{read(params.getTopic()), params.getPartition(),
@@ -402,7 +405,15 @@ private:
                       std::move(to)};
     for (const auto each : offsets)
       what.offsets.push_back(message_offset{each});
-    return ask(context, std::move(what));
+    return over_->guest()
+        .ask(std::move(what))
+        .then([context, action, edges = over_->options().edges](client_answer answer) mutable {
+          // Not counted by the leader, where the removal of a forwarded letter looks the same.
+          const auto* const result = std::get_if<redrive_result>(&answer);
+          if (result && action == letters_action::purge)
+            edges->count_dropped(drop_reason::dead_letters_purged, result->removed.size());
+          write(context.getResults().initOutcome(), answer);
+        });
   }
 
   std::shared_ptr<connection> over_;

@@ -6,6 +6,7 @@
 
 #include "storage/format.capnp.h"
 #include "storage/model/assert.hpp"
+#include "storage/model/compression.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/flat_message.hpp"
 
@@ -253,6 +254,16 @@ result<checked_batch> check_batch(std::string_view batch, const batch_limits& li
     return checked_batch{place, *timed};
   };
   return read_flat<checked_batch>(batch, ec::malformed_batch, batch_name, read);
+}
+
+std::optional<std::uint32_t> messages_in_batch(std::string_view batch) {
+  if (is_compressed(batch))
+    return std::nullopt;
+  const auto read = [](flat_message& in) -> result<std::uint32_t> {
+    return in.root<format::Batch>().getMessages().size();
+  };
+  const auto count = read_flat<std::uint32_t>(batch, ec::malformed_batch, batch_name, read);
+  return count ? std::optional{*count} : std::nullopt;
 }
 
 result<std::vector<message_view>> read_batch(std::string_view batch) {

@@ -61,6 +61,8 @@ struct checked_batch {
 /// @errors `malformed_batch` (not a Batch, no message, or a bad pointer), `limit_reached` (too many
 /// messages), `message_too_large`, `bad_argument` (times); the detail names the message's place
 [[nodiscard]] result<checked_batch> check_batch(std::string_view batch, const batch_limits& limits);
+/// How many messages a batch declares, without a walk; none: it is compressed or malformed.
+[[nodiscard]] std::optional<std::uint32_t> messages_in_batch(std::string_view batch);
 /// The absolute times of a checked batch's messages, by offset, for an entry with this stamp.
 /// @errors `damaged`
 [[nodiscard]] result<timed_messages> times_of(std::string_view batch, message_offset first,

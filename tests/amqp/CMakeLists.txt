@@ -15,5 +15,20 @@ foreach(subject IN ITEMS queues pitfalls users cluster)
     PROGRAMS waybilld waybill LABELS ${labels})
 endforeach()
 
+# A waybilld whose gateways lose messages, for the audit to find. The shipped one has no such switch.
+set(batch_of_messages
+    _ZN7waybill17batch_of_messagesB5cxx11ERKSt6vectorINS_12message_viewESaIS1_EERKS0_INS_13message_spansESaIS6_EE)
+set(batch_with_room _ZN7waybill15batch_with_roomESt17basic_string_viewIcSt11char_traitsIcEE)
+add_executable(waybilld-lossy gateway/lossy_gateways.cpp $<TARGET_OBJECTS:waybilld>)
+target_compile_definitions(waybilld-lossy PRIVATE BATCH_OF_MESSAGES="${batch_of_messages}"
+                                                  BATCH_WITH_ROOM="${batch_with_room}")
+target_link_options(waybilld-lossy PRIVATE LINKER:--wrap=${batch_of_messages},--wrap=${batch_with_room})
+target_link_libraries(waybilld-lossy PRIVATE waybill_node waybill_service spdlog::spdlog)
+add_dependencies(waybilld-lossy waybilld)
+waybill_program_test(amqp_edges
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/edges_test.py --bin ${PROJECT_BINARY_DIR}/apps
+          --lossy $<TARGET_FILE:waybilld-lossy>
+  PROGRAMS waybilld waybill waybilld-lossy LABELS amqp)
+
 add_subdirectory(examples)
 add_subdirectory(suites)

@@ -60,7 +60,7 @@ PARTS = {
     "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "net/tls/", "config/"},
     "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
                                               "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
-                                              "config/"},
+                                              "actors/figures/edge_counters.hpp", "config/"},
     "net/tls/": NOUNS,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
     "net/message_line.hpp": set(),

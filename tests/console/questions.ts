@@ -144,6 +144,8 @@ export const questions: Tests = {
     await toScreen(page, "Books");
     await press(page, "Audit now");
     await sees(card(page, "Job"), "The books balance");
+    await sees(card(page, "Confirmed and stored"), /http .*balances/);
+    await sees(card(page, "Dropped since the nodes started"), /dead-letters-purged 1 /);
     await sees(
       row(page, "mails/0"),
       /balances confirmed 21 = live 21 \+ dropped 0 .*mailer: arrived 21 = acked 9 \+ dead 1 \+ redriven 10 \+ purged 1/,

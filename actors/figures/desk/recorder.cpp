@@ -39,6 +39,7 @@ figures_recorder::figures_recorder(desk_scope& scope)
 void figures_recorder::sample() {
   const auto now = scope_.now();
   const auto board = scope_.node->figures->view();
+  check_edges();
   reports_.sample(board, now.steady);
   const auto slot = slot_at(now.wall);
   const auto led = reports_.all();
@@ -75,6 +76,7 @@ void figures_recorder::tell_changes(const summary_cursor& known, answer_to<summa
     trends_.record_confirms(slot_at(now.wall), node.figures->confirms());
     auto made = reports_.changes_after(known);
     made.facts = facts(board);
+    made.facts.edges = check_edges();
     const auto& news = **alarms;
     made.alarms = {news.last, copies_of(news.raised), news.unlisted, copies_of(news.changes)};
     answer(std::make_shared<const node_summary>(std::move(made)));
@@ -82,6 +84,26 @@ void figures_recorder::tell_changes(const summary_cursor& known, answer_to<summa
   scope_.ask<alarm_news_ptr>(
       scope_.find<alarm_desk_actor>(role::alarm_desk), with_alarms, atom::follow_v,
       known.source == reports_.source() ? known.alarms : std::uint64_t{0}, milliseconds{0});
+}
+
+edge_counts figures_recorder::check_edges() {
+  const auto now = scope_.node->figures->edges.read();
+  for (std::size_t i = 0; i < now.gateways.size(); ++i) {
+    const auto missing = now.gateways[i].missing();
+    if (missing <= missing_[i])
+      continue;
+    missing_[i] = missing;
+    const std::string protocol{edge_protocol_names[i]};
+    raise_alarm(*scope_.self,
+                {.name = "confirmed-not-stored",
+                 .subject = protocol,
+                 .level = alarm_level::critical,
+                 .detail = "the " + protocol + " gateway of node " + scope_.node->node +
+                           " has confirmed more messages than the partitions stored: " +
+                           std::to_string(missing) + " missing since the node started",
+                 .anew = true});
+  }
+  return now;
 }
 
 node_facts figures_recorder::facts(const board_view& board) const {

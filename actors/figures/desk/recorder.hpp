@@ -20,13 +20,16 @@ public:
 
 private:
   void sample();
+  /// Raises the alarm when more messages are missing. @returns the counts that it has checked
+  edge_counts check_edges();
   [[nodiscard]] node_facts facts(const board_view& board) const;
 
   desk_scope& scope_;
   own_summary reports_;
   series_store series_;
   node_trends trends_;
-  milliseconds recorded_{}; ///< the series, last
+  milliseconds recorded_{};                                         ///< the series, last
+  std::array<std::uint64_t, edge_protocol_names.size()> missing_{}; ///< as the alarms say
 };
 
 } // namespace waybill

@@ -145,6 +145,11 @@ constexpr std::array kinds{
                "An audit found a difference, until an audit of the same partition finds none.",
                "Keep the data directory as it is, and run `waybill audit` of the topic: it names "
                "the difference."},
+    alarm_kind{"confirmed-not-stored",
+               "A gateway has confirmed messages that were neither stored nor dropped by rule, "
+               "until the node is restarted.",
+               "Keep the output of `waybill audit` and report it as a bug. Move publishers to "
+               "another node, and have them send again what their consumers lack."},
     alarm_kind{"books-unread",
                "A replica's books could not be audited three times in a row, until they can.",
                "Look at the reason that is told, and run `waybill audit --deep` of the topic."},

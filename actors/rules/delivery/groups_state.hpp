@@ -89,6 +89,8 @@ public:
   [[nodiscard]] bool is_closed() const;
   /// Every group has settled all messages; without a group, none is kept for one.
   [[nodiscard]] bool is_empty() const;
+  /// Unsettled messages before `end`, summed over the groups; without a group, those kept for one.
+  [[nodiscard]] std::uint64_t unread_below(message_offset end) const;
   [[nodiscard]] std::size_t group_count() const;
   [[nodiscard]] std::vector<std::string> group_names() const;
   /// Whether a group may be created while so many `others` are being created. An existing group

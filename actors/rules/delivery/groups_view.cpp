@@ -34,6 +34,16 @@ std::uint64_t groups_state::unread_below(std::string_view group, message_offset 
   return unread;
 }
 
+std::uint64_t groups_state::unread_below(message_offset end) const {
+  std::uint64_t unread = 0;
+  for (const auto& [name, each] : content_->groups)
+    unread += unread_below(name, end);
+  if (content_->groups.empty())
+    for (const auto& open : content_->settled_by_all.outside({message_offset{}, end}))
+      unread += open.end.value - open.first.value;
+  return unread;
+}
+
 std::optional<message_offset> groups_state::first_due(std::string_view group, wall_time now) const {
   constexpr int passed_over_max = 1'000;
   const auto* const found = content_->find(group);

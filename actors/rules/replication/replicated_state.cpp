@@ -117,11 +117,13 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   case entry_kind::redrive:
     apply_redrive(e, result);
     break;
-  case entry_kind::retention:
-    groups_.apply(
-        result.record.emplace<retention_record>(must(decode_retention_record(e.body.view()))),
-        listener);
+  case entry_kind::retention: {
+    const auto& record =
+        result.record.emplace<retention_record>(must(decode_retention_record(e.body.view())));
+    result.unread = groups_.unread_below(std::min(record.dropped_below, next_offset_));
+    groups_.apply(record, listener);
     break;
+  }
   case entry_kind::transfer:
     apply_transfer(e, result);
     break;
@@ -194,6 +196,7 @@ void replicated_state::apply_group(const entry& e, groups_listener* listener, ap
   const auto& record = into.record.emplace<group_record>(must(decode_group_record(e.body.view())));
   if (record.action == group_action::remove) {
     into.letters = letters_of_group(e.partition, groups_, record.group);
+    into.unread = groups_.unread_below(record.group, next_offset_);
     if (const auto* const transfers = groups_.transfers_of(record.group))
       into.transfers = *transfers;
   }

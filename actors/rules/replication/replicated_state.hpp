@@ -43,6 +43,8 @@ struct applied_entry {
   std::optional<group_counts> before_seek{};
   /// Of the state before this entry, where all replicas make one.
   std::optional<books_mark> mark{};
+  /// Unsettled messages that retention or the removal of a group has taken, for each group.
+  std::uint64_t unread = 0;
 };
 
 class replicated_state {

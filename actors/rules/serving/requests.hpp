@@ -35,7 +35,8 @@ struct publish_outcome {
   message_offset first;
   log_position entry;
   bool repeated = false;
-  bool elsewhere = false; ///< said by the session: the leader is on another node than itself
+  bool elsewhere = false;     ///< said by the session: the leader is on another node than itself
+  std::uint32_t messages = 0; ///< said by the session: how many the committed batch holds
 };
 
 struct opened_here {

@@ -119,6 +119,14 @@ json receipts_of(const std::string& topic, std::span<const request_part> parts,
   return receipts;
 }
 
+/// An answer without an error confirms all messages, and one with an error those with a receipt.
+void count_confirms(const call& c, std::span<const request_part> parts, std::uint64_t confirmed) {
+  std::uint64_t stored = 0;
+  for (const auto& each : parts)
+    stored += each.confirmed ? each.confirmed->messages : 0;
+  c.node().node->figures->edges.count(edge_protocol::http, {confirmed, stored});
+}
+
 struct prepared_request {
   request_sender from;
   std::vector<request_part> parts;
@@ -147,14 +155,16 @@ prepared_request prepare(message_desk& desk, const call& c) {
 reply publish_messages(message_desk& desk, const call& c) {
   auto [from, parts, messages] = prepare(desk, c);
   const auto why = send_request(desk, c, from, parts);
-  std::uint64_t bytes = 0;
+  std::uint64_t bytes = 0, with_receipt = 0;
   bool is_repeat = true, is_unknown = false;
   for (const auto& each : parts) {
     bytes += each.confirmed ? each.batch.size() : 0;
+    with_receipt += each.confirmed ? each.places.size() : 0;
     is_repeat &=
         each.places.empty() || (each.confirmed && each.confirmed->repeated && !each.may_be_taken);
     is_unknown |= !each.confirmed && each.may_be_taken;
   }
+  count_confirms(c, parts, why ? with_receipt : messages);
   const auto wait = charge_published(c, bytes);
   auto receipts = receipts_of(from.producer.topic, parts, messages);
   if (why)

@@ -3,6 +3,7 @@
 #include "actors/figures/letter_count.hpp"
 #include "actors/figures/node_trends.hpp"
 #include "actors/figures/series.hpp"
+#include "net/admin/edges.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/overview/lists.hpp"
 
@@ -84,6 +85,17 @@ json alarms_json(const glance& by) {
           {"worst", alarms_listed(by).first(std::min(all, alarms_in_overview))}};
 }
 
+json edges_in(const cluster_picture& picture) {
+  std::vector<node_edges> all;
+  all.reserve(picture.nodes.size());
+  for (const auto& each : picture.nodes)
+    if (each.late.is_stale)
+      all.push_back({each.node.name, std::nullopt, "it does not answer"});
+    else
+      all.push_back({each.node.name, each.news->facts.edges, "it runs an older release"});
+  return admin::edges_json(all);
+}
+
 reply overview_from_board(call& c, node_row_cache& cache) {
   const glance by{c};
   const auto topics = by.topics();
@@ -112,11 +124,13 @@ reply overview_from_board(call& c, node_row_cache& cache) {
             {"flow", nullptr},
             {"alarms", nullptr},
             {"books", books_summed(by)},
+            {"edges", nullptr},
             {"nodes", nullptr},
             {"behind", groups_listed(by, "oldest", is_behind).first(groups_in_overview)}};
   if (by.may({need::kind::oversee})) {
     made.update(flow_json(*by.picture()));
     made["alarms"] = alarms_json(by);
+    made["edges"] = edges_in(*by.picture());
     made["nodes"] = cache.of(by.picture());
   }
   return by.dated(std::move(made));

@@ -4,6 +4,7 @@
 Example: tests/amqp/gateway/cluster_test.py --bin build/release/apps
 """
 import concurrent.futures
+import json
 import pathlib
 import sys
 import tempfile
@@ -93,7 +94,12 @@ def main() -> None:
         say("every node routes by what any node has declared")
         a_killed_leader_costs_other_clients_only_time(cluster, addresses)
         say("a killed leader loses and doubles nothing")
-        must("the books balance", cluster.try_call("audit")[0] == 0)
+        status, said = cluster.try_call("audit", "--json")
+        must("the books balance", status == 0, said)
+        edges = json.loads(said.splitlines()[-1])["edges"]
+        must("every node's gateways are asked for", len(edges["nodes"] + edges["not_counted"]) == 3, edges)
+        counted = [each for node in edges["nodes"] for each in node["gateways"] if each["protocol"] == "amqp"]
+        must("several have confirmed messages", sum(each["confirmed"] > 0 for each in counted) >= 2, edges)
         without_the_coordinator_nothing_is_confirmed_by_guess(cluster, addresses["1"])
         say("without ZooKeeper known queues go on")
 

@@ -34,6 +34,7 @@ function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
         {summary.balances
           ? `The books balance: ${counted(summary.confirmed, "message")} in ${counted(summary.partitions, "partition")}.`
           : `${number(summary.not_balanced)} do not balance, ${number(summary.not_audited)} not read, ${number(summary.not_served.length)} not served.`}
+        {!!summary.edges?.missing && ` ${counted(summary.edges.missing, "message")} confirmed and not stored.`}
       </State>
     );
   return "partitions" in summary ? <State tone="good">{counted(summary.partitions, "partition")} moved.</State> : null;

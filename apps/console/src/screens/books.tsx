@@ -4,6 +4,7 @@ import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { whyNot } from "../data/rights";
+import { EdgeCards, MissingAtGateways } from "../parts/edges";
 import { AsOf, BooksVerdicts, isStale, NoTopics, Said } from "../parts/figures";
 import { Button, useWork } from "../parts/forms";
 import { JobCard, showJob } from "../parts/job";
@@ -171,6 +172,7 @@ function Receipts() {
 
 export function Books() {
   const work = useWork();
+  const overview = useLive(at("/v1/overview", {}));
   const audit = (
     <Button
       whyNot={whyNot("oversee")}
@@ -184,12 +186,14 @@ export function Books() {
       <Trouble problem={work.problem} />
       <div class="columns">
         <Card title="Is anything missing?">
-          <When known={useLive(at("/v1/overview", {}))}>{({ books }) => <BooksVerdicts sum={books} />}</When>
+          <MissingAtGateways edges={overview.data?.edges ?? null} />
+          <When known={overview}>{({ books }) => <BooksVerdicts sum={books} />}</When>
           <p class="quiet">An audit reads a partition’s log, and accounts for each message that was ever confirmed.</p>
         </Card>
         <Receipts />
       </div>
       <JobCard belongs={(job) => job.kind === "audit"} />
+      {overview.data?.edges && <EdgeCards edges={overview.data.edges} />}
       <List noun="partition" link={(given) => at("/v1/books", given)}>
         {({ items }) => (
           <Table

@@ -4,6 +4,7 @@ import { at, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { lacks } from "../data/rights";
 import { Spark } from "../parts/chart";
+import { MissingAtGateways } from "../parts/edges";
 import {
   BooksVerdicts,
   diskWords,
@@ -94,6 +95,7 @@ function Whole({ all }: Props) {
       <Needs all={all} />
       <div class="columns">
         <Card title="Books" aside={<a href={linkTo("books")}>The equations ›</a>}>
+          <MissingAtGateways edges={all.edges} />
           <BooksVerdicts sum={all.books} />
           <p class="quiet">
             {counted(all.topics, "topic")}, {counted(all.groups, "group")},{" "}

@@ -1,0 +1,97 @@
+// What each gateway has confirmed against what was stored, and the messages that were dropped by rule or on request.
+import type { Schema } from "../data/api";
+import { counted, number } from "../text/units";
+import { Card, Empty, Notice } from "./layout";
+import { Table, type Column } from "./table";
+import { Count, None, State, Time } from "./text";
+
+type Edges = Schema["Edges"];
+type Gateway = Schema["GatewayCounts"] & { node: string; since: string };
+type Reason = keyof Schema["Drops"];
+
+const otherTerms = ["fanout", "unconfirmed", "unroutable", "returned", "queue_deleted"] as const;
+
+const meanings: Record<Reason, string> = {
+  unroutable: "No queue was bound for them.",
+  returned: "No queue was bound for them, and their publisher got them back.",
+  expired: "Their time to live ran out, and they became dead letters.",
+  retention: "The topic’s retention took them unread.",
+  skipped: "A seek passed over them.",
+  purged: "Their topic or queue was purged.",
+  "dead-letters-purged": "They were dead letters, and were deleted on request.",
+  "group-deleted": "Their group was deleted.",
+  "queue-deleted": "Their queue was deleted.",
+  "topic-deleted": "Their topic was deleted.",
+};
+
+const gatewayColumns: Column<Gateway>[] = [
+  { title: "Node", cell: (row) => row.node },
+  { title: "Protocol", cell: (row) => row.protocol },
+  { title: "Confirmed", look: "number", cell: (row) => <Count of={row.confirmed} /> },
+  { title: "Stored", look: "number", cell: (row) => <Count of={row.stored} /> },
+  {
+    title: "Verdict",
+    cell: (row) =>
+      row.missing > 0 ? <State tone="bad">{number(row.missing)} missing</State> : <State tone="good">balances</State>,
+  },
+  {
+    title: "Other terms",
+    look: "wide",
+    cell: (row) =>
+      otherTerms
+        .filter((term) => row[term] > 0)
+        .map((term) => `${term.replace("_", " ")} ${number(row[term])}`)
+        .join(", ") || <None />,
+  },
+  { title: "Since", look: "number", cell: (row) => <Time at={row.since} /> },
+];
+
+const dropColumns: Column<{ reason: Reason; messages: number }>[] = [
+  { title: "Dropped as", cell: (row) => row.reason },
+  { title: "Messages", look: "number", cell: (row) => <Count of={row.messages} /> },
+  { title: "Meaning", look: "wide", cell: (row) => meanings[row.reason] },
+];
+
+/** Nothing while all gateways balance. */
+export function MissingAtGateways({ edges }: { edges: Edges | null }) {
+  if (!edges?.missing) return null;
+  return (
+    <p class="large">
+      <State tone="bad">{counted(edges.missing, "message")} confirmed and not stored</State>
+    </p>
+  );
+}
+
+export function EdgeCards({ edges }: { edges: Edges }) {
+  const gateways = edges.nodes
+    .flatMap(({ node, since, gateways }) => gateways.map((each) => ({ ...each, node, since })))
+    .filter((row) => row.confirmed + row.stored + row.missing > 0);
+  const drops = (Object.keys(meanings) as Reason[])
+    .map((reason) => ({ reason, messages: edges.dropped[reason] }))
+    .filter((row) => row.messages > 0);
+  return (
+    <>
+      <Card title="Confirmed and stored">
+        {edges.not_counted.map(({ node, why }) => (
+          <Notice>
+            Node {node} is not counted: {why}.
+          </Notice>
+        ))}
+        <Table
+          caption="What each gateway has confirmed since its node started"
+          columns={gatewayColumns}
+          rows={gateways}
+          empty={<Empty>The nodes that are counted have confirmed nothing since they started.</Empty>}
+        />
+      </Card>
+      <Card title="Dropped since the nodes started">
+        <Table
+          caption="Messages that were dropped by rule or on request"
+          columns={dropColumns}
+          rows={drops}
+          empty={<Empty>The nodes that are counted have dropped no message.</Empty>}
+        />
+      </Card>
+    </>
+  );
+}
