@@ -76,6 +76,19 @@ TEST_CASE("another node, another version and garbage are refused, with words for
   CHECK(one.call(two.address(), "depot-2"));
 }
 
+TEST_CASE("a newer node links at an older version until its cluster has left that version") {
+  std::atomic<std::uint32_t> lowest{6};
+  hosted_hub older{"depot-1"};
+  hosted_hub newer{"depot-2", {.protocol = 7, .lowest_protocol = [&] { return lowest.load(); }}};
+  const auto called = older.call(newer.address(), "depot-2");
+  REQUIRE(called);
+  CHECK(ask(older, *called, "hello", link_patience) == "hello");
+  CHECK(newer.hub->greet(dial(older.address(), link_patience).line, "depot-1",
+                         newer.system.message_types<echo_actor>(), 6));
+  lowest = 7;
+  CHECK_FALSE(older.call(newer.address(), "depot-2"));
+}
+
 TEST_CASE("who says nothing is closed after its time, and further connections at once") {
   hosted_hub one{"depot-1", {.bounds = {.connections_max = 3, .greeting_timeout = 200ms}}};
   std::vector<dialled> all;

@@ -63,6 +63,15 @@ TEST_CASE("a directory is used by one process at a time, which is named", "[stor
   store.reopen();
 }
 
+TEST_CASE("a lock that cannot be opened is not blamed on another process", "[store][damage]") {
+  test::store_fixture store{test::medium::disk};
+  store.open();
+  store.close();
+  std::filesystem::remove(store.options.directory / "LOCK");
+  std::filesystem::create_directory(store.options.directory / "LOCK"); // root cannot open it either
+  CHECK_THAT(refusal(store).detail, Contains("owner and permissions"));
+}
+
 TEST_CASE("a directory of another version is refused", "[store][damage]") {
   test::store_fixture store{test::medium::disk};
   store.open();

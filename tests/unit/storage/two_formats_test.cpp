@@ -54,6 +54,22 @@ TEST_CASE("a directory of version 1 opens whole, wherever power fails in its cha
   }
 }
 
+TEST_CASE("only finalizing gives an old directory version 3, wherever power fails", "[formats]") {
+  const auto mode = GENERATE(test::tail::lost, test::tail::whole, test::tail::torn);
+  bool is_raised = false;
+  for (std::uint64_t after = 0; !is_raised; ++after) {
+    CAPTURE(static_cast<int>(mode), after);
+    first_version s;
+    s.store.open();
+    s.store.reopen();
+    REQUIRE(s.store->format_version() == 2);
+    s.store.cut_power_in([&] { is_raised = bool{s.store->raise_format()}; }, after, mode);
+    s.store.open();
+    s.check_whole();
+    CHECK(s.store->format_version() >= (is_raised ? 3 : 2));
+  }
+}
+
 TEST_CASE("a directory that is refused stays at version 1", "[formats]") {
   first_version s;
   s.store.env.lose_file(s.store.generation(3) / "CURRENT");

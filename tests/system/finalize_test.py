@@ -1,0 +1,215 @@
+#!/usr/bin/python3
+"""Data of format version 2 opens whole and keeps that version until `waybill cluster finalize`, which runs under
+traffic. The cluster's version survives a ZooKeeper that loses its data.
+
+With --previous, the three nodes first go from that build to this one, back, and up again, one at a time.
+
+Example: tests/system/finalize_test.py --bin build/release/apps --previous ../waybill-0.1.0/build/release/apps
+"""
+import argparse
+import contextlib
+import json
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import types
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+import programs  # noqa: E402  (beside this file)
+import rolling_restart_test as traffic  # noqa: E402
+from cluster_command_test import Cluster, until  # noqa: E402
+
+say, must = programs.say, programs.must
+SAMPLES = programs.READER.parent / "samples"
+NODES = traffic.NODES
+# `cluster up` starts one program for all nodes. This one runs the build that is linked beside the node's directory.
+CHOOSER = '#!/bin/sh\nexec "${2#--node.data-dir=}.build" "$@"\n'
+
+
+def format_of(data: pathlib.Path) -> int:
+    return int((data / "FORMAT").read_text().split()[-1])
+
+
+def versions(cli: programs.CommandLine) -> list[tuple[int, int]]:
+    """@returns the cluster's version and the directory's format, as each node announces them"""
+    return [(each["cluster_version"], each["format"]) for each in cli.objects("node", "list")]
+
+
+def check_sample(cli: programs.CommandLine, sample: str, amqp: str) -> None:
+    """Its receipts, group and dead letter are there, and its binding routes."""
+    cli.call("verify", "--file", SAMPLES / sample / "receipts.txt")
+    status, books = cli.audit()
+    billing = books["orders", 0]["groups"][0]
+    must("the group is where it was", status == 0 and (billing["acked"], billing["dead"], billing["ready"]) == (4, 1, 5), books)
+    must("its dead letter is there", "orders/0/4" in cli.call("dlq", "list", "orders", "--group", "billing"))
+    with pika.BlockingConnection(pika.URLParameters(f"amqp://{amqp}")) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        channel.basic_publish("events", "user.created", "hello", mandatory=True)
+    must("the binding routes", cli.audit()[1]["mail", 0]["confirmed"] == books["mail", 0]["confirmed"] + 1)
+
+
+def single_node(binaries: pathlib.Path, previous: pathlib.Path | None, work: pathlib.Path) -> None:
+    data = shutil.copytree(SAMPLES / "single-2" / "node", work / "single")
+    port, amqp = programs.free_port(), f"127.0.0.1:{programs.free_port()}"
+    cli = programs.CommandLine(binaries, port)
+
+    def node_of(build: pathlib.Path) -> programs.Node:
+        return programs.Node(build, data, port, work / "single.log", "--storage.disk-free-min=0", f"--amqp.listen={amqp}")
+
+    with contextlib.ExitStack() as stack:
+        for build in (binaries, previous, binaries) if previous else (binaries,):
+            stack.close()
+            node = node_of(build)
+            stack.callback(node.kill_if_alive)
+            node.start()
+            check_sample(cli, "single-2", amqp)
+        cli.call("cluster", "finalize", "--dry-run")
+        must("nothing has changed yet", versions(cli) == [(9, 2)] and format_of(data) == 2, versions(cli))
+        must("`node list` names the next step", "waybill cluster finalize" in cli.call("node", "list"))
+        done = cli.objects("cluster", "finalize")[0]
+        must("it has audited, and raised the version", (done["was"], done["cluster_version"]) == (9, 10) and done["audit"], done)
+        node.kill()
+        node.start()
+        must("that is kept", versions(cli) == [(10, 3)] and format_of(data) == 3, versions(cli))
+        must("it may be repeated", "already" in cli.call("cluster", "finalize"))
+        check_sample(cli, "single-2", amqp)
+        node.stop()
+    if previous:
+        status, said = programs.try_run(*node_of(previous).command)
+        must("the previous release refuses the directory", status != 0 and "version 3" in said, said)
+    status, _, faults = programs.read_directory(data)
+    must("the second reader finds no fault", status == 0, faults)
+    with programs.a_node(binaries, "new") as (fresh, _):
+        must("a new directory has the newest version", versions(fresh) == [(10, 3)], versions(fresh))
+    say("a single node: version 9 and format 2 until finalize, then 10 and 3")
+
+
+def choose_build(cluster: Cluster, node: str, build: pathlib.Path) -> None:
+    link = cluster.directory / f"node-{node}.build"
+    link.unlink(missing_ok=True)
+    link.symlink_to((build / "waybilld" / "waybilld").resolve())
+
+
+def start_sample(cluster: Cluster, build: pathlib.Path) -> None:
+    sample, directory = SAMPLES / "cluster-2", cluster.directory
+    shutil.copytree(sample / "zookeeper", directory / "zookeeper" / "data")
+    pathlib.Path(shutil.copy(sample / "zookeeper.secret", directory)).chmod(0o600)
+    for node in NODES:
+        shutil.copytree(sample / f"node-{node}", directory / f"node-{node}")
+        choose_build(cluster, node, build)
+    chooser = directory / "waybilld"
+    chooser.write_text(CHOOSER)
+    chooser.chmod(0o755)
+    cluster.up("--waybilld", chooser)
+
+
+def await_whole(cluster: Cluster) -> None:
+    until("every replica is in sync",
+          lambda: all(len(each["in_sync"]) == 3 for each in cluster.cli.objects("partition", "list")))
+
+
+def await_confirms(producers: list[traffic.Producer]) -> None:
+    before = [each.confirmed() for each in producers]
+    until("every producer gets confirms", lambda: all(each.confirmed() > seen for each, seen in zip(producers, before)))
+
+
+def roll(cluster: Cluster, producers: list[traffic.Producer], build: pathlib.Path, kills: bool) -> None:
+    for node in NODES:
+        choose_build(cluster, node, build)
+        for action in ("kill",) if kills else ("stop", "start"):
+            cluster.do(action, node)
+            await_confirms(producers)
+        cluster.running(node)
+        await_whole(cluster)
+        cluster.cli.call("audit", "--deep")
+        check_sample(cluster.cli, "cluster-2", cluster.amqp[int(node) - 1])
+        if len({(cluster.directory / f"node-{each}.build").resolve() for each in NODES}) > 1:
+            status, said = cluster.cli.try_call("cluster", "finalize")
+            must("an older node stops finalize", status == 1 and "older" in said, said)
+    say(f"all nodes run {build}")
+
+
+def finalize(cluster: Cluster, producers: list[traffic.Producer]) -> None:
+    cli, directories = cluster.cli, [cluster.directory / f"node-{node}" for node in NODES]
+    cluster.do("stop", "3")
+    status, said = cli.try_call("cluster", "finalize")
+    must("an absent node stops it by name", status == 1 and "node 3 has replicas" in said.lower(), said)
+    cluster.do("start", "3")
+    await_whole(cluster)
+    must("no node was marked", versions(cli) == [(9, 2)] * 3 and {*map(format_of, directories)} == {2}, versions(cli))
+    until("the preferred leaders lead again", lambda: all(
+        each["state"] == "leading" and each["leader"] == each["replicas"][0] for each in cli.objects("partition", "list")))
+    epochs = [each["epoch"] for each in cli.objects("partition", "list")]
+    cli.call("cluster", "finalize")
+    must("every directory has the new format", {*map(format_of, directories)} == {3})
+    until("every node has the new version", lambda: versions(cli) == [(10, 3)] * 3)
+    await_confirms(producers)
+    must("no leader has changed", epochs == [each["epoch"] for each in cli.objects("partition", "list")])
+    check_sample(cli, "cluster-2", cluster.amqp[0])
+    say("finalized under traffic")
+
+
+def version_is_written_back(cluster: Cluster) -> None:
+    for name in ("3", "zookeeper"):
+        cluster.do("stop", name)
+    for lost in (cluster.directory / "node-3", cluster.directory / "zookeeper" / "data"):
+        shutil.rmtree(lost)
+        lost.mkdir()
+    cluster.do("start", "zookeeper")
+    logs = cluster.directory / "zookeeper" / "data" / "version-2"
+    until("the version is written back",
+          lambda: any(b'"version":10' in each.read_bytes()[:1 << 20] for each in logs.glob("log.*")))
+    cluster.do("start", "3")
+    until("every node has the new version", lambda: versions(cluster.cli) == [(10, 3)] * 3)
+    say("the version outlives ZooKeeper's data")
+
+
+def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | None, stack: contextlib.ExitStack) -> None:
+    cli, work = cluster.cli, cluster.directory.parent
+    start_sample(cluster, previous or binaries)
+    await_whole(cluster)
+    check_sample(cli, "cluster-2", cluster.amqp[0])
+    cli.call("topic", "create", traffic.TOPIC, "--partitions", "3")
+    older = types.SimpleNamespace(cli=programs.CommandLine(previous or binaries, 1))
+    older.cli.environment = cli.environment
+    producers = [traffic.Producer(client, work, number) for number, client in enumerate((cluster, older))]
+    consumers = [traffic.Consumer(client, work, "workers", number) for number, client in enumerate((cluster, older))]
+    for client in (*producers, *consumers):
+        stack.callback(client.process.kill)
+    await_confirms(producers)
+    if previous:
+        for build, kills in ((binaries, False), (previous, True), (binaries, True)):
+            roll(cluster, producers, build, kills)
+    finalize(cluster, producers)
+    for producer in producers:
+        producer.end()
+        cli.call("verify", "--file", producer.receipts, "--quiet")
+    lines = [line for each in producers for line in each.lines]
+    until("everything is acknowledged", lambda: traffic.settled(cluster, "workers"))
+    traffic.every_line_once(lines, [line for each in consumers for line in each.end()], "the consumers")
+    stored = json.loads(cli.call("audit", traffic.TOPIC, "--deep", "--json").splitlines()[-1])["confirmed"]
+    must("every line is stored once", stored == len(lines), (stored, len(lines)))
+    say(f"{len(lines)} lines meanwhile: each confirmed, stored once, proved and consumed")
+    version_is_written_back(cluster)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
+    parser.add_argument("--previous", type=pathlib.Path, help="the apps folder of a build of the previous release")
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="waybill-finalize-") as directory, contextlib.ExitStack() as stack:
+        work = pathlib.Path(directory)
+        single_node(options.bin, options.previous, work)
+        cluster = Cluster(options.bin, work / "cluster")
+        stack.callback(cluster.end_if_alive, signal.SIGTERM)
+        upgrade(cluster, options.bin, options.previous, stack)
+
+
+if __name__ == "__main__":
+    main()
