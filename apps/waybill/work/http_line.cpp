@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <curl/curl.h>
+#include <limits>
 #include <new>
 
 namespace waybill::cli {
@@ -16,6 +17,12 @@ std::size_t keep_beginning(char* bytes, std::size_t, std::size_t count, void* to
   auto& kept = *static_cast<std::string*>(to);
   kept.append(bytes, std::min(count, http_line::kept_bytes_max - kept.size()));
   return count;
+}
+
+/// libcurl sends a request again when a reused connection ends without an answer. The server may
+/// have done the work by then.
+int allow_request(void* left, char*, char*, int, int) {
+  return (*static_cast<int*>(left))-- > 0 ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
 }
 
 /// Empty: the URL has no such part.
@@ -69,6 +76,7 @@ http_line::http_line(const std::string& url, std::chrono::milliseconds at_most)
   ::curl_easy_setopt(line, CURLOPT_CONNECTTIMEOUT_MS,
                      static_cast<long>(connecting_at_most.count()));
   ::curl_easy_setopt(line, CURLOPT_WRITEFUNCTION, keep_beginning);
+  ::curl_easy_setopt(line, CURLOPT_PREREQFUNCTION, allow_request);
 }
 
 http_reply http_line::post(const std::vector<std::string>& fields, std::string_view body) {
@@ -76,16 +84,16 @@ http_reply http_line::post(const std::vector<std::string>& fields, std::string_v
   ::curl_easy_setopt(handle_.get(), CURLOPT_POSTFIELDSIZE_LARGE,
                      static_cast<curl_off_t>(body.size()));
   ::curl_easy_setopt(handle_.get(), CURLOPT_POSTFIELDS, body.empty() ? "" : body.data());
-  return perform(fields);
+  return perform(fields, resending::forbidden);
 }
 
 http_reply http_line::probe(const std::vector<std::string>& fields) {
   ::curl_easy_setopt(handle_.get(), CURLOPT_HTTPGET, 1L); // without the last request's body
   ::curl_easy_setopt(handle_.get(), CURLOPT_CUSTOMREQUEST, "OPTIONS");
-  return perform(fields);
+  return perform(fields, resending::allowed);
 }
 
-http_reply http_line::perform(const std::vector<std::string>& fields) {
+http_reply http_line::perform(const std::vector<std::string>& fields, resending how) {
   auto* line = handle_.get();
   // Without this field a large body would wait a second for `100 Continue`.
   const std::unique_ptr<curl_slist, void (*)(curl_slist*)> list{
@@ -98,14 +106,18 @@ http_reply http_line::perform(const std::vector<std::string>& fields) {
   ::curl_easy_setopt(line, CURLOPT_HTTPHEADER, list.get());
   ::curl_easy_setopt(line, CURLOPT_WRITEDATA, &reply.body);
   ::curl_easy_setopt(line, CURLOPT_ERRORBUFFER, words.data());
+  int requests_left = how == resending::allowed ? std::numeric_limits<int>::max() : 1;
+  ::curl_easy_setopt(line, CURLOPT_PREREQDATA, &requests_left);
   const auto outcome = ::curl_easy_perform(line);
   ::curl_easy_setopt(line, CURLOPT_ERRORBUFFER, static_cast<char*>(nullptr));
   long status = 0, request_bytes = 0;
   ::curl_easy_getinfo(line, CURLINFO_RESPONSE_CODE, &status);
   ::curl_easy_getinfo(line, CURLINFO_REQUEST_SIZE, &request_bytes);
-  reply.was_sent = request_bytes > 0;
+  reply.was_sent = request_bytes > 0 || requests_left < 0;
   if (outcome == CURLE_OK)
     reply.status = static_cast<int>(status);
+  else if (requests_left < 0)
+    reply.trouble = "the connection ended before an answer came";
   else
     reply.trouble = words[0] != '\0' ? words.data() : ::curl_easy_strerror(outcome);
   return reply;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -30,13 +31,15 @@ public:
 
   /// Connects to nothing yet. @param at_most for each request as a whole
   http_line(const std::string& url, std::chrono::milliseconds at_most);
-  /// Blocks. @param fields `Name: value` each, without control characters
+  /// Blocks, and sends the request once at most. @param fields `Name: value` each, without control
+  /// characters
   [[nodiscard]] http_reply post(const std::vector<std::string>& fields, std::string_view body);
   /// Asks with OPTIONS, which changes nothing at a server.
   [[nodiscard]] http_reply probe(const std::vector<std::string>& fields);
 
 private:
-  http_reply perform(const std::vector<std::string>& fields);
+  enum class resending : std::uint8_t { allowed, forbidden };
+  http_reply perform(const std::vector<std::string>& fields, resending how);
 
   std::unique_ptr<void, void (*)(void*)> handle_;
 };
