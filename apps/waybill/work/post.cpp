@@ -99,6 +99,7 @@ public:
   std::optional<work_failure> on(const message& m) override {
     expect_place(m);
     auto fields = fields_of(m);
+    add_trace_context(m, fields);
     if (!is_json_ && !add_envelope(m, fields))
       return work_failure{"key and headers do not fit into a request", "too long",
                           "say --format json",
@@ -134,7 +135,20 @@ private:
     return fields;
   }
 
-  /// What a producer wrote stands only in these two values, and encoded. So it can neither end a
+  /// The message's trace replaces one from --post-headers: a request has one parent.
+  static void add_trace_context(const message& m, std::vector<std::string>& fields) {
+    const auto trace = trace_context_of(m);
+    if (trace.parent.empty())
+      return;
+    std::erase_if(fields, [](const std::string& each) {
+      return begins_in_any_case(each, "traceparent:") || begins_in_any_case(each, "tracestate:");
+    });
+    fields.push_back("traceparent: " + trace.parent);
+    if (!trace.state.empty())
+      fields.push_back("tracestate: " + trace.state);
+  }
+
+  /// All else that a producer wrote is in these two values, and encoded. So it can neither end a
   /// field nor name one. @returns whether it fits
   static bool add_envelope(const message& m, std::vector<std::string>& fields) {
     const auto key = percent_encoded(m.key());

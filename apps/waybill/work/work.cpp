@@ -5,9 +5,27 @@
 #include "apps/waybill/text.hpp"
 #include "net/admin/message_json.hpp"
 
+#include <algorithm>
+#include <cstdlib>
+#include <strings.h>
+
 namespace waybill::cli {
 
 namespace {
+
+/// Many servers refuse a request with a much longer header.
+constexpr std::size_t trace_header_bytes_max = 4'096;
+
+bool is_header_named(const std::string& name, std::string_view wanted) {
+  return name.size() == wanted.size() &&
+         ::strncasecmp(name.data(), wanted.data(), wanted.size()) == 0;
+}
+
+/// A producer wrote the value, and must not be able to end an HTTP field with it.
+bool can_be_sent_on(const std::string& value) {
+  return value.size() <= trace_header_bytes_max && value.find_first_not_of(' ') != value.npos &&
+         std::ranges::all_of(value, [](char each) { return each >= ' ' && each <= '~'; });
+}
 
 class command_work : public message_work {
 public:
@@ -50,6 +68,12 @@ private:
       all.emplace_back("WAYBILL_LOG", m.log());
       all.emplace_back("WAYBILL_PLACE", std::to_string(m.place().value));
     }
+    if (const auto trace = trace_context_of(m); !trace.parent.empty()) {
+      all.emplace_back("TRACEPARENT", trace.parent);
+      // A state that this process has inherited belongs to another trace.
+      if (!trace.state.empty() || std::getenv("TRACESTATE"))
+        all.emplace_back("TRACESTATE", trace.state);
+    }
     return all;
   }
 
@@ -62,6 +86,21 @@ private:
 
 std::unique_ptr<message_work> work_by_command(context& c, const consume_settings& s) {
   return std::make_unique<command_work>(c, s);
+}
+
+trace_context trace_context_of(const message& m) {
+  trace_context found;
+  for (const auto& [name, value] : m.headers()) {
+    if (is_header_named(name, "traceparent") && found.parent.empty())
+      found.parent = value;
+    else if (is_header_named(name, "tracestate") && !value.empty())
+      found.state += (found.state.empty() ? "" : ",") + value;
+  }
+  if (!can_be_sent_on(found.parent))
+    return {};
+  if (!can_be_sent_on(found.state))
+    found.state.clear();
+  return found;
 }
 
 work_failure failure_of_process(const std::string& who, const command_failure& how,

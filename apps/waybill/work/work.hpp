@@ -59,6 +59,12 @@ public:
                                                               const consume_settings& s,
                                                               std::unique_ptr<message_work> inner);
 
+/// The headers of W3C Trace Context. Empty: the message has none that can be sent on.
+struct trace_context {
+  std::string parent, state; ///< printable ASCII; no `state` without a `parent`
+};
+[[nodiscard]] trace_context trace_context_of(const message& m);
+
 /// How a process has ended, as a failed attempt. @param who `the command`
 [[nodiscard]] work_failure failure_of_process(const std::string& who, const command_failure& how,
                                               const std::string& said, const consume_settings& s);
