@@ -3,6 +3,7 @@
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
+#include "apps/waybill/work/init_process.hpp"
 #include "apps/waybill/work/sql_work.hpp"
 #include "apps/waybill/work/work.hpp"
 #include "net/admin/groups.hpp"
@@ -306,6 +307,10 @@ private:
 
 } // namespace
 
-status consume_by_work(context& c, const consume_settings& s) { return exec_run{c, s}.run(); }
+status consume_by_work(context& c, const consume_settings& s) {
+  if (!s.exec.empty() || !s.worker.empty())
+    fork_if_init_process();
+  return exec_run{c, s}.run();
+}
 
 } // namespace waybill::cli
