@@ -7,7 +7,7 @@ target_link_libraries(waybill_relay_rules PUBLIC waybill_nouns)
 add_library(waybill_ends STATIC
   database.cpp tables.cpp put.cpp headers_json.cpp inbox_table.cpp inbox.cpp
   outbox.cpp outbox_admin.cpp outbox_rows.cpp outbox_writer.cpp
-  relay.cpp relay_producers.cpp relay_tables.cpp)
+  relay.cpp relay_producers.cpp relay_tables.cpp home.cpp)
 target_link_libraries(waybill_ends PUBLIC waybill_client waybill_relay_rules)
 
 if(WAYBILL_SQLITE)

@@ -22,6 +22,14 @@ std::string sql_bytes(sql_value value) {
   return is_null(value) ? std::string{} : std::to_string(std::get<std::int64_t>(value));
 }
 
+database with_routine_timeout(database db) {
+  return [open = std::move(db)] {
+    auto opened = open();
+    opened->use_timeout(sql_timeout::routine);
+    return opened;
+  };
+}
+
 void in_transaction(session& db, const std::function<void()>& work) {
   try {
     db.begin();

@@ -28,9 +28,9 @@ using sql_rows = std::vector<std::vector<sql_value>>;
 /// Text or bytes as they are, a number as its digits; NULL gives nothing.
 [[nodiscard]] std::string sql_bytes(sql_value value);
 
-/// What a session throws. `code()` is `unreachable` when there is no connection, `overloaded` for a
-/// lock or a deadlock, `disk_full`, `storage_failed` when nobody knows what is on the disk, and
-/// else `bad_argument`.
+/// What a session throws. `code()` is `unreachable` when there is no connection or no answer in
+/// time, `overloaded` for a lock or a deadlock, `disk_full`, `storage_failed` when nobody knows
+/// what is on the disk, and else `bad_argument`.
 class sql_error : public client_error {
 public:
   enum class kind : std::uint8_t {
@@ -42,9 +42,23 @@ public:
       : sql_error{k, failure{k == kind::again ? ec::overloaded : ec::bad_argument, text}} {}
   sql_error(kind k, failure what) : client_error{std::move(what)}, why{k} {}
   kind why;
+  /// The database is silent, or out of a resource. No statement and no message is to blame.
+  bool is_outage = code() == ec::disk_full;
 };
 
 enum class sql_dialect : std::uint8_t { sqlite, postgresql };
+
+/// Which of a driver's timeouts bounds a call.
+enum class sql_timeout : std::uint8_t {
+  work,   ///< the long one, for statements that may rightly take their time
+  routine ///< the short one, for the bounded statements of outbox and inbox
+};
+
+/// What else identifies a database besides `session::home`. Empty: it does not apply.
+struct home_details {
+  std::string unnamed_home{}; ///< if the program has named the home: what it would be otherwise
+  std::string file_id{};      ///< without a machine id: stays with the file, and no copy has it
+};
 
 /// One connection, for one thread at a time. Its end rolls back. A lost connection stays lost: open
 /// another. Every call but `rollback` may throw `sql_error`; in a transaction, roll back then.
@@ -73,13 +87,17 @@ public:
   virtual void commit() = 0;
   /// Does nothing outside a transaction.
   virtual void rollback() noexcept = 0;
+  /// For the calls that follow; `work` at first. After a timeout the connection is lost.
+  virtual void use_timeout(sql_timeout) noexcept {}
 
   [[nodiscard]] virtual sql_dialect dialect() const noexcept = 0;
   /// The database for people: a file, or `postgresql:dbname=…`. Never has a password.
   [[nodiscard]] virtual std::string name() const = 0;
-  /// Differs between a database and its copy. SQLite: the machine and the file's whole path.
-  /// PostgreSQL: the system identifier and the database, which a physical replica shares.
+  /// Differs between a database and its copy. SQLite: the machine or the named home, and the file's
+  /// whole path. PostgreSQL: the system identifier and the database, which a physical replica
+  /// shares.
   [[nodiscard]] virtual std::string home() = 0;
+  [[nodiscard]] virtual home_details details_of_home() const { return {}; }
   /// The exception being handled as an `sql_error`, if the driver's own library threw it.
   /// @pre called in a `catch`
   [[nodiscard]] virtual std::optional<sql_error> caught() const { return std::nullopt; }
@@ -87,6 +105,9 @@ public:
 
 /// Opens one more connection; any thread. @throws sql_error
 using database = std::function<std::unique_ptr<session>()>;
+
+/// The same database, whose sessions begin with `sql_timeout::routine`.
+[[nodiscard]] database with_routine_timeout(database db);
 
 /// Begins, calls `work`, and commits. Whatever is thrown rolls back, and is thrown on.
 void in_transaction(session& db, const std::function<void()>& work);

@@ -4,6 +4,7 @@
 #include "net/ends/outbox_admin.hpp"
 
 #include "net/ends/outbox_rows.hpp"
+#include "net/ends/parts.hpp"
 #include "net/ends/relay_rules_alarms.hpp"
 #include "net/ends/tables.hpp"
 
@@ -28,6 +29,7 @@ std::set<row_id> noted_rows(session& db) {
 
 void with_new_term(session& db, const std::function<void()>& change) {
   in_transaction(db, [&] {
+    ends::complete_relay_row(db);
     db.run("UPDATE waybill_relay SET term = term + 1", {});
     change();
   });
@@ -66,9 +68,10 @@ outbox_status status_of_outbox(session& db) {
   const auto relay =
       db.run("SELECT sent, (SELECT count(*) FROM waybill_outbox_batch WHERE ids <> ''), is_full, "
              "name, CASE WHEN leased_until > now THEN holder END, home, restored, unproved "
-             "FROM waybill_relay, waybill_clock",
+             "FROM waybill_clock LEFT JOIN waybill_relay ON true",
              {})
           .at(0);
+  const auto home = sql_bytes(relay[5]);
   return {.waiting = rows.waiting,
           .bytes = rows.bytes,
           .held = rows.held,
@@ -78,8 +81,8 @@ outbox_status status_of_outbox(session& db) {
           .is_full = sql_number(relay[2]) != 0,
           .name = sql_bytes(relay[3]),
           .relay = sql_bytes(relay[4]),
-          .home = sql_bytes(relay[5]),
-          .here = db.home(),
+          .home = home,
+          .here = ends::is_at_home(db, home) ? home : db.home(),
           .restored = relaying::restored_text(db.name(), sql_bytes(relay[6])),
           .unproved = relaying::unproved_text(db.name(), sql_bytes(relay[7]))};
 }
@@ -140,21 +143,14 @@ std::uint64_t outbox_was_restored(session& db, std::optional<wall_time> put_back
       put_back ? put_back->time_since_epoch().count() : std::numeric_limits<std::int64_t>::max();
   std::int64_t held = 0;
   with_new_term(db, [&] {
-    const auto noted = noted_rows(db);
     const auto count_held = [&] {
       return sql_number(db.run("SELECT count(held) FROM waybill_outbox", {}).at(0).at(0));
     };
     held -= count_held();
-    db.run(
-        "UPDATE waybill_outbox SET held = $3 WHERE held IS NULL AND (CAST(created AS BIGINT) < $2 "
-        "OR " +
-            relaying::id_is_listed(db) + ')',
-        {relaying::id_list(db, std::vector<row_id>{noted.begin(), noted.end()}), new_from,
-         std::string{"in doubt: the database was put back, so it may have been sent before"}});
+    ends::hold_rows_in_doubt(db, new_from);
     held += count_held();
-    db.run("DELETE FROM waybill_outbox_batch", {});
-    db.run("UPDATE waybill_relay SET name = $1, home = $2, restored = ''",
-           {new_outbox_name(), db.home()});
+    db.run("UPDATE waybill_relay SET name = $1, restored = ''", {new_outbox_name()});
+    ends::store_home(db);
   });
   return static_cast<std::uint64_t>(held);
 }
@@ -162,9 +158,8 @@ std::uint64_t outbox_was_restored(session& db, std::optional<wall_time> put_back
 bool outbox_has_moved(session& db) {
   bool has_moved = false;
   with_new_term(db, [&] {
-    has_moved =
-        !db.run("UPDATE waybill_relay SET home = $1 WHERE home <> $1 RETURNING one", {db.home()})
-             .empty();
+    has_moved = sql_bytes(db.run("SELECT home FROM waybill_relay", {}).at(0).at(0)) != db.home();
+    ends::store_home(db);
   });
   return has_moved;
 }

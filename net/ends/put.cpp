@@ -48,9 +48,17 @@ void check_message(const std::string& topic, const outgoing_message& m) {
     throw client_error{{ec::bad_argument, "the message for " + topic + " has " + *objection}};
 }
 
-[[noreturn]] void refuse_row(const ends::put_connection& db) {
-  const auto relay = db.run("SELECT version, waiting, bytes FROM waybill_relay", {});
+const std::string insert_row =
+    "INSERT INTO waybill_outbox (topic, part, key, headers, body, deliver_at, delay_ms, expires, "
+    "ttl_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+/// For a row that `waybill_relay` has not let in. Emptied tables know no limit, and take it.
+/// @throws client_error the outbox is full, or of another version
+written_row write_or_refuse(const ends::put_connection& db, const std::vector<sql_value>& values) {
+  const auto relay = db.run("SELECT version, waiting, bytes, is_full FROM waybill_relay", {});
   ends::check_version(db.name(), relay);
+  if (relay.empty() || sql_number(relay[0][3]) == 0)
+    return {sql_number(db.run(insert_row + " RETURNING id", values).at(0).at(0))};
   throw client_error{{ec::limit_reached,
                       "the outbox in " + db.name() + " is full, with " + sql_bytes(relay[0][1]) +
                           " messages of " + sql_bytes(relay[0][2]) +
@@ -62,10 +70,8 @@ void check_message(const std::string& topic, const outgoing_message& m) {
 written_row write_in_sqlite(const ends::put_connection& db, const std::vector<sql_value>& values) {
   const auto relay = db.run("SELECT version, is_full, leased_until FROM waybill_relay", {});
   if (relay.empty() || sql_number(relay[0][0]) != tables_version || sql_number(relay[0][1]) != 0)
-    refuse_row(db);
-  db.run("INSERT INTO waybill_outbox (topic, part, key, headers, body, deliver_at, delay_ms, "
-         "expires, ttl_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)",
-         values);
+    return write_or_refuse(db, values);
+  db.run(insert_row, values);
   return {sql_number(db.run("SELECT last_insert_rowid()", {})[0][0]),
           time_now().time_since_epoch() - milliseconds{sql_number(relay[0][2])}};
 }
@@ -75,7 +81,7 @@ written_row write_in_postgresql(const ends::put_connection& db,
                                 const std::vector<sql_value>& values) {
   const auto rows = db.run("SELECT * FROM waybill_put($1, $2, $3, $4, $5, $6, $7, $8, $9)", values);
   if (is_null(rows[0][0]))
-    refuse_row(db);
+    return write_or_refuse(db, values);
   return {sql_number(rows[0][0]), milliseconds{sql_number(rows[0][1])}};
 }
 

@@ -13,6 +13,12 @@ std::string rows_text(std::uint64_t count) {
   return std::to_string(count) + (count == 1 ? " row" : " rows");
 }
 
+/// Of PostgreSQL's `SYSTEM-IDENTIFIER/DATABASE`, the part from the slash on. Empty for a file.
+std::string_view database_in(std::string_view home) {
+  const auto end = home.find_first_not_of("-0123456789");
+  return end != home.npos && home[end] == '/' ? home.substr(end) : std::string_view{};
+}
+
 } // namespace
 
 void tally::add(const tally& later) {
@@ -51,13 +57,29 @@ std::string unproved_text(const std::string& database, const std::string& findin
          "): `waybill lost` lists them, and `waybill outbox seen` ends this alarm";
 }
 
+std::string copied_text(const std::string& database, const relay_row& row) {
+  if (row.home == row.here)
+    return {};
+  const std::string remedy = "run `waybill outbox moved` on it if the original is gone, or "
+                             "`waybill outbox restored` if both shall send";
+  if (const auto name = database_in(row.home); !name.empty() && name == database_in(row.here))
+    return database + " has a new system identifier, as after pg_upgrade or in a copy on another " +
+           "server, and sends nothing: " + remedy + " (its home is " + row.home + ')';
+  const auto text =
+      database + " is a copy of the outbox in " + row.home + ", and sends nothing: " + remedy;
+  if (row.home.starts_with(named_home_prefix))
+    return text + ". If this is the original, give its home's name in WAYBILL_OUTBOX_HOME";
+  if (database_in(row.home).empty() && !row.here.starts_with(named_home_prefix))
+    return text + ". A file that changes machines or containers needs WAYBILL_OUTBOX_HOME";
+  return text;
+}
+
+std::string cannot_work_text(const std::string& database, const std::string& why) {
+  return "nothing is sent from " + database + ": " + why;
+}
+
 void outbox_alarms::judge(const relay_row& row) {
-  set("outbox-copied",
-      row.home == row.here
-          ? std::string{}
-          : limits_.database + " is a copy of the outbox in " + row.home +
-                ", and sends nothing: run `waybill outbox moved` on it if the original is gone, or "
-                "`waybill outbox restored` if both shall send");
+  set("outbox-copied", copied_text(limits_.database, row));
   set("outbox-restored", restored_text(limits_.database, row.restored));
   set("outbox-unproved", unproved_text(limits_.database, row.unproved));
 }
@@ -89,7 +111,7 @@ void outbox_alarms::judge(const tally& rows, const std::string& trouble) {
 }
 
 void outbox_alarms::cannot_work(const std::string& why) {
-  set("outbox-late", "nothing is sent from " + limits_.database + ": " + why);
+  set("outbox-late", cannot_work_text(limits_.database, why));
 }
 
 void outbox_alarms::set(const std::string& name, std::string detail) {

@@ -11,12 +11,18 @@
 namespace waybill::relaying {
 
 inline constexpr std::size_t reason_bytes_max = 400;
+/// Begins a home that a program has named: `named NAME:PATH`. No host's name has a space.
+inline constexpr std::string_view named_home_prefix = "named ";
 
 /// The first `bytes_max` bytes as ASCII on one line; other bytes stand as `\xNN`.
 [[nodiscard]] std::string printable(std::string_view bytes, std::size_t bytes_max);
 /// The alarms' whole texts, from what `waybill_relay` keeps of them; empty for an empty finding.
 [[nodiscard]] std::string restored_text(const std::string& database, const std::string& finding);
 [[nodiscard]] std::string unproved_text(const std::string& database, const std::string& finding);
+/// The text of `outbox-copied`, with the likely cause; empty if the outbox is at home.
+[[nodiscard]] std::string copied_text(const std::string& database, const relay_row& row);
+/// The text of `outbox-late` for a database that fails or does not answer.
+[[nodiscard]] std::string cannot_work_text(const std::string& database, const std::string& why);
 
 struct alarm_word {
   std::string name, detail;

@@ -3,6 +3,7 @@
 
 #include "net/ends/outbox_rows.hpp"
 #include "net/ends/parts.hpp"
+#include "net/ends/tables.hpp"
 
 #include <algorithm>
 
@@ -32,18 +33,24 @@ session& sql_tables::db() {
 }
 
 relay_row sql_tables::read_relay() {
-  const auto rows =
-      db().run("SELECT version, term, leased_until, now, name, holder, home, restored, "
-               "unproved, is_full FROM waybill_relay, waybill_clock",
-               {});
+  const auto* question = "SELECT version, term, leased_until, now, name, holder, home, restored, "
+                         "unproved, is_full FROM waybill_relay, waybill_clock";
+  auto rows = db().run(question, {});
+  if (rows.empty() || sql_bytes(rows[0][6]).empty()) { // the tables were emptied, or made again
+    make_tables(db());
+    rows = db().run(question, {});
+  }
+  if (rows.empty())
+    throw sql_error{sql_error::kind::again, "waybill_relay in " + db().name() + " was emptied"};
   ends::check_version(db().name(), rows);
   const auto& row = rows[0];
+  const auto home = sql_bytes(row[6]);
   return {.lease = {sql_number(row[1]), time_in(row[2])},
           .clock = time_in(row[3]),
           .name = sql_bytes(row[4]),
           .holder = sql_bytes(row[5]),
-          .home = sql_bytes(row[6]),
-          .here = here_,
+          .home = home,
+          .here = home == here_ || ends::is_at_home(db(), home) ? home : here_,
           .restored = sql_bytes(row[7]),
           .unproved = sql_bytes(row[8]),
           .is_full = sql_number(row[9]) != 0};

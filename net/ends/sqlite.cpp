@@ -2,11 +2,16 @@
 #include "net/ends/sqlite.hpp"
 
 #include "net/ends/parts.hpp"
+#include "net/ends/relay_rules_alarms.hpp"
 
+#include <cerrno>
 #include <charconv>
+#include <cstdlib>
 #include <cstring>
+#include <fcntl.h>
 #include <fstream>
 #include <map>
+#include <sys/stat.h>
 #include <thread>
 #include <unistd.h>
 
@@ -37,6 +42,36 @@ sql_error ended_by_handler(const std::string& file) {
                                       "leave COMMIT and ROLLBACK to Waybill"};
 }
 
+/// SQLite does not copy the reason of a failed commit to `sqlite3_system_errno`.
+int errno_of_wal(sqlite3* db) {
+  sqlite3_file* wal = nullptr;
+  int number = 0;
+  sqlite3_file_control(db, "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&wal));
+  if (wal && wal->pMethods)
+    wal->pMethods->xFileControl(wal, SQLITE_FCNTL_LAST_ERRNO, &number);
+  return number;
+}
+
+/// Whether the connection's last error was for lack of space. A failed sync never counts.
+bool is_out_of_space(sqlite3* db) {
+  const auto is_no_space = [](int number) {
+    return number == ENOSPC || number == EDQUOT || number == EFBIG;
+  };
+  switch (sqlite3_extended_errcode(db)) {
+  case SQLITE_FULL:
+  case SQLITE_IOERR_SHMSIZE:
+    return true;
+  case SQLITE_IOERR_WRITE:
+    return is_no_space(sqlite3_system_errno(db)) || is_no_space(errno_of_wal(db));
+  case SQLITE_IOERR_SHMOPEN:
+  case SQLITE_IOERR_TRUNCATE:
+  case SQLITE_CANTOPEN:
+    return is_no_space(sqlite3_system_errno(db));
+  default:
+    return false;
+  }
+}
+
 /// The connection's last error.
 sql_error error_of(sqlite3* db, const std::string& file) {
   using kind = sql_error::kind;
@@ -48,13 +83,13 @@ sql_error error_of(sqlite3* db, const std::string& file) {
     return {kind::exists, text};
   if (code == SQLITE_CONSTRAINT_COMMITHOOK)
     return ended_by_handler(file);
+  if (is_out_of_space(db))
+    return {kind::again, failure{ec::disk_full, text + "; its disk or quota is full: make room"}};
   switch (code & 0xff) {
   case SQLITE_BUSY:
   case SQLITE_LOCKED:
   case SQLITE_PROTOCOL:
     return {kind::again, text + "; keep transactions short, and begin them with BEGIN IMMEDIATE"};
-  case SQLITE_FULL:
-    return {kind::again, failure{ec::disk_full, text + "; make room"}};
   case SQLITE_IOERR:
   case SQLITE_CORRUPT:
     return {kind::other, failure{ec::storage_failed, text + "; check the disk and the file"}};
@@ -138,20 +173,44 @@ sql_rows rows_of(sqlite3_stmt* statement, const std::vector<sql_value>& values) 
   return rows;
 }
 
-/// A hash of the machine's id, which is not for others to see; without one, the host's name.
+/// A hash of the machine's id, which is not for others to see. Empty: it has none, as in most
+/// containers.
 std::string machine_name() {
   std::string id;
   std::ifstream{"/etc/machine-id"} >> id;
-  if (!id.empty())
-    return "machine-" + std::to_string(partition_of_key(id, 0xffff'fffb));
+  return id.empty() ? id : "machine-" + std::to_string(partition_of_key(id, 0xffff'fffb));
+}
+
+std::string name_of_host() {
   char host[256] = {};
   ::gethostname(host, sizeof host - 1);
   return host;
 }
 
+/// Empty: the file system keeps no time of birth, and inode numbers alone repeat between volumes.
+/// The file is not opened: closing it would drop SQLite's locks.
+std::string id_of_file(const std::string& path) {
+  constexpr unsigned wanted = STATX_INO | STATX_BTIME;
+  struct statx found {};
+  if (::statx(AT_FDCWD, path.c_str(), 0, wanted, &found) != 0 ||
+      (found.stx_mask & wanted) != wanted || found.stx_btime.tv_sec == 0)
+    return {};
+  return std::to_string(found.stx_ino) + '/' + std::to_string(found.stx_btime.tv_sec) + '/' +
+         std::to_string(found.stx_btime.tv_nsec) + ':' + path;
+}
+
+std::string checked_home_name(const std::string& name) {
+  if (!name.empty() && !is_valid_name(name))
+    throw client_error{{ec::bad_name, '`' + relaying::printable(name, 128) +
+                                          "` cannot name an outbox's home: use 1 to 128 of a-z A-Z "
+                                          "0-9 . _ -, and no dot at the beginning"}};
+  return name;
+}
+
 class sqlite_session final : public session {
 public:
-  sqlite_session(std::string file, const sqlite::preparation& prepare) : file_{std::move(file)} {
+  sqlite_session(std::string file, const sqlite::preparation& prepare, const std::string& home_name)
+      : file_{std::move(file)} {
     sqlite3* opened = nullptr;
     const int status =
         sqlite3_open_v2(file_.c_str(), &opened,
@@ -166,6 +225,13 @@ public:
     use_wal();
     sqlite3_commit_hook(opened, vetoes_commit, this);
     sqlite3_rollback_hook(opened, note_rollback, this);
+    const auto path = file_of(opened), machine = machine_name();
+    home_ = (machine.empty() ? name_of_host() : machine) + ':' + path;
+    if (machine.empty())
+      details_.file_id = id_of_file(path);
+    if (!home_name.empty())
+      details_.unnamed_home =
+          std::exchange(home_, std::string{relaying::named_home_prefix} + home_name + ':' + path);
   }
 
   void begin() override {
@@ -197,7 +263,7 @@ public:
 
   void commit() override {
     if (state_ != state::open)
-      throw ended_by_handler(file_);
+      throw caught().value_or(ended_by_handler(file_));
     state_ = state::none;
     run("COMMIT", {});
     ended_at_ = steady_clock::now();
@@ -212,7 +278,16 @@ public:
 
   [[nodiscard]] sql_dialect dialect() const noexcept override { return sql_dialect::sqlite; }
   [[nodiscard]] std::string name() const override { return file_; }
-  [[nodiscard]] std::string home() override { return machine_name() + ':' + file_of(db_.get()); }
+  [[nodiscard]] std::string home() override { return home_; }
+  [[nodiscard]] home_details details_of_home() const override { return details_; }
+
+  /// A handler that calls SQLite itself reports a full disk by an exception of its own.
+  [[nodiscard]] std::optional<sql_error> caught() const override {
+    if (!is_out_of_space(db_.get()))
+      return std::nullopt;
+    return error_of(db_.get(), file_);
+  }
+
   [[nodiscard]] sqlite3* handle() const noexcept { return db_.get(); }
 
 private:
@@ -265,7 +340,8 @@ private:
     }
   }
 
-  std::string file_;
+  std::string file_, home_;
+  home_details details_;
   state state_ = state::none;
   steady_clock::time_point waits_since_, streak_since_, ended_at_;
   std::unique_ptr<sqlite3, finalizer> db_;
@@ -274,8 +350,16 @@ private:
 
 } // namespace
 
+sqlite sqlite::with_home(const std::string& name) const {
+  auto named = *this;
+  named.home_ = checked_home_name(name);
+  return named;
+}
+
 std::unique_ptr<session> sqlite::operator()() const {
-  return std::make_unique<sqlite_session>(file_, prepare_);
+  const char* variable = std::getenv("WAYBILL_OUTBOX_HOME");
+  return std::make_unique<sqlite_session>(
+      file_, prepare_, home_.empty() && variable ? checked_home_name(variable) : home_);
 }
 
 sqlite::handle sqlite::handle_of(session& db) { return dynamic_cast<sqlite_session&>(db).handle(); }

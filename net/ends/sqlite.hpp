@@ -17,7 +17,12 @@ public:
   /// Opens nothing yet. `prepare` gets each new connection, for `PRAGMA foreign_keys` and the like.
   explicit sqlite(std::string file, preparation prepare = {})
       : file_{std::move(file)}, prepare_{std::move(prepare)} {}
-  /// @throws sql_error
+  /// The same file, whose outbox belongs to `name` and the file's path instead of this machine. So
+  /// it sends from wherever that name is given, and from nowhere else. Never give a copy the name
+  /// of its original. Empty: the variable WAYBILL_OUTBOX_HOME, if it is set.
+  /// @throws client_error `bad_name`: it could not be a topic's name
+  [[nodiscard]] sqlite with_home(const std::string& name) const;
+  /// @throws sql_error; client_error `bad_name`: WAYBILL_OUTBOX_HOME is no such name
   [[nodiscard]] std::unique_ptr<session> operator()() const;
   /// The session's connection, which stays the session's. @pre a `sqlite` opened the session
   [[nodiscard]] static handle handle_of(session& db);
@@ -25,6 +30,7 @@ public:
 private:
   std::string file_;
   preparation prepare_;
+  std::string home_;
 };
 
 /// `put` of net/ends/put.hpp, in the open transaction of your own connection. Begin that with BEGIN

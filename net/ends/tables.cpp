@@ -1,8 +1,10 @@
 // The tables' text for each database, and their making.
 #include "net/ends/tables.hpp"
 
+#include "net/ends/outbox_rows.hpp"
 #include "net/ends/parts.hpp"
 
+#include <limits>
 #include <random>
 
 namespace waybill {
@@ -33,7 +35,8 @@ CREATE TABLE waybill_relay (
   holder TEXT NOT NULL DEFAULT '', leased_until INTEGER NOT NULL DEFAULT 0,
   waiting INTEGER NOT NULL DEFAULT 0, bytes INTEGER NOT NULL DEFAULT 0,
   is_full INTEGER NOT NULL DEFAULT 0, sent INTEGER NOT NULL DEFAULT 0,
-  restored TEXT NOT NULL DEFAULT '', unproved TEXT NOT NULL DEFAULT ''); -- alarms that a person ends
+  restored TEXT NOT NULL DEFAULT '', unproved TEXT NOT NULL DEFAULT '', -- alarms that a person ends
+  file_id TEXT NOT NULL DEFAULT ''); -- identifies the file where the machine has no id
 INSERT INTO waybill_relay (one, name, home, leased_until)
   SELECT 1, '', '', now - 1 FROM waybill_clock;
 CREATE TABLE waybill_inbox ( -- what is done: single messages, later merged into ranges
@@ -112,6 +115,37 @@ CREATE TRIGGER waybill_inbox_once AFTER INSERT ON waybill_inbox
   FOR EACH ROW EXECUTE FUNCTION waybill_inbox_once();
 )sql";
 
+/// The functions whose text changes when their tables get the schema's name, with the new text as
+/// `definition`. Rewriting keeps what an administrator has set, such as SECURITY DEFINER. A fixed
+/// `search_path` would cost time at each call, and would apply to the user's own triggers too.
+const std::string unqualified_functions = R"sql(SELECT definition, proowner, pronamespace
+    FROM pg_proc JOIN pg_namespace ON pg_namespace.oid = pronamespace,
+      regexp_replace(pg_get_functiondef(pg_proc.oid),
+        '(?<=INTO |FROM )(("[^"]*")+[.]|[a-z0-9_]+[.])?(?=waybill_(?:outbox|relay|inbox)[^a-z0-9_])',
+        replace(quote_ident(nspname), chr(92), repeat(chr(92), 2)) || '.', 'g') AS definition
+    WHERE proname IN ('waybill_send', 'waybill_put', 'waybill_inbox_once')
+      AND pronamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'waybill_relay'::regclass)
+      AND definition <> pg_get_functiondef(pg_proc.oid))sql";
+
+const std::string qualifying_statement =
+    R"sql(-- The functions name the tables of their own schema, whatever the caller's search_path is.
+DO $$ DECLARE found_function record; BEGIN
+  FOR found_function IN )sql" +
+    unqualified_functions + R"sql(
+  LOOP EXECUTE found_function.definition; END LOOP;
+END $$;
+)sql";
+
+/// A role that may not replace the functions goes on with them as they are.
+bool can_qualify_functions(session& db) {
+  if (db.dialect() != sql_dialect::postgresql)
+    return false;
+  const auto* question =
+      "SELECT bool_and(pg_has_role(proowner, 'USAGE') AND has_schema_privilege(pronamespace, "
+      "'CREATE')) AND current_setting('transaction_read_only') = 'off' FROM (";
+  return sql_number(db.run(question + unqualified_functions + ") AS found", {}).at(0).at(0)) != 0;
+}
+
 bool has_tables(session& db) {
   const auto* question =
       db.dialect() == sql_dialect::sqlite
@@ -120,19 +154,18 @@ bool has_tables(session& db) {
   return !db.run(question, {}).empty();
 }
 
-/// @returns `waybill_relay.home`
+/// @returns `waybill_relay.home`; empty without a row
 std::string checked_home(session& db) {
   const auto versions = db.run("SELECT version FROM waybill_relay", {});
   ends::check_version(db.name(), versions);
-  return sql_bytes(db.run("SELECT home FROM waybill_relay", {}).at(0).at(0));
+  return sql_bytes(db.run("SELECT max(home) FROM waybill_relay", {}).at(0).at(0));
 }
 
 } // namespace
 
 void ends::check_version(const std::string& name, const sql_rows& relay) {
   if (relay.empty())
-    throw client_error{{ec::damaged, "the table waybill_relay in " + name +
-                                         " has lost its row: put the database back from a backup"}};
+    return;
   if (const auto version = sql_number(relay[0].at(0)); version != tables_version)
     throw client_error{{ec::version_unsupported,
                         "Waybill's tables in " + name + " have version " + std::to_string(version) +
@@ -147,22 +180,61 @@ void ends::lock_tables(session& db) {
         "SET LOCAL lock_timeout = '10s'; SELECT pg_advisory_xact_lock(33602696198581356)");
 }
 
+void ends::hold_rows_in_doubt(session& db, std::int64_t new_from) {
+  std::vector<relaying::row_id> noted;
+  for (const auto& each : relaying::notes_in(db))
+    noted.insert(noted.end(), each.ids.begin(), each.ids.end());
+  db.run("UPDATE waybill_outbox SET held = $3 WHERE held IS NULL AND (CAST(created AS BIGINT) < $2 "
+         "OR " +
+             relaying::id_is_listed(db) + ')',
+         {relaying::id_list(db, noted), new_from,
+          std::string{"in doubt: the database was put back, so it may have been sent before"}});
+  db.run("DELETE FROM waybill_outbox_batch", {});
+}
+
+void ends::complete_relay_row(session& db) {
+  if (!checked_home(db).empty())
+    return;
+  lock_tables(db);
+  if (db.run("SELECT 1 FROM waybill_relay", {}).empty()) {
+    // ON CONFLICT needs the primary key, which pg_restore makes after the rows. So a full copy
+    // that is still being loaded is not taken for an emptied outbox.
+    db.run("INSERT INTO waybill_relay (one, name, home, leased_until) SELECT 1, '', '', now - 1 "
+           "FROM waybill_clock WHERE true ON CONFLICT (one) DO NOTHING",
+           {});
+    if (!checked_home(db).empty())
+      return;
+    hold_rows_in_doubt(db, std::numeric_limits<std::int64_t>::min());
+  }
+  // The name is drawn only now, so that copies of a database that never ran do not share it.
+  if (!db.run("UPDATE waybill_relay SET name = $1 WHERE home = '' RETURNING one",
+              {new_outbox_name()})
+           .empty())
+    store_home(db);
+}
+
 std::string tables_text(sql_dialect dialect) {
-  return std::string{dialect == sql_dialect::sqlite ? sqlite_tables : postgresql_tables};
+  return dialect == sql_dialect::sqlite ? std::string{sqlite_tables}
+                                        : std::string{postgresql_tables} + qualifying_statement;
 }
 
 bool make_tables(session& db) {
-  if (has_tables(db) && !checked_home(db).empty())
-    return false;
+  if (has_tables(db)) {
+    const auto home = checked_home(db);
+    if (!home.empty() && !ends::is_home_outdated(db, home) && !can_qualify_functions(db))
+      return false;
+  }
   bool is_made = false;
   in_transaction(db, [&] {
     ends::lock_tables(db);
     is_made = !has_tables(db);
     if (is_made)
       db.run_script(tables_text(db.dialect()));
-    // The name is drawn only now, so that copies of a database that never ran do not share it.
-    if (checked_home(db).empty())
-      db.run("UPDATE waybill_relay SET name = $1, home = $2", {new_outbox_name(), db.home()});
+    ends::complete_relay_row(db);
+    if (ends::is_home_outdated(db, checked_home(db)))
+      ends::store_home(db);
+    if (can_qualify_functions(db))
+      db.run_script(qualifying_statement);
   });
   return is_made;
 }
@@ -171,6 +243,10 @@ void check_tables(session& db) {
   if (!has_tables(db))
     throw ends::no_tables(db.name());
   (void)checked_home(db);
+}
+
+bool has_unqualified_functions(session& db) {
+  return db.dialect() == sql_dialect::postgresql && !db.run(unqualified_functions, {}).empty();
 }
 
 client_error ends::no_tables(const std::string& name) {

@@ -245,7 +245,8 @@ constexpr std::array kinds{
     alarm_kind{
         "outbox-copied",
         "A client's outbox is in another database than the one it was made in, and sends nothing.",
-        "Leave a copy as it is. If the database has moved, run the command that its words name.",
+        "Leave a copy as it is. If the database has moved, or pg_upgrade has replaced its server, "
+        "run `waybill outbox moved` on it.",
         while_told},
     alarm_kind{"outbox-unproved",
                "The broker lacks batches that it had confirmed to a client's outbox, until a "
