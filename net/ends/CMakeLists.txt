@@ -15,7 +15,7 @@ if(WAYBILL_SQLITE)
   target_link_libraries(waybill_sqlite PUBLIC waybill_ends SQLite::SQLite3)
 endif()
 if(WAYBILL_POSTGRESQL)
-  add_library(waybill_postgresql STATIC postgresql.cpp)
+  add_library(waybill_postgresql STATIC postgresql.cpp call_watchdog.cpp postgresql_values.cpp)
   target_link_libraries(waybill_postgresql PUBLIC waybill_ends pqxx::pqxx)
 endif()
 

@@ -16,6 +16,7 @@ namespace {
 constexpr milliseconds once_ack_linger{20};
 
 constexpr std::uint32_t together_max = 1'000;
+constexpr std::uint32_t outage_tries = 2;
 
 /// What all threads of one `consume_once` share.
 struct once_call {
@@ -60,6 +61,7 @@ public:
 
   /// On return each item is committed, or has its exception.
   void settle(once_items items) {
+    bool had_outage = false;
     for (std::uint32_t tried = 1; !items.empty(); ++tried) {
       const auto failed = attempt(items);
       if (!failed)
@@ -71,6 +73,10 @@ public:
         return settle_apart(items, *failed);
       if (sql->code() == ec::unreachable)
         db_.reset(); // a commit of unknown outcome shows in the next try, by its records
+      // A try at a silent database takes a whole timeout, while another consumer could do the work.
+      had_outage = had_outage || sql->is_outage;
+      if (had_outage && tried >= std::min(outage_tries, call_.options.tries))
+        return give_back(items, *sql);
       if (tried >= call_.options.tries)
         return give_up(items, *failed);
       ++call_.counts.tried_again;
@@ -85,8 +91,10 @@ private:
     try {
       if (!db_)
         db_ = call_.db();
+      db_->use_timeout(sql_timeout::routine);
       if (!begin(items))
         return std::nullopt;
+      db_->use_timeout(sql_timeout::work);
       for (now.at = setback::stage::working; now.index < items.size(); ++now.index) {
         any_step step{*db_, items[now.index]->record, call_.put_log};
         call_.work(*items[now.index]->delivered, step);
@@ -172,17 +180,18 @@ private:
   void give_up(const once_items& items, const setback& failed) {
     if (failed.at == setback::stage::working)
       return settle_apart(items, failed);
-    auto thrown = failed.thrown;
-    const auto code = failed.sql->code();
-    // A database that is away or full must not turn a whole topic into dead letters.
-    if (code == ec::disk_full ||
-        (code == ec::unreachable && failed.at != setback::stage::committing)) {
-      write_line(call_.options.log, std::string{failed.sql->what()} + "; messages wait for it");
-      thrown = std::make_exception_ptr(not_worked_on{failed.sql->what()});
-      std::this_thread::sleep_for(call_.options.try_interval);
-    }
+    if (failed.sql->code() == ec::unreachable && failed.at == setback::stage::recording)
+      return give_back(items, *failed.sql);
     for (const auto* each : items)
-      *each->thrown = thrown;
+      *each->thrown = failed.thrown;
+  }
+
+  /// A database that is away or full must not turn a whole topic into dead letters.
+  void give_back(const once_items& items, const sql_error& why) {
+    write_line(call_.options.log, std::string{why.what()} + "; messages wait for it");
+    for (const auto* each : items)
+      *each->thrown = std::make_exception_ptr(not_worked_on{why.what()});
+    std::this_thread::sleep_for(call_.options.try_interval);
   }
 
   const once_call& call_;
@@ -287,11 +296,12 @@ std::uint64_t ends::consume_in_steps(client& depot, const std::string& topic,
                                      const std::function<void(const message&, any_step&)>& work,
                                      const once_options& options) {
   check_options(options);
-  auto first = db();
+  const auto routine = with_routine_timeout(db);
+  auto first = routine();
   make_tables(*first);
   const auto source = ("inbox of " + group).substr(0, 128);
   once_counts own_counts;
-  const once_call call{db, work, options, options.counts ? *options.counts : own_counts,
+  const once_call call{routine, work, options, options.counts ? *options.counts : own_counts,
                        [&](const std::string& line) {
                          write_line(options.log, line);
                          const auto colon = line.find(": ");

@@ -67,8 +67,8 @@ std::uint64_t consume_in_steps(client& depot, const std::string& topic, const st
 /// synced, and then acknowledges. An exception rolls back, and counts as in `consume`, also
 /// `never_again` and `not_worked_on`. A message that is in the inbox is acknowledged without
 /// `work`. `work` may be called again after a rollback, so only the transaction is once. While the
-/// database cannot be reached, messages are given back and no attempt is counted. Makes missing
-/// tables.
+/// database is away, silent or full, messages are given back and no attempt is counted. Makes
+/// missing tables.
 /// @param work takes `const message&`, and `step<Database>&` for a `sqlite` or a `postgresql`, or
 /// `any_step&` for any `database`
 /// @returns how many messages were acknowledged, repeats among them

@@ -8,11 +8,15 @@
 
 namespace waybill {
 
-database open_database(const std::string& text, missing_file missing) {
+database open_database(const std::string& text, missing_file missing,
+                       const database_options& options) {
   constexpr std::string_view prefix = "postgresql:";
   const bool is_uri = text.starts_with("postgresql://") || text.starts_with("postgres://");
   if (is_uri || text.starts_with(prefix)) {
-    postgresql server{is_uri ? text : text.substr(prefix.size())};
+    postgresql_options limits{.is_stopping = options.is_stopping};
+    limits.timeout = options.timeout.value_or(limits.timeout);
+    limits.work_timeout = options.work_timeout.value_or(limits.work_timeout);
+    postgresql server{is_uri ? text : text.substr(prefix.size()), limits};
     if (server.has_password())
       throw client_error{{ec::bad_argument,
                           "every user of this machine can see a password in an argument: put it "
@@ -30,7 +34,8 @@ database open_database(const std::string& text, missing_file missing) {
     throw client_error{
         {ec::not_found, "there is no file " + text + ": `waybill outbox create` makes one"}};
   // To SQLite these beginnings mean a URI, or no file at all.
-  return sqlite{text.starts_with("file:") || text.starts_with(':') ? "./" + text : text};
+  return sqlite{text.starts_with("file:") || text.starts_with(':') ? "./" + text : text}.with_home(
+      options.home);
 }
 
 } // namespace waybill

@@ -30,7 +30,9 @@ outbox_options checked(outbox_options options) {
 
 struct outbox::impl {
   impl(client* depot, database to, const outbox_options& options)
-      : where{std::move(to)}, reader{where()}, writer{where, options.bytes_max, writers} {
+      : where{with_routine_timeout(std::move(to))}, reader{where()}, writer{where,
+                                                                            options.bytes_max,
+                                                                            writers} {
     make_tables(*reader);
     if (depot)
       relay.emplace(*depot, where, reader->name(), options, writers);

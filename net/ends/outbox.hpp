@@ -36,7 +36,8 @@ struct outbox_options {
   std::uint64_t bytes_max = 1ull << 30; ///< beyond it `send` and `put` throw `limit_reached`
   milliseconds late_after{30'000};      ///< alarm `outbox-late`; the relay goes on trying
   milliseconds look_every{50};          ///< for what others commit; ten times that while idle
-  /// Called when an alarm is raised and when it is over, from the relay's thread. Must not block.
+  /// Called when an alarm is raised and when it is over, from a thread of the relay, one call at a
+  /// time. Must not block.
   std::function<void(const outbox_alarm&)> alarm{};
   /// Another relay takes over when this one has been silent for so long, by the database's clock.
   milliseconds lease{5'000};

@@ -2,10 +2,12 @@
 // each shares its round trip with another statement.
 #include "net/ends/postgresql.hpp"
 
+#include "net/ends/call_watchdog.hpp"
 #include "net/ends/parts.hpp"
+#include "net/ends/postgresql_values.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <array>
 #include <cstdlib>
 #include <libpq-fe.h>
 #include <map>
@@ -14,91 +16,19 @@ namespace waybill {
 namespace {
 
 constexpr std::size_t prepared_statements_max = 256;
-const std::string begin_text = "BEGIN ISOLATION LEVEL READ COMMITTED";
+constexpr std::chrono::seconds connect_timeout{5}; ///< for each address
+/// The sum of two of them fits into the 31 bits that the server and the kernel have for a timeout.
+constexpr milliseconds timeout_max = std::chrono::days{12};
+/// SAVEPOINT fails unless the transaction is open and sound, where COMMIT alone would report
+/// success. A stricter level stays, whether it is the server's or the handler's.
+const std::string commit_text =
+    "SAVEPOINT waybill; SELECT set_config('synchronous_commit', 'on', true) WHERE "
+    "current_setting('synchronous_commit') = 'off'; COMMIT";
 
-/// The numbers of the server's built-in types.
-enum type_number : pqxx::oid { truth = 16, bytea = 17, int8 = 20, int2 = 21, int4 = 23 };
-
-std::string bytea_text(std::string_view bytes) {
-  std::string text(2 + 2 * bytes.size(), '\\');
-  char* to = text.data() + 1;
-  *to++ = 'x';
-  for (const unsigned char byte : bytes) {
-    *to++ = "0123456789abcdef"[byte >> 4];
-    *to++ = "0123456789abcdef"[byte & 15];
-  }
-  return text;
-}
-
-sql_value value_of(const pqxx::field& field) {
-  if (field.is_null())
-    return {};
-  const std::string_view text{field.c_str(), field.size()};
-  const auto type = field.type();
-  if (type == truth)
-    return std::int64_t{text == "t"};
-  if (type == bytea)
-    return blob{pqxx::binarystring{field}.str()};
-  constexpr pqxx::oid numeric = 1700; // what `sum` gives
-  if (type == int2 || type == int4 || type == int8 || type == numeric) {
-    std::int64_t number = 0;
-    const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (read.ec == std::errc{} && read.ptr == text.data() + text.size())
-      return number;
-  }
-  return std::string{text};
-}
-
-sql_rows rows_in(const pqxx::result& answer) {
-  sql_rows rows;
-  rows.reserve(answer.size());
-  for (const auto& each : answer) {
-    auto& row = rows.emplace_back();
-    row.reserve(each.size());
-    for (const auto& field : each)
-      row.push_back(value_of(field));
-  }
-  return rows;
-}
-
-/// Values as libpqxx takes a list of them: texts, or null. Points into the values.
-class bound_values {
-public:
-  explicit bound_values(const std::vector<sql_value>& values) {
-    made_.reserve(values.size());
-    for (const auto& value : values) {
-      const auto* text = std::get_if<std::string>(&value);
-      if (text && text->find('\0') != std::string::npos)
-        throw sql_error{sql_error::kind::other, "PostgreSQL takes no NUL in a text: pass bytes"};
-      if (const auto* any = std::get_if<blob>(&value))
-        text = &made_.emplace_back(bytea_text(any->bytes));
-      else if (const auto* number = std::get_if<std::int64_t>(&value))
-        text = &made_.emplace_back(std::to_string(*number));
-      pointers_.push_back(text ? text->c_str() : nullptr);
-    }
-  }
-  [[nodiscard]] auto list() const { return pqxx::prepare::make_dynamic_params(pointers_); }
-
-private:
-  std::vector<std::string> made_;
-  std::vector<const char*> pointers_;
-};
-
-/// `('a','17')`, if all values are numbers or plain names, in which nothing has a meaning for SQL.
-std::optional<std::string> plain_arguments(const std::vector<sql_value>& values) {
-  const auto is_plain = [](char c) {
-    return (c >= '-' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '_';
-  };
-  std::string list;
-  for (const auto& value : values) {
-    const auto text = sql_bytes(value);
-    if (is_null(value) || std::holds_alternative<blob>(value) ||
-        !std::ranges::all_of(text, is_plain))
-      return std::nullopt;
-    list += (list.empty() ? "('" : ",'") + text + '\'';
-  }
-  return list.empty() ? list : list + ')';
-}
+using ends::bound_values;
+using ends::call_watchdog;
+using ends::plain_arguments;
+using ends::rows_in;
 
 /// The server's first line, without its label.
 std::string first_line(std::string_view said) {
@@ -113,6 +43,19 @@ sql_error unreachable(const std::string& name, const std::exception& why) {
           failure{ec::unreachable, "no connection to " + name + ": " + first_line(why.what())}};
 }
 
+sql_error outage(sql_error error) {
+  error.is_outage = true;
+  return error;
+}
+
+/// A quota has no SQLSTATE of its own, and a server that panics leaves only its words. Both ends of
+/// the line are compared, since other errors quote the message's data.
+bool says_no_space(std::string_view said) {
+  said = said.substr(0, said.find('\n'));
+  return (said.starts_with("ERROR:  could not ") || said.starts_with("PANIC:  could not ")) &&
+         (said.ends_with(": No space left on device") || said.ends_with(": Disk quota exceeded"));
+}
+
 sql_error error_for(const std::string& name, const pqxx::failure& e) {
   using kind = sql_error::kind;
   const auto text = name + " says: " + first_line(e.what());
@@ -123,14 +66,17 @@ sql_error error_for(const std::string& name, const pqxx::failure& e) {
   if (dynamic_cast<const pqxx::transaction_rollback*>(&e) || state.starts_with("40") ||
       state == "55P03" || state == "57014") // deadlock; lock_timeout; statement_timeout
     return {kind::again, text};
-  if (dynamic_cast<const pqxx::disk_full*>(&e))
+  if (dynamic_cast<const pqxx::disk_full*>(&e) || says_no_space(e.what()))
     return {kind::again, failure{ec::disk_full, text}};
+  // 25006: after a failover the old primary is read-only, and a new connection may find the new.
+  // Hosted servers also turn read-only when they are full. Then: no descriptors; an I/O error.
+  if (state == "25006" || state == "53000" || state == "58030")
+    return outage(unreachable(name, e));
   // An error without a state is libpq's own: a failed write, after which it still seems connected.
   const bool is_cut = typeid(e) == typeid(pqxx::failure) ||
                       (typeid(e) == typeid(pqxx::sql_error) && state.empty()) ||
                       state.starts_with("08") || state.starts_with("57P");
-  // 25006: after a failover the old primary is read-only, and a new connection may find the new.
-  if (is_cut || dynamic_cast<const pqxx::broken_connection*>(&e) || state == "25006")
+  if (is_cut || dynamic_cast<const pqxx::broken_connection*>(&e))
     return unreachable(name, e);
   if (state == "25P02")
     return {kind::other, "a statement failed in " + name +
@@ -139,39 +85,71 @@ sql_error error_for(const std::string& name, const pqxx::failure& e) {
   return {kind::other, text};
 }
 
+/// Connects as libpqxx does, and remembers libpq's connection, which libpqxx does not show.
+struct remembering_policy final : pqxx::connect_direct {
+  using connect_direct::connect_direct;
+  handle do_startconnect(handle old) override { return raw = connect_direct::do_startconnect(old); }
+  handle do_disconnect(handle old) noexcept override {
+    return raw = connect_direct::do_disconnect(old);
+  }
+  handle raw = nullptr;
+};
+
+/// A base class, since the policy must be constructed before the connection.
+struct policy_holder {
+  remembering_policy policy;
+};
+
+class server_connection final : policy_holder, public pqxx::connection_base {
+public:
+  explicit server_connection(const std::string& options)
+      : policy_holder{remembering_policy{options}}, connection_base{policy} {
+    init();
+  }
+  ~server_connection() { close(); }
+
+  /// Asks the server to cancel the current statement; any thread. libpq waits for the server
+  /// without a timeout, so the request gets a thread that shares nothing with the session.
+  [[nodiscard]] std::function<void()> canceller() const {
+    return [key = std::shared_ptr<PGcancel>{PQgetCancel(policy.raw), PQfreeCancel}] {
+      try {
+        std::thread{[key] {
+          std::array<char, 256> unread{};
+          PQcancel(key.get(), unread.data(), unread.size());
+        }}.detach();
+      } catch (const std::system_error&) {
+        // The connection is closed all the same.
+      }
+    };
+  }
+  [[nodiscard]] std::string_view last_error() const {
+    return policy.raw ? PQerrorMessage(policy.raw) : "";
+  }
+};
+
 class postgresql_session final : public session {
 public:
-  postgresql_session(const std::string& connection, std::string name)
-      : name_{std::move(name)}, connection_{connection}, quiet_{connection_} {
+  postgresql_session(const std::string& connection, std::string name, postgresql_options options,
+                     std::shared_ptr<std::atomic<bool>> has_given_up)
+      : name_{std::move(name)}, options_{std::move(options)},
+        has_given_up_{std::move(has_given_up)}, connection_{connection}, quiet_{connection_},
+        watchdog_{connection_.sock(), connection_.canceller(), options_.is_stopping} {
     // Else libpqxx connects again by itself, and the rest of a transaction runs outside of it.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
     connection_.inhibit_reactivation(true);
 #pragma GCC diagnostic pop
-    connection_.set_client_encoding("UTF8");
-    tx_.emplace(connection_);
-    const auto facts = tx_->exec1("SELECT pg_backend_pid(), current_setting('synchronous_commit'), "
-                                  "current_setting('server_encoding')");
-    // Such a database stores any bytes as text, and would fail to give them out as UTF-8.
-    if (facts[2].as<std::string>() == "SQL_ASCII")
-      connection_.set_client_encoding("SQL_ASCII");
-    // A pooler makes up the process id that it tells at the login.
-    keeps_statements_ = facts[0].as<int>() == connection_.backendpid();
-    // A stricter level stays. SAVEPOINT fails unless the transaction is open and sound, where
-    // COMMIT alone would report success.
-    const auto level = facts[1].as<std::string>();
-    commit_text_ = "SAVEPOINT waybill; SET LOCAL synchronous_commit = " +
-                   connection_.quote(level == "off" ? "on" : level) + "; COMMIT";
+    guarded(sql_timeout::routine, cancellation::allowed, [&] { return set_up(); });
   }
 
   void begin() override {
     is_open_ = true;
-    run_script(begin_text);
+    run_script(begin_text_);
   }
 
   sql_rows run(const std::string& statement, const std::vector<sql_value>& values) override {
     const bound_values bound{values};
-    return translated([&] {
+    return guarded(timeout_, cancellation::allowed, [&] {
       const auto* name = prepared_name(statement);
       return rows_in(name ? tx_->exec_prepared(*name, bound.list())
                           : tx_->exec_params(statement, bound.list()));
@@ -184,32 +162,44 @@ public:
     if (!arguments)
       return session::begin_with(statement, values);
     is_open_ = true;
-    return translated(
-        [&] { return rows_in(tx_->exec(begin_text + "; EXECUTE " + kept->second + *arguments)); });
+    return guarded(timeout_, cancellation::allowed, [&] {
+      return rows_in(tx_->exec(begin_text_ + "; EXECUTE " + kept->second + *arguments));
+    });
   }
 
   void run_script(const std::string& statements) override {
-    translated([&] {
+    guarded(timeout_, cancellation::allowed, [&] {
       tx_->exec(statements);
       return sql_rows{};
     });
   }
 
   void commit() override {
-    run_script(commit_text_);
+    is_lent_ = false;
+    // A cancelled wait for a synchronous replica would show others a commit that it lacks.
+    guarded(sql_timeout::routine, cancellation::forbidden, [&] {
+      tx_->exec(commit_text);
+      return sql_rows{};
+    });
     is_open_ = false;
   }
 
   void rollback() noexcept override {
+    is_lent_ = false;
     if (!std::exchange(is_open_, false))
       return;
     try {
-      tx_.emplace(connection_); // the work may have closed the old object
-      tx_->exec("ROLLBACK");
+      guarded(sql_timeout::routine, cancellation::forbidden, [&] {
+        tx_.emplace(connection_); // the work may have closed the old object
+        tx_->exec("ROLLBACK");
+        return sql_rows{};
+      });
     } catch (const std::exception&) {
       connection_.disconnect(); // the server rolls back
     }
   }
+
+  void use_timeout(sql_timeout which) noexcept override { timeout_ = which; }
 
   [[nodiscard]] sql_dialect dialect() const noexcept override { return sql_dialect::postgresql; }
   [[nodiscard]] std::string name() const override { return name_; }
@@ -221,35 +211,117 @@ public:
   }
 
   [[nodiscard]] std::optional<sql_error> caught() const override {
+    if (auto late = missed_deadline())
+      return late;
     try {
       throw;
     } catch (const pqxx::failure& e) {
-      return connection_.is_open() ? error_for(name_, e) : unreachable(name_, e);
+      return connection_.is_open() ? error_for(name_, e) : lost(e);
     } catch (const pqxx::usage_error& e) {
       return sql_error{sql_error::kind::other, "the transaction in " + name_ +
                                                    " is Waybill's to commit or abort, but libpqxx "
                                                    "says: " +
                                                    first_line(e.what())};
     } catch (...) {
+      // A handler may have wrapped the error into an exception of its own.
+      if (const auto said = connection_.last_error(); says_no_space(said))
+        return error_for(name_, pqxx::failure{std::string{said}});
       return std::nullopt;
     }
   }
 
-  [[nodiscard]] pqxx::transaction_base& handle() { return tx_.value(); }
+  /// Calls through the handle are not seen here, so one deadline covers all of them.
+  [[nodiscard]] pqxx::transaction_base& handle() {
+    is_lent_ = is_open_;
+    if (is_lent_ && !missed_deadline())
+      arm(sql_timeout::work, cancellation::allowed);
+    return tx_.value();
+  }
 
 private:
+  using cancellation = call_watchdog::cancellation;
+
+  sql_rows set_up() {
+    connection_.set_client_encoding("UTF8");
+    tx_.emplace(connection_);
+    const auto facts = tx_->exec1("SELECT pg_backend_pid(), current_setting('server_encoding'), "
+                                  "current_setting('idle_in_transaction_session_timeout')");
+    // Such a database stores any bytes as text, and would fail to give them out as UTF-8.
+    if (facts[1].as<std::string>() == "SQL_ASCII")
+      connection_.set_client_encoding("SQL_ASCII");
+    // A pooler makes up the process id that it tells at the login.
+    keeps_statements_ = facts[0].as<int>() == connection_.backendpid();
+    // The server may never hear that a connection was given up, and would keep its locks.
+    if (facts[2].as<std::string>() == "0")
+      begin_text_ += "; SET LOCAL idle_in_transaction_session_timeout = " +
+                     std::to_string((options_.work_timeout + options_.timeout).count());
+    return {};
+  }
+
+  [[nodiscard]] milliseconds duration_of(sql_timeout which) const {
+    return which == sql_timeout::work ? options_.work_timeout : options_.timeout;
+  }
+
+  void arm(sql_timeout which, cancellation how) {
+    armed_ = which;
+    watchdog_.arm(duration_of(which), how);
+  }
+
+  /// Ends the current deadline. @returns the error, if this or an earlier one was missed
+  [[nodiscard]] std::optional<sql_error> missed_deadline() const {
+    using verdict = call_watchdog::verdict;
+    const auto found = watchdog_.disarm();
+    if (found == verdict::in_time)
+      return std::nullopt;
+    if (options_.is_stopping && options_.is_stopping())
+      *has_given_up_ = true;
+    const auto limit = std::to_string(duration_of(armed_).count()) + " ms";
+    const auto text =
+        found == verdict::stopped  ? name_ + " did not answer while this program was stopping"
+        : found == verdict::silent ? "no answer from " + name_ + " within " + limit
+                                   : "a statement in " + name_ + " was cancelled after " + limit;
+    sql_error error{sql_error::kind::again, failure{ec::unreachable, text}};
+    error.is_outage = found != verdict::too_slow || armed_ != sql_timeout::work;
+    return error;
+  }
+
+  [[nodiscard]] sql_error lost(const std::exception& why) const {
+    const auto error = unreachable(name_, why);
+    return says_no_space(connection_.last_error()) ? outage(error) : error;
+  }
+
+  /// Runs the call under a deadline, and translates what it throws.
   template <class Call>
-  sql_rows translated(const Call& call) {
+  sql_rows guarded(sql_timeout which, cancellation how, const Call& call) {
+    expect_in_time();
+    arm(which, how);
+    sql_rows rows;
     try {
       if (!connection_.is_open())
         throw pqxx::broken_connection{"it was lost"};
-      return call();
+      rows = call();
     } catch (const std::exception& e) {
-      if (!connection_.is_open())
-        throw unreachable(name_, e);
-      if (auto known = caught())
+      const auto known = connection_.is_open() ? caught() : lost(e);
+      end_call();
+      if (known)
         throw *known;
       throw;
+    }
+    end_call();
+    return rows;
+  }
+
+  void end_call() {
+    expect_in_time();
+    if (is_lent_)
+      arm(sql_timeout::work, cancellation::allowed);
+  }
+
+  /// A request to cancel may still be under way, and would hit a later statement.
+  void expect_in_time() {
+    if (const auto late = missed_deadline()) {
+      connection_.disconnect();
+      throw *late;
     }
   }
 
@@ -271,20 +343,39 @@ private:
   }
 
   std::string name_;
-  pqxx::connection connection_;
+  postgresql_options options_;
+  std::shared_ptr<std::atomic<bool>> has_given_up_;
+  server_connection connection_;
   pqxx::quiet_errorhandler quiet_; // the server's notices are not for stderr
+  mutable call_watchdog watchdog_;
   std::optional<pqxx::nontransaction> tx_;
+  sql_timeout timeout_ = sql_timeout::work, armed_ = sql_timeout::routine;
   bool keeps_statements_ = false;
   bool is_open_ = false;
-  std::string commit_text_;
+  bool is_lent_ = false; ///< the open transaction's handle was given out
+  std::string begin_text_ = "BEGIN ISOLATION LEVEL READ COMMITTED";
   std::map<std::string, std::string> prepared_; // by text: the name
 };
 
-/// By libpq's own defaults a server that hangs or is cut off is waited for without end. Options
-/// that follow these replace them.
-std::string default_options() {
-  const std::string keepalives = "keepalives_idle=20 keepalives_interval=5 keepalives_count=4";
-  return std::getenv("PGCONNECT_TIMEOUT") ? keepalives : keepalives + " connect_timeout=5";
+/// With these the kernel notices a vanished machine long before `work_timeout`. Options that follow
+/// replace them.
+std::string default_options(milliseconds timeout) {
+  const auto tcp = "keepalives_idle=5 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=" +
+                   std::to_string(timeout.count());
+  const auto connecting =
+      std::min(std::chrono::ceil<std::chrono::seconds>(timeout), connect_timeout);
+  return std::getenv("PGCONNECT_TIMEOUT")
+             ? tcp
+             : tcp + " connect_timeout=" + std::to_string(connecting.count());
+}
+
+postgresql_options with_checked_timeouts(postgresql_options options) {
+  for (auto* each : {&options.timeout, &options.work_timeout}) {
+    if (each->count() <= 0)
+      throw client_error{{ec::bad_argument, "a timeout for PostgreSQL must be 1 ms at least"}};
+    *each = std::min(*each, timeout_max);
+  }
+  return options;
 }
 
 std::string option_value(std::string_view text) {
@@ -303,17 +394,18 @@ bool is_misread(const std::string& keyword, std::string_view value) {
 
 } // namespace
 
-postgresql::postgresql(std::string connection) : connection_{std::move(connection)} {
+postgresql::postgresql(std::string connection, postgresql_options options)
+    : connection_{std::move(connection)}, options_{with_checked_timeouts(std::move(options))} {
   // libpq's reason is left out: it quotes the text, which may have a password.
-  const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> options{
+  const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> parsed{
       PQconninfoParse(connection_.c_str(), nullptr), PQconninfoFree};
   const client_error unreadable{{ec::bad_argument,
                                  "libpq cannot read the text that names the database: "
                                  "write `dbname=shop host=db1`, or `postgresql://db1/shop`"}};
-  if (!options)
+  if (!parsed)
     throw client_error{unreadable};
-  connection_ = default_options();
-  for (const auto* each = options.get(); each->keyword; ++each) {
+  connection_ = default_options(options_.timeout);
+  for (const auto* each = parsed.get(); each->keyword; ++each) {
     const std::string keyword = each->keyword;
     if (!each->val)
       continue;
@@ -329,8 +421,14 @@ postgresql::postgresql(std::string connection) : connection_{std::move(connectio
 
 std::unique_ptr<session> postgresql::operator()() const {
   try {
-    return std::make_unique<postgresql_session>(connection_, name_);
+    if (*has_given_up_)
+      throw pqxx::broken_connection{"this program is stopping"};
+    return std::make_unique<postgresql_session>(connection_, name_, options_, has_given_up_);
   } catch (const std::exception& e) {
+    if (options_.is_stopping && options_.is_stopping())
+      *has_given_up_ = true;
+    if (const auto* known = dynamic_cast<const sql_error*>(&e); known && known->is_outage)
+      throw;
     throw unreachable(name_, e);
   }
 }

@@ -1,8 +1,9 @@
-// The relay's thread, and the one that merges the inbox.
+// The relay's thread, the one that watches it, and the one that merges the inbox.
 #include "net/ends/relay.hpp"
 
 #include "net/ends/inbox_table.hpp"
 
+#include <algorithm>
 #include <random>
 #include <unistd.h>
 
@@ -13,7 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 using std::chrono::steady_clock;
 
-constexpr milliseconds tell_every = 15s, alarm_stays = 60s;
+constexpr milliseconds tell_every = 15s, alarm_stays = 60s, watch_interval = 250ms;
 constexpr instant retry_pause_min = 10ms, retry_pause_max = 1s;
 /// A step takes longer only while it waits for the database.
 constexpr milliseconds step_patience = 1s;
@@ -57,7 +58,8 @@ relay::relay(client& depot, database where, std::string name, outbox_options opt
                    mail->arrived.notify_one();
                  }},
       rules_{settings_of(name_, options_), tables_, producers_},
-      merger_{[this](const std::stop_token& stop) { merge_now_and_then(stop); }}, thread_{[this] {
+      merger_{[this](const std::stop_token& stop) { merge_now_and_then(stop); }},
+      watcher_{[this](const std::stop_token& stop) { watch_steps(stop); }}, thread_{[this] {
         run();
       }} {}
 
@@ -98,10 +100,15 @@ void relay::run() {
     {
       const std::lock_guard lock{told_mutex_};
       is_stepping_ = true;
+      step_began_ = time_now();
+      waits_since_ = fails_since_.value_or(step_began_);
     }
     next = step();
     publish();
-    tell(time_now());
+    if (const auto news = rules_.alarms().take_news(); !news.empty()) {
+      const std::lock_guard lock{telling_mutex_};
+      tell(news);
+    }
   }
   try {
     rules_.leave();
@@ -145,7 +152,12 @@ instant relay::step() {
     }
     return next;
   } catch (const std::exception& e) {
-    return try_at_ = fail(e, time_now());
+    const auto failed_at = time_now();
+    if (!fails_since_) {
+      fails_since_ = now;
+      first_failed_at_ = failed_at;
+    }
+    return try_at_ = fail(e, failed_at);
   }
 }
 
@@ -153,7 +165,6 @@ instant relay::step() {
 instant relay::fail(const std::exception& why, instant now) {
   rules_.end_term();
   tables_.disconnect();
-  fails_since_ = fails_since_.value_or(now);
   const auto* const failed = dynamic_cast<const sql_error*>(&why);
   if (failed && failed->code() == ec::storage_failed) {
     rules_.alarms().cannot_work(std::string{why.what()} + ", then start the program again");
@@ -165,11 +176,14 @@ instant relay::fail(const std::exception& why, instant now) {
     log("the relay of " + name_ + " will try again: " + why.what());
   if (now - *fails_since_ >= options_.late_after)
     rules_.alarms().cannot_work(why.what());
-  return now + std::clamp(now - *fails_since_, retry_pause_min, retry_pause_max);
+  return now + std::clamp(now - first_failed_at_, retry_pause_min, retry_pause_max);
 }
 
 void relay::publish() {
   const std::lock_guard lock{told_mutex_};
+  if (!stall_.empty() && !broken_) // the rules take the alarm over, and end it at their next count
+    rules_.alarms().cannot_work(stall_);
+  stall_.clear();
   told_.sent = rules_.counts().sent;
   told_.batches_again = rules_.counts().batches_again;
   told_.is_relaying = rules_.has_lease();
@@ -181,9 +195,49 @@ void relay::publish() {
   stepped_.notify_all();
 }
 
-void relay::tell(instant now) {
+// ---- alarms -----------------------------------------------------------------------------------
+
+/// Also repeats the active alarms, which the broker would otherwise let expire.
+void relay::watch_steps(const std::stop_token& stop) {
+  std::condition_variable_any never;
+  std::unique_lock telling{telling_mutex_};
+  instant repeat_at = time_now() + tell_every;
+  while (!never.wait_for(telling, stop, watch_interval, [&] { return stop.stop_requested(); })) {
+    const auto now = time_now();
+    tell(note_stall(now));
+    if (now < repeat_at)
+      continue;
+    repeat_at = now + tell_every;
+    std::vector<told_alarm> active;
+    const std::lock_guard lock{told_mutex_};
+    for (const auto& each : told_.alarms)
+      active.push_back({each.name, each.detail});
+    if (!active.empty())
+      depot_.tell_alarms(source_, active, alarm_stays);
+  }
+}
+
+/// @returns `outbox-late`, if the database has just kept the relay waiting for too long
+std::vector<alarm_word> relay::note_stall(instant now) {
+  const std::lock_guard lock{told_mutex_};
+  if (!is_stepping_ || now - step_began_ < step_patience ||
+      now - waits_since_ < options_.late_after ||
+      std::ranges::count(told_.alarms, "outbox-late", &outbox_alarm::name) > 0)
+    return {};
+  stall_ = "the database does not answer; check its server, its locks, and the network";
+  const auto detail = cannot_work_text(name_, stall_);
+  told_.alarms.push_back({"outbox-late", detail});
+  return {{"outbox-late", detail}};
+}
+
+/// @pre `telling_mutex_` is held
+void relay::tell(const std::vector<alarm_word>& news) {
   std::vector<told_alarm> words;
-  for (const auto& each : rules_.alarms().take_news()) {
+  for (const auto& each : news) {
+    if (!each.raised)
+      raised_.erase(each.name);
+    else if (!raised_.insert(each.name).second)
+      continue; // the watcher was first
     log(each.raised ? each.name + ": " + each.detail : each.name + " is over in " + name_);
     words.push_back({each.name, each.detail, each.raised});
     try {
@@ -192,11 +246,6 @@ void relay::tell(instant now) {
     } catch (const std::exception& e) {
       log(std::string{"a callback of the program threw: "} + e.what());
     }
-  }
-  if (now >= tell_at_) {
-    tell_at_ = now + tell_every;
-    for (const auto& [name, detail] : rules_.alarms().standing())
-      words.push_back({name, detail});
   }
   if (!words.empty())
     depot_.tell_alarms(source_, words, alarm_stays);

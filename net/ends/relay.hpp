@@ -1,5 +1,6 @@
 // The host of the relay's rules: a thread that tells them the time, carries the broker's answers,
-// and passes their alarms on. Every call may come from any thread.
+// and passes their alarms on. Another thread raises `outbox-late` while that one waits for the
+// database. Every call may come from any thread.
 #pragma once
 
 #include "net/ends/outbox.hpp"
@@ -7,6 +8,7 @@
 
 #include <condition_variable>
 #include <mutex>
+#include <set>
 
 namespace waybill::relaying {
 
@@ -38,7 +40,9 @@ private:
   instant step();
   instant fail(const std::exception& why, instant now);
   void publish();
-  void tell(instant now);
+  void watch_steps(const std::stop_token& stop);
+  std::vector<alarm_word> note_stall(instant now);
+  void tell(const std::vector<alarm_word>& news);
   void merge_now_and_then(const std::stop_token& stop);
   void log(const std::string& line) const;
 
@@ -53,18 +57,25 @@ private:
   sql_tables tables_;
   client_producers producers_;
   relay_rules rules_;
-  std::optional<instant> fails_since_;
-  instant try_at_{}, tell_at_{};
+  std::optional<instant> fails_since_; ///< the beginning of the first step that failed
+  instant first_failed_at_{};          ///< its end
+  instant try_at_{};
   std::string last_failure_;
+
+  std::mutex telling_mutex_; // guards the next; taken before `told_mutex_`
+  std::set<std::string> raised_;
 
   mutable std::mutex told_mutex_;
   mutable std::condition_variable stepped_;
   outbox_state told_;
   bool is_stepping_ = false;
+  instant step_began_{};
+  instant waits_since_{}; ///< the step's beginning, or that of the failures before it
+  std::string stall_;     ///< why the watcher has raised `outbox-late` during this step
   std::uint64_t steps_ = 0;
   std::optional<sql_error> broken_;
 
-  std::jthread merger_;
+  std::jthread merger_, watcher_;
   std::thread thread_;
 };
 
