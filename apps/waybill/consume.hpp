@@ -2,6 +2,7 @@
 #pragma once
 
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/tables/database_arguments.hpp"
 
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@ struct consume_settings {
   std::string exec, worker, post; ///< one at most, and none of them with `sql`
   std::string post_headers;       ///< a file; empty: none
   std::string inbox;              ///< a database; empty: none
+  database_options db_options;
   std::vector<std::string> sql;
   /// Messages in a transaction of `sql`, or in a line of `worker`, which is then an array.
   std::optional<std::uint32_t> together;

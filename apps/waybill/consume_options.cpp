@@ -46,6 +46,7 @@ WAYBILL_TOPIC, WAYBILL_GROUP, WAYBILL_PARTITION, WAYBILL_OFFSET and WAYBILL_PUBL
 WAYBILL_LOG and WAYBILL_PLACE say where the message first stood: with the group, its record in an inbox.
 WAYBILL_ENVELOPE names a file with id, key, headers, attempt and time as a JSON object. It has them always;
 WAYBILL_KEY and WAYBILL_HEADERS are not set when no environment can hold them: beyond 128 KiB, or with a NUL.
+TRACEPARENT and TRACESTATE have the message's headers of these names, which --post sends on as well.
 The message's lease is kept for as long as the command runs: --exec-timeout bounds that. A command that the
 system does not start is no failed attempt: the message is given back, and consume ends with 1.
 
@@ -65,7 +66,8 @@ or --idle-exit, consume ends with 1 when that has lasted for --timeout.
 --inbox DB is an SQLite file, or `postgresql:` and what libpq takes. A message that is recorded there is
 acknowledged without work. --sql commits the record and its statements as one transaction, so they take effect
 once; :id, :key, :body and :headers are bound as text, :key_bytes and :body_bytes as bytes. A command, worker or
-server inserts the record in its own transaction: see `waybill help inbox`.
+server inserts the record in its own transaction: see `waybill help inbox`. While the database is away, silent
+or full, messages wait and no attempt is counted. In PostgreSQL --exec-timeout bounds each statement of --sql.
 
 Without --max and --idle-exit it goes on until SIGINT or SIGTERM, which end it cleanly: commands that
 run are waited for. A second signal ends it at once.
@@ -103,6 +105,7 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
   auto* inbox = command.add_option("--inbox", s.inbox, "The database that knows what is done")
                     ->type_name("DB")
                     ->check(objection_to_empty);
+  add_database_options(command, s.db_options, inbox);
   auto* sql = command.add_option("--sql", s.sql, "Run this there for each message, once")
                   ->type_name("STATEMENT")
                   ->allow_extra_args(false)
@@ -117,8 +120,7 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
       ->type_name("N")
       ->check(CLI::Range(1u, 1'000u));
   add_duration(command, "--exec-timeout", s.exec_timeout,
-               "Work that takes longer is ended, and has failed (with --post: 60s)")
-      ->excludes(sql);
+               "Work that takes longer is ended, and has failed (--post, --sql: 60s)");
   command
       .add_option("--never-again", s.never_again,
                   "With this exit or HTTP status the message is a dead letter at once")

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "apps/waybill/input_options.hpp"
+#include "apps/waybill/tables/database_arguments.hpp"
 
 namespace waybill::cli {
 
@@ -18,6 +19,7 @@ struct publish_settings {
   std::string outbox;                     ///< a database; empty: lines go to the broker at once
   std::optional<milliseconds> flush;      ///< how long the outbox sends after the last line
   std::optional<std::uint64_t> bytes_max; ///< of the outbox
+  database_options db_options;
 };
 
 /// Reads the input, sends its lines, and tells how it went.

@@ -96,6 +96,7 @@ void add_outbox_options(CLI::App& command, publish_settings& s) {
       ->needs(box);
   add_size(command, "--bytes-max", s.bytes_max, "The outbox is full with so much in it (1GiB)")
       ->needs(box);
+  add_database_options(command, s.db_options, box);
 }
 
 } // namespace

@@ -41,7 +41,8 @@ A group that had done nothing when the backup was taken is not in the inbox: nam
 Exit status: 1 also if a topic has dropped messages behind the last one that the inbox knows.)";
 
 struct wishes {
-  std::string db, topic, group, log;
+  database_argument db;
+  std::string topic, group, log;
   std::optional<when> since;
   bool dry_run = false, yes = false;
 };

@@ -7,8 +7,8 @@
 #include "apps/waybill/text.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/message_json.hpp"
-#include "net/ends/open_database.hpp"
 #include "net/ends/outbox_admin.hpp"
+#include "net/ends/relay_rules_alarms.hpp"
 #include "net/ends/tables.hpp"
 
 #include <atomic>
@@ -24,7 +24,7 @@ namespace {
 constexpr std::uint64_t listed_for_people = 1'000;
 
 struct wishes {
-  std::string db;
+  database_argument db;
   std::vector<std::int64_t> ids;
   std::optional<std::uint64_t> max;
   std::optional<milliseconds> within;
@@ -32,15 +32,24 @@ struct wishes {
   bool only_print = false, only_held = false, all = false, yes = false;
 };
 
+void note_unqualified_functions(context& c, session& db) {
+  if (has_unqualified_functions(db))
+    c.err.note("Waybill's functions in " + printable(db.name(), 200) +
+               " do not name their own schema, and may use the wrong tables: run `waybill outbox "
+               "create` as their owner.");
+}
+
 status create(context& c, const wishes& w) {
   if (w.only_print) {
-    const bool is_server = w.db.starts_with("postgresql:") || w.db.starts_with("postgres://");
+    const bool is_server =
+        w.db.typed.starts_with("postgresql:") || w.db.typed.starts_with("postgres://");
     const auto text = tables_text(is_server ? sql_dialect::postgresql : sql_dialect::sqlite);
     answer(c, {{"statements", text}}, text);
     return status::done;
   }
-  const auto db = open_database(w.db, missing_file::make)();
+  const auto db = w.db.open(missing_file::make)();
   const bool is_new = make_tables(*db);
+  note_unqualified_functions(c, *db);
   answer(c, {{"database", db->name()}, {"created", is_new}},
          printable(db->name(), 200) + (is_new ? " has" : " already has") +
              " the tables of outbox and inbox.\n");
@@ -48,11 +57,10 @@ status create(context& c, const wishes& w) {
 }
 
 /// What keeps rows from being sent, or needs a person.
-std::vector<std::string> troubles_of(const outbox_status& s) {
+std::vector<std::string> troubles_of(const std::string& name, const outbox_status& s) {
   std::vector<std::string> all;
   if (!s.home.empty() && s.home != s.here)
-    all.push_back("This is a copy of the outbox of " + s.home +
-                  ", and sends nothing: see `waybill outbox moved` and `restored`.");
+    all.push_back(relaying::copied_text(name, {.home = s.home, .here = s.here}) + '.');
   for (const auto& each : {s.restored, s.unproved})
     if (!each.empty())
       all.push_back(sentence(each));
@@ -66,7 +74,8 @@ std::vector<std::string> troubles_of(const outbox_status& s) {
 status tell_status(context& c, const wishes& w) {
   const auto db = open_with_tables(w.db);
   const auto s = status_of_outbox(*db);
-  const auto troubles = troubles_of(s);
+  const auto troubles = troubles_of(db->name(), s);
+  note_unqualified_functions(c, *db);
   const auto age = s.waiting == 0 ? "-" : age_text(this_moment() - s.oldest);
   std::string text = "Waiting " + grouped(s.waiting) + "\nOldest  " + age + "\nHeld    " +
                      grouped(s.held) + "\nBytes   " + human_bytes(static_cast<double>(s.bytes)) +
@@ -231,7 +240,7 @@ status drop(context& c, const wishes& w) {
 status flush(context& c, const wishes& w) {
   (void)open_with_tables(w.db);
   client depot = c.connect();
-  outbox box{depot, open_database(w.db, missing_file::refuse), noting_options(c)};
+  outbox box{depot, w.db.open(missing_file::refuse), noting_options(c)};
   std::atomic<std::uint64_t> sent = 0, waiting = 0;
   const auto left = [&] {
     const progress shown{c.err, [&] {
@@ -243,7 +252,7 @@ status flush(context& c, const wishes& w) {
       waiting = now.waiting;
     });
   }();
-  answer(c, left_json(left), left_text(left, w.db) + "\n");
+  answer(c, left_json(left), left_text(left, w.db.typed) + "\n");
   return left.waiting + left.held == 0 ? status::done : status::failed;
 }
 
@@ -299,7 +308,9 @@ struct adder {
 void add_looking(const adder& add) {
   auto& make = add("create", create, "Make the tables of outbox and inbox, and a missing file");
   make.add_flag("--print", add.w->only_print, "Only print the statements, for your migrations");
-  make.footer("Examples: waybill outbox create shop.db\n"
+  make.footer("Also completes tables that were emptied or made from a dump of the schema, and\n"
+              "updates the functions of an earlier release.\n"
+              "Examples: waybill outbox create shop.db\n"
               "          waybill outbox create postgresql: --print");
   add("status", tell_status, "How much waits, how long, and who relays")
       .footer("Exit status: 0 all is well; 4 the outbox is full, or needs a person.\n"
@@ -338,7 +349,7 @@ void add_deciding(const adder& add) {
               "they are held. Also for a copy that shall send beside its original.\n"
               "Example: waybill outbox restored shop.db");
   add("moved", moved, "Say that the database has moved here, and the original sends no more")
-      .footer("Ends the alarm outbox-copied. Nothing is held.\n"
+      .footer("Ends the alarm outbox-copied, also after pg_upgrade. Nothing is held.\n"
               "Example: waybill outbox moved /srv/new/shop.db");
   add("seen", seen, "Say that a person has seen the alarm outbox-unproved")
       .footer("Example: waybill outbox seen shop.db");

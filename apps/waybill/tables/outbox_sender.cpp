@@ -1,7 +1,7 @@
 // Gathers lines, and writes them into an outbox with one commit.
 #include "apps/waybill/tables/outbox_sender.hpp"
 
-#include "net/ends/open_database.hpp"
+#include "apps/waybill/tables/database_arguments.hpp"
 
 namespace waybill::cli {
 
@@ -20,7 +20,7 @@ public:
         depot_{c.connect_later()} {
     if (const auto why = name_of_something()(s.topic); !why.empty())
       throw client_error{{ec::bad_name, why + "."}};
-    const auto where = open_database(s.outbox, missing_file::make);
+    const auto where = database_from(s.outbox, missing_file::make, s.db_options);
     auto options = noting_options(c);
     options.bytes_max = s.bytes_max.value_or(options.bytes_max);
     if (s.flush == milliseconds{0})

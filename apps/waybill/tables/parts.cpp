@@ -3,7 +3,6 @@
 
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/text.hpp"
-#include "net/ends/open_database.hpp"
 #include "net/ends/tables.hpp"
 
 namespace waybill::cli {
@@ -28,13 +27,14 @@ std::string as_shell_word(const std::string& typed) {
 
 } // namespace
 
-CLI::Option* add_database(CLI::App& command, std::string& to) {
-  return command.add_option("DB", to, "An SQLite file, or `postgresql:` and what libpq takes")
+void add_database(CLI::App& command, database_argument& to) {
+  command.add_option("DB", to.typed, "An SQLite file, or `postgresql:` and what libpq takes")
       ->required();
+  add_database_options(command, to.options);
 }
 
-std::unique_ptr<session> open_with_tables(const std::string& typed) {
-  auto db = open_database(typed, missing_file::refuse)();
+std::unique_ptr<session> open_with_tables(const database_argument& which) {
+  auto db = which.open(missing_file::refuse)();
   check_tables(*db);
   return db;
 }

@@ -1,15 +1,23 @@
 // What the commands about a program's own database share.
 #pragma once
 
-#include "apps/waybill/command.hpp"
+#include "apps/waybill/tables/database_arguments.hpp"
 #include "net/ends/outbox.hpp"
 
 namespace waybill::cli {
 
-/// The argument `DB`.
-CLI::Option* add_database(CLI::App& command, std::string& to);
+struct database_argument {
+  std::string typed;
+  database_options options;
+  [[nodiscard]] database open(missing_file missing) const {
+    return database_from(typed, missing, options);
+  }
+};
+
+/// The argument `DB`, and its options.
+void add_database(CLI::App& command, database_argument& to);
 /// A connection to a database that exists and has the tables. @throws client_error
-[[nodiscard]] std::unique_ptr<session> open_with_tables(const std::string& typed);
+[[nodiscard]] std::unique_ptr<session> open_with_tables(const database_argument& which);
 /// The usual options, with the relay's lines as notes. `c` outlives the outbox.
 [[nodiscard]] outbox_options noting_options(context& c);
 /// Sends until nothing waits, `patience` is over (none: never), or a signal comes. Also ends when

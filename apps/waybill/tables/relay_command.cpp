@@ -3,8 +3,10 @@
 #include "apps/waybill/signals.hpp"
 #include "apps/waybill/tables/parts.hpp"
 #include "apps/waybill/text.hpp"
-#include "net/ends/open_database.hpp"
+#include "net/ends/relay_rules_alarms.hpp"
 
+#include <future>
+#include <list>
 #include <poll.h>
 #include <unistd.h>
 
@@ -23,6 +25,8 @@ It makes missing tables, but no missing file: `waybill outbox create` does that.
 Of several relays on one database one works, and the others stand by. A relay may be killed at any time. It
 waits for a node or a database that is away, and goes on until SIGINT or SIGTERM.
 
+A call that PostgreSQL has not answered after --db-timeout is given up, and a new connection is made.
+
 A password is never an argument: libpq reads ~/.pgpass, PGPASSFILE or a service file.
 
 Alarms go to standard error and to the broker, where `waybill alarms` shows them. With --json each is also a
@@ -30,21 +34,17 @@ line on standard output, with database, alarm, raised and detail.
 
 Exit status: 0 ended by a signal; 1 a database cannot be used, or has failed to sync.)";
 
-constexpr int tending_every_ms = 1'000;
-/// In rounds of tending. Asking a relay for its state counts all of its rows.
-constexpr std::uint64_t asking_every = 30;
+constexpr int tending_every_ms = 100;
+constexpr std::chrono::seconds opening_interval{1}, alarm_interval{15}, alarm_expires_after{60};
+/// Asking a relay for its state counts all of its rows.
+constexpr std::chrono::seconds asking_interval{30};
+constexpr std::size_t alarm_source_bytes_max = 120;
 
 struct relay_settings {
   std::vector<std::string> databases;
   std::optional<std::uint64_t> bytes_max;
   std::optional<milliseconds> late_after, look_every, lease;
-};
-
-struct relayed_database {
-  std::string typed;
-  database where;
-  std::unique_ptr<outbox> box{}; ///< null: the database has not answered yet
-  bool was_told = false;         ///< that it does not answer
+  database_options db_options;
 };
 
 outbox_options relay_options(context& c, const relay_settings& s, const std::string& typed) {
@@ -72,19 +72,6 @@ void check_relay_settings(const relay_settings& s) {
     throw usage_error{"--look-every, --late-after and --bytes-max want more than 0"};
 }
 
-/// A database that is away must not keep the others from being served.
-void begin_relay(context& c, client& depot, const relay_settings& s, relayed_database& one) {
-  try {
-    one.box = std::make_unique<outbox>(depot, one.where, relay_options(c, s, one.typed));
-    c.err.note("Relaying for " + printable(one.typed, 200) + ".");
-  } catch (const sql_error& e) {
-    if (e.why != sql_error::kind::again)
-      throw;
-    if (!std::exchange(one.was_told, true))
-      c.err.note(sentence(e.what()) + " It is tried again every second.");
-  }
-}
-
 /// A relay tries again after every failure but that of a sync. Then this process has to end, so
 /// that a service manager notices.
 void expect_relay(const outbox& box) {
@@ -96,20 +83,102 @@ void expect_relay(const outbox& box) {
   }
 }
 
+/// One database of the command. Its calls run on a thread of their own, so a database that hangs
+/// holds up neither the others nor its own alarm.
+class relayed_database {
+public:
+  relayed_database(context& c, client& depot, const relay_settings& s, const std::string& typed)
+      : c_{c}, depot_{depot}, name_{printable(typed, 200)},
+        source_{relaying::printable(typed, typed.size()).substr(0, alarm_source_bytes_max)},
+        where_{database_from(typed, missing_file::refuse, s.db_options)}, options_{relay_options(
+                                                                              c, s, typed)} {}
+
+  /// Does not block. @throws client_error the database cannot be used
+  void tend() {
+    const auto now = clock::now();
+    if (call_.valid() && call_.wait_for(milliseconds{0}) == std::future_status::ready) {
+      take_outcome();
+      call_at_ = now + (is_open_ ? asking_interval : opening_interval);
+    }
+    if (!call_.valid() && now >= call_at_)
+      call_ = std::async(std::launch::async, [this] {
+        if (box_)
+          expect_relay(*box_);
+        else
+          box_.emplace(depot_, where_, options_);
+      });
+    const auto waited = std::chrono::duration_cast<milliseconds>(now - began_);
+    if (!is_open_ && waited >= std::max<milliseconds>(options_.late_after, opening_interval) &&
+        now >= alarm_at_) {
+      alarm_at_ = now + alarm_interval;
+      report_lateness();
+    }
+  }
+
+private:
+  using clock = std::chrono::steady_clock;
+
+  void take_outcome() {
+    try {
+      call_.get();
+    } catch (const sql_error& e) {
+      if (e.why != sql_error::kind::again)
+        throw;
+      if (std::exchange(failure_, e.what()).empty())
+        c_.err.note(sentence(e.what()) + " It is tried again every second.");
+      return;
+    }
+    if (std::exchange(is_open_, true))
+      return;
+    c_.err.note("Relaying for " + name_ + ".");
+    if (is_late_)
+      report_lateness();
+  }
+
+  /// Until the database has been opened there is no relay to raise `outbox-late`.
+  void report_lateness() {
+    const std::string alarm = "outbox-late";
+    const auto detail = relaying::cannot_work_text(
+        name_, failure_.empty() ? "the database does not answer" : failure_);
+    depot_.tell_alarms(source_, {{alarm, detail, !is_open_}}, alarm_expires_after);
+    if (std::exchange(is_late_, !is_open_) == !is_open_)
+      return;
+    c_.err.note(is_late_ ? alarm + ": " + detail : alarm + " is over in " + name_);
+    if (options_.alarm)
+      options_.alarm({alarm, detail, is_late_});
+  }
+
+  context& c_;
+  client& depot_;
+  const std::string name_, source_;
+  const database where_;
+  const outbox_options options_;
+  const clock::time_point began_ = clock::now();
+  clock::time_point call_at_, alarm_at_;
+  bool is_open_ = false, is_late_ = false;
+  std::string failure_;       ///< of the last try to open it
+  std::optional<outbox> box_; ///< only `call_` uses it
+  std::future<void> call_;    ///< the last member: its end waits for the call
+};
+
 status relay_all(context& c, const relay_settings& s) {
   check_relay_settings(s);
   client depot = c.connect_later();
-  std::vector<relayed_database> all;
+  std::list<relayed_database> all;
   for (const auto& each : s.databases)
-    all.push_back({each, open_database(each, missing_file::refuse)});
-  for (std::uint64_t round = 0; !stop_signal::requested(); ++round) {
+    all.emplace_back(c, depot, s, each);
+  while (!stop_signal::requested()) {
     for (auto& each : all)
-      if (!each.box)
-        begin_relay(c, depot, s, each);
-      else if (round % asking_every == 0)
-        expect_relay(*each.box);
+      each.tend();
     pollfd asked{stop_signal::descriptor(), POLLIN, 0};
     ::poll(&asked, 1, tending_every_ms);
+  }
+  // All at once, so that the timeouts of silent databases do not add up.
+  std::vector<std::jthread> closing;
+  while (!all.empty()) {
+    std::list<relayed_database> one;
+    one.splice(one.end(), all, all.begin());
+    closing.emplace_back([one = std::move(one)]() mutable { one.clear(); });
   }
   return status::done;
 }
@@ -128,6 +197,7 @@ void add_relay_command(CLI::App& app, context& c) {
                "Between two looks for new rows (50ms); ten times that while idle");
   add_duration(*command, "--lease", s->lease,
                "Another relay takes over when this one is silent for so long (5s)");
+  add_database_options(*command, s->db_options);
   command->footer(relay_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return relay_all(c, *s); }; });
 }

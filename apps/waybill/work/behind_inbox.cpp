@@ -2,7 +2,6 @@
 #include "apps/waybill/work/idle_ones.hpp"
 #include "apps/waybill/work/work.hpp"
 #include "net/ends/inbox_table.hpp"
-#include "net/ends/open_database.hpp"
 #include "net/ends/tables.hpp"
 
 #include <atomic>
@@ -16,8 +15,8 @@ class inbox_work : public message_work {
 public:
   inbox_work(context& c, client& depot, const consume_settings& s,
              std::unique_ptr<message_work> inner)
-      : c_{c}, depot_{depot}, s_{s}, inner_{std::move(inner)}, where_{open_database(
-                                                                   s.inbox, missing_file::make)} {
+      : c_{c}, depot_{depot}, s_{s}, inner_{std::move(inner)},
+        where_{with_routine_timeout(database_from(s.inbox, missing_file::make, s.db_options))} {
     auto db = where_();
     make_tables(*db);
     idle_.keep(std::move(db));

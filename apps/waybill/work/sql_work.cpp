@@ -3,13 +3,28 @@
 
 #include "apps/waybill/last_line.hpp"
 #include "apps/waybill/text.hpp"
-#include "net/ends/open_database.hpp"
 #include "net/ends/tables.hpp"
 
 namespace waybill::cli {
 
+namespace {
+
+database database_for_statements(const consume_settings& s) {
+  auto options = s.db_options;
+  options.work_timeout = s.exec_timeout;
+  return [open = database_from(s.inbox, missing_file::refuse, options)] {
+    auto db = open();
+    // SQLite enforces them only for a connection that asks, and --sql takes no PRAGMA.
+    if (db->dialect() == sql_dialect::sqlite)
+      db->run_script("PRAGMA foreign_keys = ON");
+    return db;
+  };
+}
+
+} // namespace
+
 sql_work::sql_work(context& c, const consume_settings& s)
-    : c_{c}, s_{s}, where_{open_database(s.inbox, missing_file::refuse)} {
+    : c_{c}, s_{s}, where_{database_for_statements(s)} {
   const auto db = where_();
   for (const auto& each : s.sql)
     statements_.emplace_back(each, db->dialect());
