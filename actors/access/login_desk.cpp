@@ -87,21 +87,58 @@ void login_desk::judge_again(const attempt& what) {
                              "coordinator; repeat"));
   if (const auto* why = std::get_if<login_refused>(&verdict))
     return refuse(what, *why);
-  if (!passwords_.add(
-          [this, what, asked = std::get<check_password>(verdict)] { check(what, asked); }))
-    what.then(put_off(too_many_passwords));
+  const auto& asked = std::get<check_password>(verdict);
+  // By the claimed name: unknown names that shared a check would be answered sooner than users.
+  const auto key = mark_of(what.given, asked.hash) + what.claim.user;
+  std::unique_lock lock{guard_};
+  if (waiting_.add(key, what.guesser.first, {what, asked}, steady_time()))
+    return schedule_check();
+  lock.unlock();
+  what.then(put_off(too_many_passwords));
 }
 
-void login_desk::check(const attempt& what, const check_password& asked) {
-  if (admit_at_once(what, asked)) // another login had the same password checked meanwhile
+void login_desk::schedule_check() {
+  if (!is_check_scheduled_ && waiting_.has_next())
+    is_check_scheduled_ = passwords_.add([this] { check_next(); });
+}
+
+void login_desk::check_next() {
+  std::unique_lock lock{guard_};
+  if (!waiting_.has_next()) { // they have expired meanwhile
+    is_check_scheduled_ = false;
     return;
-  if (!fits_password(what.given, asked.hash))
-    return refuse(what, wrong_password(asked));
-  {
-    const std::lock_guard lock{guard_};
-    checked_[asked.then.user] = mark_of(what.given, asked.hash);
   }
-  admit(what, asked.then);
+  const auto [key, first] = waiting_.begin_next();
+  lock.unlock();
+  const auto& [what, asked] = first;
+  const bool fits = is_remembered(what, asked) || fits_password(what.given, asked.hash);
+  lock.lock();
+  if (fits)
+    checked_[asked.then.user] = mark_of(what.given, asked.hash);
+  const auto all = waiting_.finish(key);
+  is_check_scheduled_ = false;
+  schedule_check();
+  lock.unlock();
+  for (const auto& [each, its] : all)
+    if (fits)
+      admit(each, its.then);
+    else
+      refuse(each, wrong_password(its));
+}
+
+void login_desk::expire_waiting() {
+  std::unique_lock lock{guard_};
+  const auto expired = waiting_.expire(steady_time() - wait_max);
+  schedule_check(); // the thread's queue may have been full
+  lock.unlock();
+  for (const auto& [each, asked] : expired)
+    each.then(put_off(too_many_passwords));
+}
+
+void login_desk::stop() {
+  passwords_.stop();
+  const std::lock_guard lock{guard_};
+  waiting_ = check_queue<password_attempt>{0};
 }
 
 void login_desk::admit(const attempt& what, const identity& who) {
@@ -168,6 +205,7 @@ void login_desk::hash(secret password, std::function<void(result<std::string>)> 
 }
 
 void login_desk::look() {
+  expire_waiting();
   const auto now = steady_time();
   const auto users = users_.table();
   const std::lock_guard lock{guard_};

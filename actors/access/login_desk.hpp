@@ -8,6 +8,7 @@
 #include "actors/access/secrets.hpp"
 #include "actors/access/traffic.hpp"
 #include "actors/access/user_store.hpp"
+#include "actors/rules/access/check_queue.hpp"
 #include "actors/rules/access/paces.hpp"
 
 #include <deque>
@@ -26,6 +27,8 @@ class login_desk {
 public:
   /// A guess is answered this long after it came. The connection's server does the waiting.
   static constexpr milliseconds guess_takes{1'000};
+  /// A login whose password check has not begun after so long is told to repeat.
+  static constexpr milliseconds wait_max{60'000};
 
   /// All three outlive `stop`.
   login_desk(user_store& users, access_log& log, std::function<void(alarm_report)> alarms)
@@ -35,9 +38,9 @@ public:
   void log_in(login_request what, std::function<void(login_outcome)> then);
   /// On the thread that checks passwords. @errors as `hash_password`
   void hash(secret password, std::function<void(result<std::string>)> then);
-  /// Call now and then: raises or clears the alarm `logins-refused`.
+  /// Call now and then: raises or clears the alarm `logins-refused`, and enforces `wait_max`.
   void look();
-  void stop() { passwords_.stop(); }
+  void stop();
   [[nodiscard]] waybill::passes& passes() { return passes_; }
   [[nodiscard]] traffic_of_users& traffic() { return traffic_; }
 
@@ -49,10 +52,16 @@ private:
     std::string mark; ///< of its password; empty: it has none
     std::function<void(login_outcome)> then;
   };
+  using password_attempt = std::pair<attempt, check_password>;
+  static constexpr std::size_t waiting_logins_max = 20'000;
+
   /// @returns whether the login was admitted without a wait; it has been answered then
   bool admit_at_once(const attempt& what, const login_verdict& verdict);
   void judge_again(const attempt& what);
-  void check(const attempt& what, const check_password& asked);
+  /// @pre `guard_` is held
+  void schedule_check();
+  void check_next();
+  void expire_waiting();
   void admit(const attempt& what, const identity& who);
   void refuse(const attempt& what, const login_refused& why);
   void note_use(const identity& who);
@@ -64,13 +73,15 @@ private:
   access_log& log_;
   const std::function<void(alarm_report)> alarms_;
 
-  std::mutex guard_; ///< guards the next six
+  std::mutex guard_; ///< guards the next eight
   login_pace pace_;
   std::map<std::string, std::string> checked_; ///< by user: the mark of the password that fitted
   std::deque<milliseconds> refusals_;          ///< the latest ones
   bool refuses_often_ = false;
   std::map<std::string, wall_time> noted_;    ///< by token: when its use was last written
   std::map<std::string, alarm_level> ending_; ///< by user: the alarm of its certificate
+  check_queue<password_attempt> waiting_{waiting_logins_max};
+  bool is_check_scheduled_ = false; ///< one at a time, so that new passwords are hashed in between
 
   waybill::passes passes_;
   traffic_of_users traffic_;

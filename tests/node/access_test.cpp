@@ -236,7 +236,7 @@ TEST_CASE(
                     Contains("may not administer"));
 }
 
-TEST_CASE("of many passwords at once some wait and the others are put off, while messages flow") {
+TEST_CASE("many logins with the right password at once all get in, while messages flow") {
   closed_house h;
   h.owner->add_user("anna", {.password = good_password});
   auto orders = h.owner->producer("orders");
@@ -253,9 +253,7 @@ TEST_CASE("of many passwords at once some wait and the others are put off, while
                                       : kj::str(answer.getOutcome().getError().getCode()).cStr()];
     orders.send({.body = "two boxes"});
   }
-  CHECK(told["in"] >= 32);
-  CHECK(told["overloaded"] > 0);
-  CHECK(told.size() == 2);
+  CHECK(told == std::map<std::string, int>{{"in", 60}});
 }
 
 TEST_CASE("of many guesses at once a few are checked, and many refusals are an alarm") {
