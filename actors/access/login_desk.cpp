@@ -149,7 +149,7 @@ void login_desk::admit(const attempt& what, const identity& who) {
   if (who.by == identity::kind::token)
     note_use(who);
   if (who.by == identity::kind::certificate)
-    look_at_certificate(who);
+    look_at_certificate(who, what.claim.from.certificate_lifetime);
   what.then(who);
 }
 
@@ -179,8 +179,8 @@ void login_desk::note_use(const identity& who) {
   users_.change({.name = who.user, .seen = who.proof}, [](const result<user>&) {});
 }
 
-void login_desk::look_at_certificate(const identity& who) {
-  const auto level = level_of_end(who.ends, tls::time_now());
+void login_desk::look_at_certificate(const identity& who, milliseconds lifetime) {
+  const auto level = level_of_end(who.ends, lifetime, tls::time_now());
   alarm_report report{"certificate-expires", "user " + who.user, alarm_level::warning,
                       "it has come with another certificate", false};
   const std::lock_guard lock{guard_};

@@ -65,7 +65,7 @@ private:
   void admit(const attempt& what, const identity& who);
   void refuse(const attempt& what, const login_refused& why);
   void note_use(const identity& who);
-  void look_at_certificate(const identity& who);
+  void look_at_certificate(const identity& who, milliseconds lifetime);
   [[nodiscard]] login_verdict judge(const attempt& what) const;
   [[nodiscard]] bool is_remembered(const attempt& what, const check_password& asked);
 

@@ -5,6 +5,7 @@
 #include "net/tls/authority.hpp"
 #include "net/tls/private_file.hpp"
 
+#include <algorithm>
 #include <array>
 #include <set>
 
@@ -19,7 +20,8 @@ namespace {
 bool is_in_cluster(const node_settings& of) { return !of.coordinator.servers.empty(); }
 
 bool faces_other_machines(const node_settings& of) {
-  return door_to_others(of) || (is_in_cluster(of) && !of.node.actor_listen.is_loopback());
+  return door_to_others(of) || !of.net.proxy_from.empty() ||
+         (is_in_cluster(of) && !of.node.actor_listen.is_loopback());
 }
 
 /// All names by which a client may dial this machine, as far as the machine knows them.
@@ -62,19 +64,39 @@ result<tls::key_pair> own_authority(const std::filesystem::path& folder, const s
   return done ? made : done.error();
 }
 
-/// Why the new keys must not replace those in use.
+std::string name_of(const tls::needed_certificate& which) {
+  return which.is_authority ? "the CA \"" + which.facts.subject + "\" of " + which.file
+                            : which.file;
+}
+
+/// Why the new keys must not replace those in use. A fault that those have too is no reason.
 std::optional<std::string> objection_to(const tls::node_keys& next, const tls::node_keys& in_use,
                                         wall_time now) {
-  if ((in_use.for_nodes && !next.for_nodes) || (in_use.for_clients && !next.for_clients))
+  if (!in_use.for_clients)
+    return std::nullopt;
+  if ((in_use.for_nodes && !next.for_nodes) || !next.for_clients)
     return "the node's certificate is not there any more";
-  for (const auto& [file, each] : next.dated) {
-    const auto before = in_use.dated.find(file);
-    if (before != in_use.dated.end() && before->second.fingerprint != each.fingerprint &&
-        !each.is_valid_at(now))
-      return file + " holds from " + iso_time(each.begins) + " to " + iso_time(each.ends) +
-             ", and not now";
+  for (const auto& each : next.needed) {
+    const auto is_same = [&each](const tls::needed_certificate& other) {
+      return other.facts.fingerprint == each.facts.fingerprint;
+    };
+    if (!each.facts.is_valid_at(now) && std::ranges::none_of(in_use.needed, is_same))
+      return name_of(each) + " holds from " + iso_time(each.facts.begins) + " to " +
+             iso_time(each.facts.ends) + ", and not now";
   }
+  for (const auto& [where, why] : next.defects)
+    if (!in_use.defects.contains(where))
+      return why;
   return std::nullopt;
+}
+
+/// Why peers refuse the keys in use, apart from an end, which has its own alarm. Empty: they do
+/// not.
+std::string fault_of(const tls::node_keys& in_use, wall_time now) {
+  for (const auto& each : in_use.needed)
+    if (now < each.facts.begins)
+      return name_of(each) + " is not valid before " + iso_time(each.facts.begins);
+  return in_use.defects.empty() ? std::string{} : in_use.defects.begin()->second;
 }
 
 } // namespace
@@ -91,6 +113,10 @@ result<std::unique_ptr<key_watch>> key_watch::open(const node_settings& settings
   const auto keys = made->ring_->now();
   const bool lacks_some = (!settings.node.actor_listen.is_loopback() && !keys->for_nodes) ||
                           (door_to_others(settings) && !keys->for_clients);
+  if (is_in_cluster(settings) && settings.net.local_logins == "socket" && !keys->for_nodes)
+    return failure{ec::bad_argument,
+                   "with net.local-logins = socket, nodes know each other by certificates alone: "
+                   "make them with `waybill certs new`, and name their folder in tls.directory"};
   if (is_in_cluster(settings) && lacks_some)
     return failure{
         ec::bad_argument,
@@ -149,21 +175,28 @@ void key_watch::look(const alarm_way& alarms, const std::function<void(const std
   const auto loaded = load(now);
   if (loaded && *loaded)
     log("new connections get the certificates that are in " + folder() + " now");
-  const auto why = loaded ? "" : loaded.error().detail;
+  const auto why = loaded ? fault_of(*ring_->now(), now)
+                          : "what is in " + folder() + " is not taken: " + loaded.error().detail;
   if (std::exchange(unusable_, why) != why)
     alarms({"certificate-unusable", folder(), alarm_level::warning,
-            loaded ? "its files can be used" : "what is in " + folder() + " is not taken: " + why,
-            !loaded});
+            why.empty() ? "its files can be used" : why, !why.empty()});
   tell_ends(alarms, now);
 }
 
 void key_watch::tell_ends(const alarm_way& alarms, wall_time now) {
   std::map<std::string, alarm_report> due;
-  const auto keys = ring_->now();
-  for (const auto& [file, each] : keys->dated)
-    if (const auto level = level_of_end(each.ends, now))
-      due[file] = {"certificate-expires", file, *level,
-                   file + (each.ends <= now ? " ended on " : " ends on ") + iso_time(each.ends)};
+  auto needed = ring_->now()->needed;
+  std::ranges::sort(needed, {}, [](const auto& each) { return each.facts.ends; });
+  for (const auto& each : needed) { // a file's alarm is its gravest, and of those the earliest
+    const auto ends = each.facts.ends;
+    const auto level = level_of_end(ends, each.lifetime, now);
+    const auto known = due.find(each.file);
+    if (level &&
+        (known == due.end() || (level == alarm_level::critical && known->second.level != level)))
+      due[each.file] = {"certificate-expires", each.file, *level,
+                        name_of(each) + (ends <= now ? " ended on " : " ends on ") +
+                            iso_time(ends)};
+  }
   const auto is_same = [](const alarm_report& one, const alarm_report& other) {
     return one.level == other.level && one.detail == other.detail;
   };

@@ -48,6 +48,8 @@ void tell_changed(context& c, const updated_user& made, const std::string& url_t
     c.err.note(grants_sentence(made.user) + "Its token is shown this once; " +
                (url.empty() ? "--secret-file and WAYBILL_SECRET_FILE name a file with it."
                             : "waybill::client takes all of this, and so does WAYBILL_URL."));
+  if (!c.json_wanted && !url.empty() && url.find("?ca=") == std::string::npos)
+    c.err.note("The URL names no CA: over TLS, clients trust their machine's CAs, or WAYBILL_CA.");
   answer(c, object, (url.empty() ? made.token : url) + "\n");
 }
 

@@ -25,6 +25,7 @@ struct certificate {
   std::string fingerprint; ///< `sha256:` and 64 hex digits
 
   [[nodiscard]] bool is_valid_at(wall_time now) const { return begins <= now && now < ends; }
+  [[nodiscard]] std::chrono::milliseconds lifetime() const { return ends - begins; }
   /// Whether a `node.id` is among its DNS names, letter for letter.
   [[nodiscard]] bool is_of_node(const std::string& node) const;
   /// `depot-1, 10.0.0.1`: printable, and short.

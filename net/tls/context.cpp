@@ -79,6 +79,10 @@ result<context_ptr> context::of_server(const key_pair& own, const std::string& u
   if (done && !users.empty()) {
     SSL_CTX_set_verify(made->native_, SSL_VERIFY_PEER, nullptr);
     done = made->add_trust(users);
+    // With these names a client that has certificates of other CAs knows not to offer them.
+    if (const auto all = parse_certificates(users))
+      for (const auto& each : *all)
+        SSL_CTX_add_client_CA(made->native_, each.get());
   }
   return done ? result<context_ptr>{std::move(made)} : done.error();
 }

@@ -17,18 +17,47 @@ std::string text_in(const key_files& files, std::string_view name) {
   return found == files.end() ? std::string{} : found->second;
 }
 
-result<void> read_dates(const key_files& files, node_keys& to) {
+result<void> read_all_certificates(const key_files& files, node_keys& to) {
   for (const auto& [name, text] : files) {
     if (!name.ends_with(".crt"))
       continue;
     const auto all = read_certificates(text);
     if (!all)
       return unusable(name + " " + all.error().detail);
-    to.dated[name] = name.ends_with("ca.crt")
-                         ? *std::ranges::max_element(*all, {}, &certificate::ends)
-                         : all->front();
+    if (name == "users-ca.crt") {
+      const auto& last = *std::ranges::max_element(*all, {}, &certificate::ends);
+      to.needed.push_back({name, last, true, last.lifetime()});
+    }
   }
   return {};
+}
+
+/// Checks the chain in `file` as a peer will, and notes its defect.
+result<checked_chain> check_file(const key_files& files, const std::string& file, purpose use,
+                                 node_keys& to) {
+  const auto authorities = file == "node.crt" ? text_in(files, "ca.crt") : std::string{};
+  auto checked = check_chain(text_in(files, file), use, authorities);
+  if (!checked)
+    return unusable(file + " " + checked.error().detail);
+  if (!checked->defect.empty())
+    to.defects[{file, use}] =
+        use == purpose::server
+            ? "clients and nodes will refuse " + file + " (" + checked->defect +
+                  "): have it issued for serverAuth"
+            : "other nodes will refuse " + file + " when this node dials them (" + checked->defect +
+                  "): have it issued for serverAuth and clientAuth, or use it as clients.crt";
+  return checked;
+}
+
+void note_path(const std::string& file, const checked_chain& chain, node_keys& to) {
+  const auto& own = chain.path.front();
+  for (const auto& each : chain.path) {
+    const bool is_authority = &each != &own;
+    const bool is_anchor =
+        is_authority && file == "node.crt" && to.for_nodes->trusts(each.fingerprint);
+    to.needed.push_back({is_anchor ? "ca.crt" : file, each, is_authority,
+                         std::max(each.lifetime(), own.lifetime())});
+  }
 }
 
 result<void> look_for_missing(const key_files& files) {
@@ -48,13 +77,20 @@ result<void> add_for_nodes(const key_files& files, const std::string& node,
   const auto made = context::of_node(own, text_in(files, "ca.crt"), grace);
   if (!made)
     return unusable("node.crt and node.key: " + made.error().detail);
-  const auto& shown = to.dated.at("node.crt");
-  if (!(*made)->vouches_for(own.chain))
-    return unusable("node.crt is signed by \"" + shown.issuer + "\", who is not in ca.crt");
+  const auto accepting = check_file(files, "node.crt", purpose::server, to);
+  const auto dialling = check_file(files, "node.crt", purpose::client, to);
+  if (!accepting || !dialling)
+    return (accepting ? dialling : accepting).error();
+  const auto& shown = accepting->path.front();
+  if (!accepting->is_trusted || !(*made)->vouches_for(own.chain))
+    return unusable("node.crt is signed by \"" + accepting->path.back().issuer +
+                    "\", who is not in ca.crt");
   if (!shown.is_of_node(node))
     return unusable("node.crt is the certificate of " + shown.names_text() + ", and node.id is " +
                     node + ": copy this node's own folder here");
   to.for_nodes = *made;
+  to.authority = accepting->path.back().fingerprint;
+  note_path("node.crt", *accepting, to);
   return {};
 }
 
@@ -72,9 +108,14 @@ result<void> add_for_clients(const key_files& files, node_keys& to) {
     return unusable("users-ca.crt and ca.crt have a CA in common, so that every user could pose as "
                     "a node: give users a CA of their own");
   to.for_clients = *made;
-  const auto chain = *read_certificates(own.chain);
-  const auto signer = std::ranges::find(chain, chain.front().issuer, &certificate::subject);
-  to.authority = (signer == chain.end() ? chain.front() : *signer).fingerprint;
+  if (!is_apart)
+    return {};
+  const auto chain = check_file(files, "clients.crt", purpose::server, to);
+  if (!chain)
+    return chain.error();
+  note_path("clients.crt", *chain, to);
+  // A public CA changes its intermediates without notice, so only a private root is worth a pin.
+  to.authority = chain->is_complete && !chain->is_trusted ? chain->path.back().fingerprint : "";
   return {};
 }
 
@@ -101,7 +142,7 @@ result<keys_ptr> make_keys(const key_files& files, const std::string& node,
   made->zookeeper_secret = text_in(files, "zookeeper.secret");
   auto done = look_for_missing(files);
   if (done)
-    done = read_dates(files, *made);
+    done = read_all_certificates(files, *made);
   if (done && files.contains("node.crt"))
     done = add_for_nodes(files, node, grace, *made);
   if (done && (files.contains("node.crt") || files.contains("clients.crt")))

@@ -39,6 +39,13 @@ bool has_name(X509& shown, const certificate& facts, const expected& whom) {
                          nullptr) == 1;
 }
 
+/// Whether all that this pinned certificate vouches for is one cluster. An intermediate, or a root
+/// that may have some, signs for other servers too.
+bool vouches_for_one_cluster(X509& pinned, const X509& own) {
+  return X509_cmp(&pinned, &own) == 0 ||
+         (X509_self_signed(&pinned, 0) == 1 && X509_get_pathlen(&pinned) == 0);
+}
+
 } // namespace
 
 void drop_front(std::vector<std::string_view>& parts, std::size_t bytes) {
@@ -137,10 +144,15 @@ bool session::judge(x509_store_ctx_st& check) {
   }
   X509_STORE_CTX_set_verify_cb(&check, spare_ended);
   const bool is_signed = X509_verify_cert(&check) == 1;
-  const bool needs_name = whom_ && (role_->pinned_.empty() || whom_->what == expected::kind::node);
+  const bool is_own_pin = sk_X509_num(pinned.get()) > 0 &&
+                          vouches_for_one_cluster(*sk_X509_value(pinned.get(), 0), own);
+  const bool needs_name = whom_ && (!is_own_pin || whom_->what == expected::kind::node);
   if (is_signed && (!needs_name || has_name(own, shown, *whom_))) {
     const auto* chain = X509_STORE_CTX_get0_chain(&check);
     anchor_ = facts_of(*sk_X509_value(chain, sk_X509_num(chain) - 1)).fingerprint;
+    peer_ends_ = shown.ends;
+    for (int i = 1; i < sk_X509_num(chain) - 1; ++i)
+      peer_ends_ = std::min(peer_ends_, facts_of(*sk_X509_value(chain, i)).ends);
     peer_ = std::move(shown);
     return true;
   }
@@ -214,12 +226,20 @@ std::size_t session::read(std::span<char> into) {
 }
 
 void session::seal(std::string_view bytes) {
-  if (bytes.empty() || ended_)
+  if (bytes.empty() || !can_write())
     return;
   std::size_t count = 0;
   ERR_clear_error();
-  if (const int outcome = SSL_write_ex(native_, bytes.data(), bytes.size(), &count); outcome != 1)
-    look_at(outcome);
+  if (SSL_write_ex(native_, bytes.data(), bytes.size(), &count) != 1)
+    ended_ = why_failed();
+}
+
+void session::close() {
+  if (!can_write() || SSL_is_init_finished(native_) != 1)
+    return;
+  ERR_clear_error();
+  SSL_shutdown(native_);
+  ERR_clear_error();
 }
 
 std::size_t session::write(std::span<const std::string_view> parts) {

@@ -45,13 +45,14 @@ inline constexpr std::string_view no_tls_here = "Waybill: no TLS is spoken here.
 /// Removes `bytes` from the front of these parts, and drops the parts that become empty.
 void drop_front(std::vector<std::string_view>& parts, std::size_t bytes);
 
-/// One thread at a time. After `ended` nothing is read or written any more, but `take_output` may
-/// have the alert that says why.
+/// One thread at a time. After `ended` nothing is read any more, and `take_output` may have the
+/// alert that says why.
 class session {
 public:
   /// The side that accepts.
   explicit session(context_ptr role);
-  /// The side that connects. Where a CA is trusted by its fingerprint, any name will do.
+  /// The side that connects. The host's name is checked unless the trusted fingerprint is that of
+  /// the peer's own certificate, or of a CA such as `make_authority` makes for one cluster.
   session(context_ptr role, expected whom);
   ~session();
   session(const session&) = delete;
@@ -75,10 +76,16 @@ public:
   /// Small parts share a record. Stops when the output is worth a write to the line.
   /// @returns how many bytes were taken. @pre the handshake is done
   std::size_t write(std::span<const std::string_view> parts);
+  /// A peer that has only closed its own side may still read.
+  [[nodiscard]] bool can_write() const { return !ended_ || ended_->what == trouble::kind::closed; }
+  /// Puts `close_notify` into the output, if the handshake is done. Write nothing afterwards.
+  void close();
 
   [[nodiscard]] const std::optional<trouble>& ended() const noexcept { return ended_; }
   /// The peer's certificate, once checked; none: the peer has shown none.
   [[nodiscard]] const std::optional<certificate>& peer() const noexcept { return peer_; }
+  /// The earliest end among the peer's certificate and the intermediates above it.
+  [[nodiscard]] wall_time peer_ends() const noexcept { return peer_ends_; }
   /// The fingerprint of the CA that vouched for the peer.
   [[nodiscard]] const std::string& anchor() const noexcept { return anchor_; }
 
@@ -99,6 +106,7 @@ private:
   std::string output_;
   std::optional<trouble> ended_;
   std::optional<certificate> peer_;
+  wall_time peer_ends_{};
   std::string anchor_;
 };
 

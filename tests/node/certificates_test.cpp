@@ -91,7 +91,7 @@ TEST_CASE("a user logs in by its certificate, and one that is refused hears why"
                     Contains("a CA that it does not trust"));
   CHECK_THROWS_WITH(h.trusting("users-ca.crt").list_topics(),
                     Contains("whom nobody here trusts: --ca FILE"));
-  h.trusting("trusted.crt", h.users.sign({"shop.example.org"}, between(-9h, 9h))).list_topics();
+  h.trusting("trusted.crt", h.users.sign({"shop.example.org"}, between(-99h, 9h))).list_topics();
   CHECK(h.says("ALARM certificate-expires (user shop)"));
 }
 
@@ -146,7 +146,8 @@ TEST_CASE("a certificate that ends soon is an alarm until it is renewed") {
   secured_house h;
   h.node.start();
   for (const auto& step : {std::pair{59, "warning"}, {13, "critical"}, {365, ""}}) {
-    h.reload(h.nodes.files_of("waybill-1", between(-1h, std::chrono::days{step.first})));
+    h.reload(h.nodes.files_of("waybill-1",
+                              between(std::chrono::days{-300}, std::chrono::days{step.first})));
     CHECK(comes_true(in_time, [&] { return h.alarm("certificate-expires") == step.second; }));
   }
 }

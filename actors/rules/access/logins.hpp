@@ -21,6 +21,7 @@ struct visitor_origin {
   std::string system_user{};              ///< empty: not known
   std::vector<std::string> certificate{}; ///< the names in a verified certificate
   wall_time certificate_ends{};
+  std::chrono::milliseconds certificate_lifetime{};
 };
 
 struct login_claim {

@@ -189,12 +189,13 @@ constexpr std::array kinds{
                "`waybill user show anonymous` lists who comes without a name: give them users, "
                "then `waybill user remove anonymous`."},
     alarm_kind{"certificate-unusable",
-               "What lies in tls.directory cannot be used, and the node goes on with what it had, "
-               "until it can.",
+               "What lies in tls.directory cannot be used, or peers would refuse it, until that is "
+               "fixed. The node goes on with what it had.",
                "Put the files right: they are looked at again within ten seconds."},
     alarm_kind{"certificate-expires",
-               "A certificate of the node, a CA or a user ends within 60 days (critical: 14) or "
-               "has ended, until another one takes its place.",
+               "A certificate of the node, of a CA above it or of a user has ended, or ends within "
+               "60 days and a quarter of its lifetime (critical: 14 days and an eighth), until "
+               "another one takes its place.",
                "Renew it; for nodes: `waybill certs renew DIRECTORY`, and copy their folders."},
     alarm_kind{"logins-refused",
                "A hundred logins or more were refused within a minute, until it is fewer.",

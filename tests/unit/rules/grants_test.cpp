@@ -136,8 +136,17 @@ TEST_CASE("who waits as it is told keeps to its bytes a second, however small it
 
 TEST_CASE("a certificate's end is a warning 60 days ahead, and critical from 14 on") {
   const wall_time now{1'000'000h};
-  CHECK_FALSE(level_of_end(now + std::chrono::days{61}, now));
-  CHECK(level_of_end(now + std::chrono::days{59}, now) == alarm_level::warning);
-  CHECK(level_of_end(now + std::chrono::days{13}, now) == alarm_level::critical);
-  CHECK(level_of_end(now - 1h, now) == alarm_level::critical);
+  using std::chrono::days;
+  const auto level = [now](std::chrono::hours left, std::chrono::hours lifetime) {
+    return level_of_end(now + left, lifetime, now);
+  };
+  CHECK_FALSE(level(days{61}, days{365}));
+  CHECK(level(days{59}, days{365}) == alarm_level::warning);
+  CHECK(level(days{13}, days{365}) == alarm_level::critical);
+  CHECK(level(-1h, days{365}) == alarm_level::critical);
+  CHECK_FALSE(level(days{29}, days{90})); // its renewal is only just due
+  CHECK(level(days{22}, days{90}) == alarm_level::warning);
+  CHECK_FALSE(level(7h, 24h));
+  CHECK(level(5h, 24h) == alarm_level::warning);
+  CHECK(level(2h, 24h) == alarm_level::critical);
 }
