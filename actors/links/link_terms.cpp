@@ -14,10 +14,11 @@ std::shared_ptr<const tls::context> link_terms::context() const {
 }
 
 std::optional<std::string> link_terms::why_unknown(const link_stream& line) const {
-  if (line.secured() || takes_plain || tls::system_user_at(line.socket()) == ::geteuid())
+  if (line.secured() || takes_plain ||
+      (trusts_system_user && tls::system_user_at(line.socket()) == ::geteuid()))
     return std::nullopt;
   const auto peer = tls::peer_of(line.socket());
-  if (peer.is_here)
+  if (peer.is_here && !peer.may_be_forwarder && trusts_system_user)
     return "it has no certificate, and is no process of this node's system user";
   return peer.address + " has come without TLS: give that node certificates (`waybill certs new`)";
 }

@@ -17,6 +17,7 @@ struct link_terms {
   std::shared_ptr<const tls::key_ring> keys{}; ///< null: the node never has certificates
   bool takes_plain = false;                    ///< from anybody: `net.allow-insecure`
   std::function<bool(const std::string& node)> is_banned = [](const std::string&) { return false; };
+  bool trusts_system_user = true; ///< false: `net.local-logins = socket`
 
   /// Null: the node has no certificate now.
   [[nodiscard]] std::shared_ptr<const tls::context> context() const;

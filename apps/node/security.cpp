@@ -15,6 +15,17 @@ constexpr const char* usual_zookeeper_user = "waybill";
 
 } // namespace
 
+tls::origin_policy origin_policy_of(const node_settings& settings) {
+  const auto balancers =
+      ip_network::parse_list(settings.net.proxy_from).value_or(std::vector<ip_network>{});
+  tls::origin_policy made;
+  made.is_balancer = [balancers](const std::string& address) {
+    return std::ranges::any_of(balancers, [&](const auto& each) { return each.contains(address); });
+  };
+  made.trusts_local_tcp = settings.net.local_logins != "socket";
+  return made;
+}
+
 struct security::impl {
   node_settings settings; ///< with the secret of `coordinator.secret-file`
   std::function<void(const std::string&)> log;
@@ -121,6 +132,7 @@ void security::close(cluster_place& place) const {
   place.links = {ring, is_insecure, [users = impl_->users.get()](const std::string& node) {
                    return users->table()->banned().contains(node);
                  }};
+  place.links.trusts_system_user = origin_policy_of(impl_->settings).trusts_local_tcp;
 }
 
 void security::serve(caf::actor_system& system) {
@@ -146,11 +158,13 @@ rpc::server_access security::access() const {
           .users = i.users.get(),
           .logins = &*i.logins,
           .log = &*i.trail,
-          .may_make_users = [&i] {
-            const auto& login = i.settings.coordinator;
-            return login.servers.empty() || !login.secret.empty() ||
-                   !i.keys->ring()->now()->zookeeper_secret.empty();
-          }};
+          .may_make_users =
+              [&i] {
+                const auto& login = i.settings.coordinator;
+                return login.servers.empty() || !login.secret.empty() ||
+                       !i.keys->ring()->now()->zookeeper_secret.empty();
+              },
+          .origins = origin_policy_of(i.settings)};
 }
 
 void security::reload() {

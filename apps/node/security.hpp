@@ -10,6 +10,9 @@
 
 namespace waybill {
 
+/// From `net.proxy-from` and `net.local-logins`, for every listener that clients reach.
+[[nodiscard]] tls::origin_policy origin_policy_of(const node_settings& settings);
+
 /// The functions are called in the order in which they stand here.
 class security {
 public:

@@ -45,7 +45,7 @@ kj::Promise<void> link::secure(const server_address& server, kj::Own<tls::stream
   using enum credentials::place;
   auto& shown = core_.shown;
   const auto peer = tls::peer_of(stream->socket());
-  const auto place = peer.is_here ? this_machine : elsewhere;
+  const auto place = peer.is_here || core_.options.is_in_node ? this_machine : elsewhere;
   if (peer.is_unix || (!tls_is_wanted_ && !shown.wants_tls(place))) {
     if (place == this_machine || !shown.has_secret())
       return log_in(server, kj::mv(stream));

@@ -24,6 +24,8 @@ constexpr std::size_t strangers_max = 1'024, strangers_of_address_max = 64;
 /// A new connection is not pushed out this soon. When all clients come back at once, later ones
 /// wait.
 constexpr milliseconds stranger_spared{500}, stranger_of_address_spared{2'000};
+/// One whose password waits for its check is spared longer, but must not keep all others out.
+constexpr milliseconds checked_stranger_spared{5'000};
 constexpr auto room_again = 5 * kj::MILLISECONDS;
 /// A session that has lost its grant ends within this time, plus the delay from the coordinator.
 constexpr auto look_every = 200 * kj::MILLISECONDS;
@@ -197,8 +199,9 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
       forget_known();
     if (strangers.size() < strangers_max)
       return true;
-    if (are_strangers_getting_in() ||
-        door->now() - strangers.begin()->second->since() < stranger_spared)
+    auto& oldest = *strangers.begin()->second;
+    const auto spared = oldest.awaits_check() ? checked_stranger_spared : stranger_spared;
+    if (are_strangers_getting_in() || door->now() - oldest.since() < spared)
       return false;
     push_out(strangers.begin());
     return true;
@@ -214,7 +217,8 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     for (auto each = strangers.begin();
          each != strangers.end() &&
          door->now() - each->second->since() >= stranger_of_address_spared;)
-      each = counts[ip_network::of_client(each->second->address())]-- > strangers_of_address_max
+      each = counts[ip_network::of_client(each->second->address())]-- > strangers_of_address_max &&
+                     !each->second->awaits_check()
                  ? push_out(each)
                  : std::next(each);
   }

@@ -5,6 +5,7 @@
 #include "actors/figures/edge_counters.hpp"
 #include "actors/messages.hpp"
 #include "config/limits.hpp"
+#include "net/tls/client_origin.hpp"
 #include "storage/model/memory_pool.hpp"
 
 #include <chrono>
@@ -44,6 +45,7 @@ struct server_access {
   access_log* log = nullptr;
   /// False: the coordinator's records are open to the world.
   std::function<bool()> may_make_users;
+  tls::origin_policy origins{};
 };
 
 struct server_options {

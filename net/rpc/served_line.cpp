@@ -9,38 +9,56 @@ namespace {
 
 constexpr auto handshake_patience = 5 * kj::SECONDS;
 constexpr auto parting_patience = 1 * kj::SECONDS; ///< for a refused client to read why
+constexpr milliseconds check_polled_every{250};
+
+struct peer_has_gone {
+  kj::Promise<void> operator()(kj::Exception&&) const { return kj::READY_NOW; }
+};
 
 } // namespace
 
 served_line::served_line(gate& at, kj::Own<kj::AsyncIoStream> socket)
-    : gate_{at}, line_{kj::mv(socket)}, address_{tls::peer_of(line_.socket()).address},
-      since_{at.now()} {
+    : gate_{at}, line_{kj::mv(socket)}, since_{at.now()} {
   watch_for_silence(line_);
 }
 
 kj::Promise<void> served_line::serve() {
-  const auto patience = gate_.options().limits.login_timeout.count() * kj::MILLISECONDS;
-  auto silent = gate_.timer().afterDelay(patience).then([this]() -> kj::Promise<void> {
-    if (is_stranger())
-      return kj::READY_NOW;
-    return kj::NEVER_DONE;
-  });
-  return kj::evalNow([this] { return line_.is_asked_for_tls(); })
-      .then([this](bool is_asked) { return is_asked ? secure() : serve_calls(); },
-            [](kj::Exception&&) -> kj::Promise<void> { return kj::READY_NOW; }) // it has gone
-      .exclusiveJoin(kj::mv(silent))
+  return kj::evalNow([this] { return line_.identify(gate_.options().access.origins); })
+      .then([this](const result<void>& identified) { return begin(identified); }, peer_has_gone{})
+      .exclusiveJoin(login_expires(gate_.options().limits.login_timeout))
       .exclusiveJoin(kj::mv(cut_.promise));
+}
+
+kj::Promise<void> served_line::begin(const result<void>& identified) {
+  if (!identified) {
+    gate_.tell(address(), identified.error().detail);
+    return kj::READY_NOW;
+  }
+  return kj::evalNow([this] { return line_.is_asked_for_tls(); })
+      .then([this](bool is_asked) { return is_asked ? secure() : serve_calls(); }, peer_has_gone{});
+}
+
+kj::Promise<void> served_line::login_expires(milliseconds after) {
+  return gate_.timer()
+      .afterDelay(after.count() * kj::MILLISECONDS)
+      .then([this]() -> kj::Promise<void> {
+        if (!is_stranger())
+          return kj::NEVER_DONE;
+        const auto latest = since_ + gate_.options().limits.login_timeout + login_desk::wait_max;
+        if (awaits_check() && gate_.now() < latest)
+          return login_expires(check_polled_every);
+        return kj::READY_NOW;
+      });
 }
 
 kj::Promise<void> served_line::secure() {
   const auto& access = gate_.options().access;
   const auto keys = access.keys->now();
   if (!keys->for_clients) {
-    gate_.tell(address_, "it wants TLS, and there are no certificates in " + access.key_folder);
+    gate_.tell(address(), "it wants TLS, and there are no certificates in " + access.key_folder);
     return kj::evalNow(
                [this] { return line_.write(tls::no_tls_here.data(), tls::no_tls_here.size()); })
-        .then([this] { return linger(); },
-              [](kj::Exception&&) -> kj::Promise<void> { return kj::READY_NOW; });
+        .then([this] { return linger(); }, peer_has_gone{});
   }
   auto late = gate_.timer().afterDelay(handshake_patience).then([] { return false; });
   return line_.secure(std::make_unique<tls::session>(keys->for_clients))
@@ -51,8 +69,8 @@ kj::Promise<void> served_line::secure() {
         if (is_done)
           return serve_calls();
         const auto& why = line_.secured()->ended();
-        gate_.tell(address_, why ? "in the handshake of TLS, " + why->words
-                                 : "its handshake of TLS has taken more than 5 s");
+        gate_.tell(address(), why ? "in the handshake of TLS, " + why->words
+                                  : "its handshake of TLS has taken more than 5 s");
         return why ? linger() : kj::READY_NOW;
       });
 }
@@ -68,8 +86,8 @@ void served_line::review(const user_table& users, const tls::node_keys& keys, wa
   const auto* secured = line_.secured();
   if (secured && secured->peer() &&
       !(keys.for_clients && keys.for_clients->trusts(secured->anchor()))) {
-    gate_.tell(address_, "the CA of its certificate (" + secured->peer()->names_text() +
-                             ") has left users-ca.crt");
+    gate_.tell(address(), "the CA of its certificate (" + secured->peer()->names_text() +
+                              ") has left users-ca.crt");
     return cut();
   }
   if (!who->review(users, now))

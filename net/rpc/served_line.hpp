@@ -23,7 +23,10 @@ public:
 
   /// No login has succeeded.
   [[nodiscard]] virtual bool is_stranger() const = 0;
-  [[nodiscard]] const std::string& address() const noexcept { return address_; }
+  /// As `visitor::awaits_check`.
+  [[nodiscard]] bool awaits_check() { return guest() && guest()->awaits_check(); }
+  /// The client's; a balancer's until that has named its client.
+  [[nodiscard]] const std::string& address() const noexcept { return line_.origin().address; }
   [[nodiscard]] milliseconds since() const noexcept { return since_; }
 
 protected:
@@ -38,9 +41,11 @@ protected:
   tls::stream line_;
 
 private:
+  [[nodiscard]] kj::Promise<void> begin(const result<void>& identified);
   [[nodiscard]] kj::Promise<void> secure();
+  /// Ready when the client has had its time to log in, and has not.
+  [[nodiscard]] kj::Promise<void> login_expires(milliseconds after);
 
-  const std::string address_;
   const milliseconds since_;
   kj::PromiseFulfillerPair<void> cut_ = kj::newPromiseAndFulfiller<void>();
 };

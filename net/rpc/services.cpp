@@ -429,7 +429,8 @@ public:
     if (over_->has_ended())
       return KJ_EXCEPTION(DISCONNECTED, "the connection has ended");
     const auto params = context.getParams();
-    if (!over_->guest().is_private_enough()) {
+    const secret given{{params.getSecret().begin(), params.getSecret().size()}};
+    if (!over_->guest().is_private_enough() && !over_->guest().is_pass(given)) {
       auto outcome = context.getResults().initOutcome();
       write(outcome.initError(), over_->guest().refuse_plain());
       outcome.setTlsOnly(true);
@@ -439,7 +440,6 @@ public:
       write(context.getResults().initOutcome().initError(), *why);
       return kj::READY_NOW;
     }
-    const secret given{{params.getSecret().begin(), params.getSecret().size()}};
     auto answer = over_->login(read(params.getUser()), given, read(params.getClient()));
     return answer.then([this, context](client_answer what) mutable {
       auto outcome = context.getResults().initOutcome();

@@ -2,6 +2,7 @@
 #include "net/rpc/visitor.hpp"
 
 #include "net/rpc/needs.hpp"
+#include "net/tls/socket_peer.hpp"
 
 #include <unistd.h>
 
@@ -10,6 +11,8 @@ namespace waybill::rpc {
 namespace {
 
 constexpr std::size_t visit_topics_max = 10;
+/// For the steps that a protocol has between the login and the open connection.
+constexpr milliseconds opening_takes{2'000};
 
 std::uint64_t partitions_managed(const client_answer& listed, std::span<const grant> grants) {
   std::uint64_t count = 0;
@@ -22,14 +25,17 @@ std::uint64_t partitions_managed(const client_answer& listed, std::span<const gr
 } // namespace
 
 visitor::visitor(gate& at, caller& over, const tls::stream& line)
-    : gate_{at}, over_{over}, line_{line}, peer_{tls::peer_of(line.socket())}, has_tls_{
-                                                                                   line.secured() !=
-                                                                                   nullptr} {}
+    : gate_{at}, over_{over}, line_{line}, peer_{line.origin()}, has_tls_{line.secured() !=
+                                                                          nullptr} {}
 
 // ---- Logging in
 
 bool visitor::is_private_enough() const {
-  return line_.secured() || peer_.is_here || gate_.options().access.takes_plain;
+  return line_.secured() || peer_.is_private || gate_.options().access.takes_plain;
+}
+
+bool visitor::is_pass(const secret& given) const {
+  return gate_.options().access.logins->passes().find(given).has_value();
 }
 
 failure visitor::refuse_plain() const {
@@ -39,14 +45,15 @@ failure visitor::refuse_plain() const {
 }
 
 visitor_origin visitor::origin(bool has_token) const {
-  visitor_origin from{.address = peer_.address, .is_here = peer_.is_here};
+  visitor_origin from{.address = peer_.address, .is_here = peer_.is_local};
   if (const auto* secured = line_.secured(); secured && secured->peer()) {
     const auto& shown = *secured->peer();
     from.certificate = shown.hosts;
     from.certificate.insert(from.certificate.end(), shown.others.begin(), shown.others.end());
-    from.certificate_ends = shown.ends;
+    from.certificate_ends = secured->peer_ends();
+    from.certificate_lifetime = shown.lifetime();
   }
-  if (const auto id = has_token ? std::nullopt : tls::system_user_at(line_.socket())) {
+  if (const auto id = has_token ? std::nullopt : line_.system_user()) {
     from.is_owner = *id == ::geteuid() || (*id == 0 && peer_.is_unix);
     from.system_user = tls::name_of_system_user(*id);
   }
@@ -55,13 +62,14 @@ visitor_origin visitor::origin(bool has_token) const {
 
 kj::Promise<result<void>> visitor::log_in(std::string user, const secret& given,
                                           std::string client) {
-  if (const auto shown = gate_.options().access.logins->passes().find(given);
-      shown && peer_.is_here) {
+  if (const auto shown = gate_.options().access.logins->passes().find(given)) {
     peer_.address = shown->address;
     has_tls_ = shown->has_tls;
     return enter(shown->who, client);
   }
   const auto guess_ends = gate_.timer().now() + login_desk::guess_takes.count() * kj::MILLISECONDS;
+  if (!given.empty() && !is_token(given))
+    awaits_check_until_ = milliseconds::max();
   return over_
       .await<login_outcome>([&](auto then) {
         gate_.options().access.logins->log_in({std::move(user), given, origin(is_token(given))},
@@ -69,7 +77,10 @@ kj::Promise<result<void>> visitor::log_in(std::string user, const secret& given,
       })
       .then([this, guess_ends,
              client = std::move(client)](login_outcome&& outcome) -> kj::Promise<result<void>> {
-        if (const auto* as = std::get_if<identity>(&outcome))
+        const auto* as = std::get_if<identity>(&outcome);
+        const bool has_fitted = as && as->by == identity::kind::password;
+        awaits_check_until_ = gate_.now() + (has_fitted ? opening_takes : milliseconds{0});
+        if (as)
           return enter(*as, client);
         const auto& why = std::get<login_refused>(outcome);
         if (why.is_guess) // the access log has it

@@ -5,7 +5,6 @@
 #include "actors/access/login_desk.hpp"
 #include "net/rpc/caller.hpp"
 #include "net/rpc/gate.hpp"
-#include "net/tls/socket_peer.hpp"
 #include "net/tls/stream.hpp"
 
 namespace waybill::rpc {
@@ -47,6 +46,11 @@ public:
 
   /// True if the connection has TLS or needs none. Otherwise its login is not looked at.
   [[nodiscard]] bool is_private_enough() const;
+  /// True if the node's own HTTP server has issued this secret, and so has judged the connection.
+  [[nodiscard]] bool is_pass(const secret& given) const;
+  /// True while a password waits for its check, and for a moment after it has fitted. The node
+  /// causes that delay, so the client is not cut off for it.
+  [[nodiscard]] bool awaits_check() const { return gate_.now() < awaits_check_until_; }
   /// The refusal of a plain connection, for the client. The node's log is told too.
   [[nodiscard]] failure refuse_plain() const;
   [[nodiscard]] kj::Promise<result<void>> log_in(std::string user, const secret& given,
@@ -106,8 +110,9 @@ private:
   gate& gate_;
   caller& over_;
   const tls::stream& line_;
-  tls::socket_peer peer_; ///< with a pass, its address is that of the client over HTTP
-  bool has_tls_;          ///< likewise
+  tls::client_origin peer_; ///< with a pass, its address is that of the client over HTTP
+  bool has_tls_;            ///< likewise
+  milliseconds awaits_check_until_{0};
   std::optional<identity> who_;
   user_account* account_ = nullptr;
   visit* visit_ = nullptr; ///< null: not logged in

@@ -12,11 +12,14 @@ struct socket_peer {
   std::string address; ///< in digits; empty: a Unix socket, or the peer has gone
   bool is_unix = false;
   bool is_here = false; ///< nothing of the connection leaves this machine
+  /// The other end is here, but may be a container's port forwarder. Rootless runtimes dial a
+  /// published port from inside the user namespace, as its root, from its own address.
+  bool may_be_forwarder = false;
 };
 [[nodiscard]] socket_peer peer_of(int socket);
 
-/// The system user that owns the other end. None: that end is on another machine or closed, or the
-/// kernel does not tell.
+/// The system user that owns the other end. None: that end is on another machine, is closed or may
+/// be a forwarder, or the kernel does not tell. An end that has only stopped writing is not closed.
 [[nodiscard]] std::optional<uid_t> system_user_at(int socket);
 /// Empty: the user has no name.
 [[nodiscard]] std::string name_of_system_user(uid_t user);

@@ -2,6 +2,9 @@
 // writes: TLS's own replies go out with the next write.
 #include "net/tls/stream.hpp"
 
+#include "net/tls/proxy_header.hpp"
+#include "net/tls/socket_peer.hpp"
+
 #include <kj/debug.h>
 
 #include <algorithm>
@@ -11,17 +14,87 @@ namespace waybill::tls {
 /// The RPC system reads a message in two or three parts. One system call brings all of a small one.
 constexpr std::size_t read_ahead_bytes = 2u << 10;
 
-kj::Promise<bool> stream::is_asked_for_tls() {
-  return socket_->tryRead(first_.data(), first_.size(), first_.size()).then([this](std::size_t n) {
-    unread_ = {first_.data(), n};
-    return n == first_.size() && begins_handshake(first_[0], first_[1]);
+constexpr std::size_t drain_bytes = 16u << 10;
+
+static result<void> peer_refused(std::string why) {
+  return failure{ec::not_allowed, std::move(why)};
+}
+
+kj::Promise<bool> stream::peek(std::size_t size) {
+  const auto there = unread_.size();
+  if (there >= size)
+    return true;
+  ahead_.resize(size);
+  unread_ = {ahead_.data(), there};
+  return socket_->tryRead(ahead_.data() + there, size - there, size - there)
+      .then([this, there, size](std::size_t count) {
+        unread_ = {ahead_.data(), there + count};
+        return unread_.size() == size;
+      });
+}
+
+/// Asks for no byte that another protocol's client may keep back until it has an answer.
+kj::Promise<void> stream::peek_proxy_prefix() {
+  return peek(std::max<std::size_t>(unread_.size() + 1, 2))
+      .then([this](bool is_open) -> kj::Promise<void> {
+        if (is_open && proxy_version_of(unread_) == proxy_version::undecided)
+          return peek_proxy_prefix();
+        return kj::READY_NOW;
+      });
+}
+
+kj::Promise<result<void>> stream::identify(const origin_policy& policy) {
+  const auto peer = peer_of(socket());
+  const bool is_private = peer.is_here && !peer.may_be_forwarder;
+  origin_ = {peer.address, peer.is_unix, is_private && (peer.is_unix || policy.trusts_local_tcp),
+             is_private};
+  const bool is_balancer = policy.is_balancer(peer.address);
+  const bool needs_header = is_balancer && policy.requires_header && !peer.is_here;
+  return peek_proxy_prefix().then([this, is_balancer, needs_header]() -> kj::Promise<result<void>> {
+    const auto version = proxy_version_of(unread_);
+    if (version == proxy_version::one)
+      return peer_refused("it speaks version 1 of the PROXY protocol: have it send version 2");
+    if (version == proxy_version::two && !is_balancer)
+      return peer_refused("it speaks the PROXY protocol, and is not listed in net.proxy-from");
+    if (version == proxy_version::two)
+      return read_proxy_header();
+    if (needs_header && !unread_.empty()) // a health check may connect and say nothing
+      return peer_refused("it is listed in net.proxy-from, and has sent no PROXY header");
+    return result<void>{};
   });
+}
+
+kj::Promise<result<void>> stream::read_proxy_header() {
+  return peek(proxy_header_bytes(unread_)).then([this](bool is_whole) {
+    if (!is_whole)
+      return peer_refused("its PROXY header is cut short");
+    const auto client = proxied_address(std::exchange(unread_, {}));
+    std::string{}.swap(ahead_);
+    if (!client)
+      return peer_refused("its PROXY header " + client.error().detail);
+    origin_.is_local = false;
+    origin_.is_private = origin_.is_private && (client->starts_with("127.") || *client == "::1");
+    if (!client->empty())
+      origin_.address = *client;
+    return result<void>{};
+  });
+}
+
+std::optional<uid_t> stream::system_user() const {
+  return origin_.is_local ? system_user_at(socket()) : std::nullopt;
+}
+
+kj::Promise<bool> stream::is_asked_for_tls() {
+  return peek(2).then(
+      [this](bool is_open) { return is_open && begins_handshake(unread_[0], unread_[1]); });
 }
 
 kj::Promise<bool> stream::secure(std::unique_ptr<session> by) {
   session_ = std::move(by);
-  if (!unread_.empty())
-    session_->came(std::exchange(unread_, {}).copy(session_->room().data(), first_.size()));
+  if (!unread_.empty()) {
+    const auto room = session_->room();
+    session_->came(take_unread(room));
+  }
   return shake_hands();
 }
 
@@ -51,15 +124,18 @@ kj::Promise<void> stream::flush() {
 }
 
 kj::Promise<void> stream::linger() {
-  return kj::evalNow([this] {
-           socket_->shutdownWrite();
-           return drain();
-         })
+  if (session_)
+    session_->close();
+  return (session_ ? flush() : kj::Promise<void>{kj::READY_NOW})
+      .then([this] {
+        socket_->shutdownWrite();
+        return drain();
+      })
       .catch_([](kj::Exception&&) {});
 }
 
 kj::Promise<void> stream::drain() {
-  auto ignored = kj::heapArray<char>(4'096);
+  auto ignored = kj::heapArray<char>(drain_bytes);
   auto read = socket_->tryRead(ignored.begin(), ignored.size(), ignored.size());
   return read.then([this, ignored = kj::mv(ignored)](std::size_t count) -> kj::Promise<void> {
     if (count < ignored.size())
@@ -128,7 +204,7 @@ kj::Promise<void> stream::write(kj::ArrayPtr<const kj::ArrayPtr<const kj::byte>>
 
 kj::Promise<void> stream::write_secured(std::vector<std::string_view> parts) {
   drop_front(parts, session_->write(parts));
-  if (session_->ended())
+  if (!session_->can_write())
     return end_of_session();
   if (parts.empty())
     return flush();

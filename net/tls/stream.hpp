@@ -1,29 +1,39 @@
 // TLS over KJ's streams, and plain text and TLS on one port, told apart by their first bytes.
 #pragma once
 
+#include "net/tls/client_origin.hpp"
 #include "net/tls/session.hpp"
 
 #include <kj/async-io.h>
 
-#include <array>
+#include <sys/types.h>
 
 namespace waybill::tls {
 
-/// A socket's stream that can peek at its first two bytes, and can switch to TLS. Socket operations
+/// A socket's stream that can peek at its first bytes, and can switch to TLS. Socket operations
 /// are passed on to the socket. No promise may outlive the stream.
 class stream final : public kj::AsyncIoStream {
 public:
   explicit stream(kj::Own<kj::AsyncIoStream> socket) : socket_{kj::mv(socket)} {}
 
-  /// True if the peer begins a handshake; the peeked bytes can still be read. Call once, first of
-  /// all.
+  /// Finds out where the client of an accepted connection is, and consumes a balancer's PROXY
+  /// header. Call once, first of all.
+  /// @errors `not_allowed`: the connection must end; the detail calls the peer "it"
+  [[nodiscard]] kj::Promise<result<void>> identify(const origin_policy& policy);
+  /// The socket's own peer from the call of `identify` on, and the client once that has succeeded.
+  [[nodiscard]] const client_origin& origin() const noexcept { return origin_; }
+  /// None: the client is not local, or the kernel does not tell.
+  [[nodiscard]] std::optional<uid_t> system_user() const;
+
+  /// True if the peer begins a handshake; the peeked bytes can still be read. Call once, before any
+  /// read.
   [[nodiscard]] kj::Promise<bool> is_asked_for_tls();
   /// The handshake. @returns whether it has succeeded; else `secured()->ended()` says why not
   [[nodiscard]] kj::Promise<bool> secure(std::unique_ptr<session> by);
   /// Null: the stream is plain.
   [[nodiscard]] const session* secured() const noexcept { return session_.get(); }
-  /// Ends writing, and discards input until the peer closes. Closing a socket with unread bytes
-  /// would lose the last bytes written.
+  /// Ends writing, under TLS with `close_notify`, and discards input until the peer closes. Closing
+  /// a socket with unread bytes would lose the last bytes written. @pre no write is under way
   [[nodiscard]] kj::Promise<void> linger();
 
   kj::Promise<std::size_t> tryRead(void* into, std::size_t least, std::size_t most) override;
@@ -42,6 +52,10 @@ public:
   [[nodiscard]] int socket() const { return getFd().orDefault(-1); }
 
 private:
+  /// Reads until `size` bytes are unread, and no further. @returns false: the peer has closed
+  kj::Promise<bool> peek(std::size_t size);
+  kj::Promise<void> peek_proxy_prefix();
+  kj::Promise<result<void>> read_proxy_header();
   kj::Promise<bool> shake_hands();
   kj::Promise<void> fill();
   kj::Promise<void> flush();
@@ -53,9 +67,9 @@ private:
 
   kj::Own<kj::AsyncIoStream> socket_;
   std::unique_ptr<session> session_;
-  std::array<char, 2> first_{};
-  std::string ahead_;       ///< made at the first small read of plain text
-  std::string_view unread_; ///< of `first_` or `ahead_`
+  client_origin origin_;
+  std::string ahead_;       ///< what a peek or a small read of plain text has brought
+  std::string_view unread_; ///< of `ahead_`
 };
 
 } // namespace waybill::tls
