@@ -35,8 +35,11 @@ problem wants(std::string_view name, const std::string& kind, std::string_view g
 }
 
 std::string text_of(std::string_view name, const json& value) {
-  if (value.is_structured() || value.is_null())
-    throw wants(name, "a single value", json_line(value));
+  if (value.is_null()) // not taken as absent: a filter that a program left unset would choose all
+    throw bad_argument("`" + std::string{name} + "` is null: give it a value, or leave it out");
+  if (value.is_structured())
+    throw bad_argument("`" + std::string{name} + "` is a single value, not " +
+                       (value.is_array() ? "a list" : "an object"));
   return value.is_string() ? value.get<std::string>() : value.dump();
 }
 
@@ -178,9 +181,10 @@ std::optional<bool> call::flag(std::string_view name) const {
   const auto given = text(name);
   if (!given)
     return std::nullopt;
-  if (!given->empty() && given != "true" && given != "false")
+  const auto read = given->empty() ? std::optional{true} : parse_boolean(*given);
+  if (!read)
     throw wants(name, "true or false", *given);
-  return given != "false";
+  return read;
 }
 
 std::optional<milliseconds> call::span(std::string_view name) const {
