@@ -9,6 +9,10 @@
 #include "storage/model/records_codec.hpp"
 #include "storage/model/text_encoding.hpp"
 
+#include <algorithm>
+
+#include <strings.h>
+
 namespace waybill::api {
 
 namespace {
@@ -40,6 +44,25 @@ outgoing_message pattern_in(const call& c) {
   return m;
 }
 
+template <class Headers>
+std::uint64_t bytes_of_headers(const Headers& headers) {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, value] : headers)
+    bytes += name.size() + value.size();
+  return bytes;
+}
+
+std::uint64_t bytes_of_message(const outgoing_message& m) {
+  return m.key.size() + m.body.size() + bytes_of_headers(m.headers);
+}
+
+bool has_trace_context(const outgoing_message& m) {
+  return std::ranges::any_of(m.headers, [](const auto& each) {
+    return ::strcasecmp(each.first.c_str(), "traceparent") == 0 ||
+           ::strcasecmp(each.first.c_str(), "tracestate") == 0;
+  });
+}
+
 /// Checks each message as it comes: the query's part is copied into every one of them.
 class message_list {
 public:
@@ -52,9 +75,7 @@ public:
                      "a request has " + std::to_string(all_.size()) +
                          " messages at the most (net.batch-messages-max): send it in parts"}};
     complete(m);
-    std::uint64_t bytes = m.key.size() + m.body.size();
-    for (const auto& [name, value] : m.headers)
-      bytes += name.size() + value.size();
+    const auto bytes = bytes_of_message(m);
     if (bytes > limits_.message_bytes_max)
       throw problem{{ec::message_too_large, next_name() + " has " + std::to_string(bytes) +
                                                 " bytes, and net.message-bytes-max allows " +
@@ -167,8 +188,22 @@ std::uint64_t request_digest(const std::vector<outgoing_message>& all) {
   return hash_of(bytes).low;
 }
 
+trace_context trace_context_of(const http::request& what) {
+  trace_context found;
+  for (const std::string_view name : {"traceparent", "tracestate"}) {
+    if (what.header(name).empty()) // a state without its parent means nothing
+      break;
+    found.emplace_back(name, what.header(name));
+  }
+  return found;
+}
+
 std::string batch_at(const std::vector<outgoing_message>& all,
-                     const std::vector<std::size_t>& places) {
+                     const std::vector<std::size_t>& places, const trace_context& trace,
+                     const net_limits& limits) {
+  const auto trace_bytes = bytes_of_headers(trace);
+  // By all messages, so that the partitions' batches together are bounded too.
+  const bool is_traced = !trace.empty() && trace_bytes * all.size() <= limits.batch_bytes_max;
   std::vector<message_view> views;
   std::vector<message_spans> times;
   for (const auto place : places) {
@@ -178,8 +213,14 @@ std::string batch_at(const std::vector<outgoing_message>& all,
                        m.time_to_live.value_or(milliseconds{}), m.deliver_at.value_or(wall_time{}),
                        m.expires.value_or(wall_time{})});
     views.push_back({m.key, {m.headers.begin(), m.headers.end()}, m.body});
+    if (is_traced && !has_trace_context(m) &&
+        bytes_of_message(m) + trace_bytes <= limits.message_bytes_max)
+      views.back().headers.insert(views.back().headers.end(), trace.begin(), trace.end());
   }
-  return batch_of_messages(views, times);
+  auto batch = batch_of_messages(views, times);
+  if (is_traced && batch.size() > limits.batch_bytes_max)
+    return batch_at(all, places, {}, limits);
+  return batch;
 }
 
 } // namespace waybill::api

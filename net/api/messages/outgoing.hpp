@@ -10,8 +10,16 @@ namespace waybill::api {
 /// Equal for equal messages, however their request was written. It is kept in logs, so it must
 /// never change.
 [[nodiscard]] std::uint64_t request_digest(const std::vector<outgoing_message>& all);
-/// The serialised batch of the messages at these places.
+
+/// A request's W3C trace context, as headers of a message; empty: it has none.
+using trace_context = std::vector<std::pair<std::string_view, std::string_view>>;
+/// Refers to the request.
+[[nodiscard]] trace_context trace_context_of(const http::request& what);
+
+/// The serialised batch of the messages at these places. A message without a trace context of its
+/// own gets `trace`, unless that would break a limit: tracing never makes a publish fail.
 [[nodiscard]] std::string batch_at(const std::vector<outgoing_message>& all,
-                                   const std::vector<std::size_t>& places);
+                                   const std::vector<std::size_t>& places,
+                                   const trace_context& trace, const net_limits& limits);
 
 } // namespace waybill::api

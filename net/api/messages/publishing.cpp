@@ -64,7 +64,8 @@ std::uint32_t home_of(message_desk& desk, const request_sender& from, const topi
 
 /// The part for `home` comes first, even if it has no messages.
 std::vector<request_part> split(const call& c, const std::vector<outgoing_message>& all,
-                                const topic_view& topic, std::uint32_t home) {
+                                const topic_view& topic, std::uint32_t home,
+                                const trace_context& trace) {
   const auto count = static_cast<std::uint32_t>(topic.partitions.size());
   std::vector<request_part> parts{{home}};
   std::map<std::uint32_t, std::size_t> found{{home, 0}};
@@ -83,7 +84,7 @@ std::vector<request_part> split(const call& c, const std::vector<outgoing_messag
   }
   for (auto& each : parts) {
     if (!each.places.empty())
-      each.batch = shared_bytes{batch_at(all, each.places)};
+      each.batch = shared_bytes{batch_at(all, each.places, trace, c.node().node->bounds.net)};
     if (each.batch.size() > c.node().node->bounds.net.batch_bytes_max)
       throw problem{{ec::batch_too_large,
                      "as a batch the messages have " + std::to_string(each.batch.size()) +
@@ -131,7 +132,17 @@ struct prepared_request {
   request_sender from;
   std::vector<request_part> parts;
   std::size_t messages = 0;
+  std::string note; ///< for the sender; empty: there is none
 };
+
+/// Editors leave a blank line at the end of a file, and few people mean it as a message.
+std::string note_on(const call& c, const std::vector<outgoing_message>& all) {
+  const auto count = std::ranges::count_if(all, [](const auto& m) { return m.body.empty(); });
+  if (count == 0 || c.text("as") != "lines")
+    return {};
+  return count == 1 ? "1 blank line was sent as an empty message"
+                    : std::to_string(count) + " blank lines were sent as empty messages";
+}
 
 prepared_request prepare(message_desk& desk, const call& c) {
   try {
@@ -142,8 +153,11 @@ prepared_request prepare(message_desk& desk, const call& c) {
     if (!topic)
       throw problem{topic.error()};
     from.producer.id = (*topic)->id;
-    auto parts = split(c, all, **topic, home_of(desk, from, **topic));
-    return {std::move(from), std::move(parts), all.size()};
+    // A numbered repeat is known by its batch's bytes, and a retry has another span.
+    const auto trace =
+        from.by == request_sender::kind::numbered ? trace_context{} : trace_context_of(c.request());
+    auto parts = split(c, all, **topic, home_of(desk, from, **topic), trace);
+    return {std::move(from), std::move(parts), all.size(), note_on(c, all)};
   } catch (problem& refusal) {
     refusal.add({{"outcome", "not-taken"}});
     throw;
@@ -153,7 +167,7 @@ prepared_request prepare(message_desk& desk, const call& c) {
 } // namespace
 
 reply publish_messages(message_desk& desk, const call& c) {
-  auto [from, parts, messages] = prepare(desk, c);
+  auto [from, parts, messages, note] = prepare(desk, c);
   const auto why = send_request(desk, c, from, parts);
   std::uint64_t bytes = 0, with_receipt = 0;
   bool is_repeat = true, is_unknown = false;
@@ -172,6 +186,8 @@ reply publish_messages(message_desk& desk, const call& c) {
         *why,
         {{"outcome", is_unknown ? "unknown" : "not-taken"}, {"receipts", std::move(receipts)}}};
   reply told{json{{"receipts", std::move(receipts)}, {"repeated", is_repeat}}};
+  if (!note.empty())
+    told.object["note"] = note;
   told.delay = wait;
   return told;
 }
