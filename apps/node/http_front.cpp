@@ -5,6 +5,7 @@
 #include "actors/figures/partitions_page.hpp"
 #include "actors/figures/stop_survey.hpp"
 #include "actors/limit_gauge.hpp"
+#include "apps/node/security.hpp"
 #include "apps/waybilld/watchdog.hpp"
 #include "net/api/service.hpp"
 #include "net/http/host_names.hpp"
@@ -261,10 +262,10 @@ static void keep_metrics_here(std::vector<http::route>& routes) {
   for (auto& each : routes)
     if (each.path != "/health/live" && each.path != "/health/ready")
       each.serve = [serve = each.serve](const http::request& what, const answerer& then) {
-        if (what.from.is_here)
+        if (what.is_local())
           serve(what, then);
         else
-          then(text(403, "Other machines read this at http.probe-listen.\n"));
+          then(text(403, "Other machines and proxies read this at http.probe-listen.\n"));
       };
 }
 
@@ -281,6 +282,8 @@ serve_at(const std::string& key, listen_address address, const node_config& conf
   options.names = http::host_names(config.values().http.hosts + "," + address.host);
   options.limits = config.bounds().http;
   options.routes = routes_of(state);
+  options.origins = origin_policy_of(config.values());
+  options.origins.requires_header = has_api; // no probe's answer depends on who asks
   if (has_api && !config.values().net.allow_insecure)
     keep_metrics_here(options.routes);
   options.log = [log](const std::string& line) { log(log_level::info, line); };
@@ -293,8 +296,10 @@ serve_at(const std::string& key, listen_address address, const node_config& conf
   if (started) {
     address.port = (*started)->port();
     log(log_level::info, "health and metrics are served at http://" + to_string(address));
+    const bool needs_tls = !address.is_loopback() && !config.values().net.allow_insecure;
     if (has_api)
-      log(log_level::info, "the console and its API are served at http://" + to_string(address));
+      log(log_level::info, std::string{"the console and its API are served at "} +
+                               (needs_tls ? "https://" : "http://") + to_string(address));
   }
   return started;
 }

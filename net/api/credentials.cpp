@@ -36,6 +36,12 @@ bool is_foreign(const http::request& what) {
          (what.from.has_tls || !is_same_word(origin, "http://" + host));
 }
 
+/// Over plain text to another machine a browser's `GET` has neither of the two headers.
+bool is_from_browser(const http::request& what) {
+  return what.headers.contains("sec-fetch-site") || what.headers.contains("origin") ||
+         what.header("user-agent").starts_with("Mozilla/");
+}
+
 std::string_view cookie_of(const http::request& what) {
   for (const auto part : parts_of(what.header("cookie"), ';'))
     if (const auto each = without_spaces(part); each.starts_with(std::string{cookie_name} + "="))
@@ -47,11 +53,11 @@ visitor_origin origin_of(const http::request& what) {
   const auto& peer = what.from;
   visitor_origin from{.address = peer.address,
                       .certificate = peer.certificate,
-                      .certificate_ends = peer.certificate_ends};
-  for (const auto* name : {"forwarded", "x-forwarded-for", "x-real-ip", "via"})
-    if (what.headers.contains(name))
-      return from;
-  from.is_here = peer.is_here;
+                      .certificate_ends = peer.certificate_ends,
+                      .certificate_lifetime = peer.certificate_lifetime};
+  if (!what.is_local())
+    return from;
+  from.is_here = true;
   from.is_owner = peer.system_user == ::geteuid();
   if (peer.system_user)
     from.system_user = tls::name_of_system_user(*peer.system_user);

@@ -11,6 +11,8 @@ inline constexpr std::string_view cookie_name = "waybill";
 
 /// True if a page of another origin has made the request.
 [[nodiscard]] bool is_foreign(const http::request& what);
+/// A browser is never asked for `Basic`: it would show its own dialog over the console's form.
+[[nodiscard]] bool is_from_browser(const http::request& what);
 /// The token in the cookie; empty: there is none.
 [[nodiscard]] std::string_view cookie_of(const http::request& what);
 /// The facts about the peer. A request that a proxy has passed on is nobody's own.

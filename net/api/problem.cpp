@@ -79,7 +79,7 @@ http::answer problem::answer() const {
   http::answer made{status_, shared_bytes{json_line(object())}, "application/problem+json"};
   if (retry_can_help(code_))
     made.headers.emplace_back("Retry-After", code_ == ec::disk_full ? "5" : "1");
-  if (status_ == 401) // not `Basic`: a browser would ask by itself, over the console's form
+  if (status_ == 401)
     made.headers.emplace_back("WWW-Authenticate", "Bearer");
   return made;
 }

@@ -54,7 +54,7 @@ http::answer wrong_method(const std::string& methods) {
 }
 
 void check_line(const node_parts& node, const http::request& what) {
-  if (!what.from.is_here && !what.from.has_tls && !node.takes_plain)
+  if (!what.from.is_private && !what.from.has_tls && !node.takes_plain)
     throw problem{{ec::not_allowed,
                    "this node speaks to other machines over TLS only: ask it with https://"}};
   if (what.body_state == http::body_is::too_large)
@@ -274,8 +274,11 @@ void service::serve(std::shared_ptr<const http::request> what, http::answerer th
     const auto* where = std::get_if<routed>(&found);
     if (!where)
       return then(wrong_method(std::get<std::string>(found)));
-    then = [then, &route = where->to->path](http::answer told) {
+    then = [then, &route = where->to->path,
+            offers_basic = !is_from_browser(*what)](http::answer told) {
       told.route = route;
+      if (told.status == 401 && offers_basic) // some clients send a password only when asked
+        told.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Waybill", charset="UTF-8")");
       then(std::move(told));
     };
     impl_->admit(what, *where, then);

@@ -15,7 +15,7 @@ std::pair<std::string, std::string> cookie_header(const call& c, const std::stri
   return {"Set-Cookie",
           std::string{cookie_name} + "=" + token +
               "; Path=/v1; HttpOnly; SameSite=Strict; Max-Age=" + std::to_string(lasts.count()) +
-              (c.request().from.has_tls ? "; Secure" : "")};
+              (c.request().began_with_tls() ? "; Secure" : "")};
 }
 
 reply describe_session(call& c) {

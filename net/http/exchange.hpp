@@ -16,11 +16,14 @@ namespace waybill::http {
 
 /// The other end of a connection.
 struct peer {
-  std::string address; ///< in digits
-  bool is_here = false, has_tls = false;
+  std::string address;  ///< in digits
+  bool is_here = false; ///< as `tls::client_origin::is_local`
+  bool has_tls = false;
+  bool is_private = false;                ///< its bytes cross no network
   std::optional<unsigned> system_user{};  ///< its number, if the kernel tells it
   std::vector<std::string> certificate{}; ///< the names in a verified certificate
   wall_time certificate_ends{};
+  std::chrono::milliseconds certificate_lifetime{};
   /// Whether the peer has closed the connection. Any thread, at any time.
   std::function<bool()> has_gone = [] { return false; };
 };
@@ -47,6 +50,10 @@ struct request {
     return found == headers.end() ? std::string_view{} : found->second;
   }
   [[nodiscard]] bool is_websocket() const { return headers.contains("sec-websocket-key"); }
+  /// Whether the client is a process of this machine, and no proxy has passed the request on.
+  [[nodiscard]] bool is_local() const;
+  /// Whether the client has used TLS, to this node or to a proxy that says so.
+  [[nodiscard]] bool began_with_tls() const;
 };
 
 /// A part of an answer that goes on.

@@ -7,9 +7,9 @@
 #include "net/tls/keys.hpp"
 
 #include <kj/async-io.h>
-#include <kj/compat/http.h>
 
 #include <future>
+#include <set>
 
 #include <pthread.h>
 
@@ -17,10 +17,10 @@ namespace waybill::http {
 
 namespace {
 
-/// Longer than what Prometheus and load balancers leave between two requests.
-constexpr auto idle_patience = 90 * kj::SECONDS;
 constexpr auto greeting_patience = 15 * kj::SECONDS; ///< for the first bytes, and a handshake
 constexpr std::chrono::seconds end_patience{3};
+constexpr auto refusals_logged_for = 60 * kj::SECONDS;
+constexpr std::size_t logged_refusals_max = 100; ///< in that time: a scan fills no disk
 
 } // namespace
 
@@ -35,6 +35,8 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
   bool full = false; ///< the last connection found no room
   kj::Own<kj::PromiseFulfiller<void>> end;
   kj::Timer* timer = nullptr;
+  std::set<std::string> logged_refusals;
+  kj::TimePoint logged_since = kj::origin<kj::TimePoint>();
 
   void run(std::promise<result<void>>& started) {
     auto io = kj::setupAsyncIo();
@@ -53,23 +55,14 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
       return;
     }
     site served{options, out, *timer};
-    kj::HttpServerSettings settings;
-    settings.pipelineTimeout = idle_patience;
-    settings.errorHandler = static_cast<kj::HttpServerErrorHandler&>(served);
-    kj::HttpServer server{*timer, served.headers(),
-                          [&served](kj::AsyncIoStream& line) -> kj::Own<kj::HttpService> {
-                            return kj::heap<served_peer>(served, static_cast<tls::stream&>(line));
-                          },
-                          settings};
     kj::TaskSet connections{static_cast<kj::TaskSet::ErrorHandler&>(*this)};
     auto outgoing = out->run(io.unixEventPort).eagerlyEvaluate(nullptr);
-    auto accepting = accept(*listener, server, connections).eagerlyEvaluate(nullptr);
+    auto accepting = accept(*listener, served, connections).eagerlyEvaluate(nullptr);
     started.set_value({});
     told_to_end.promise.wait(io.waitScope);
   }
 
-  kj::Promise<void> accept(kj::ConnectionReceiver& from, kj::HttpServer& server,
-                           kj::TaskSet& connections) {
+  kj::Promise<void> accept(kj::ConnectionReceiver& from, site& server, kj::TaskSet& connections) {
     // `evalNow`: an accept that fails at once throws, and returns no promise.
     return kj::evalNow([&from] { return from.accept(); })
         .then(
@@ -91,18 +84,41 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
             });
   }
 
-  kj::Promise<void> serve(kj::HttpServer& server, kj::Own<kj::AsyncIoStream> stream) {
+  kj::Promise<void> serve(site& server, kj::Own<kj::AsyncIoStream> stream) {
     count_connections(+1);
     auto line = kj::heap<tls::stream>(kj::mv(stream));
     auto greeted =
-        timer->timeoutAfter(greeting_patience, kj::evalNow([&] { return secure(*line); }));
+        timer->timeoutAfter(greeting_patience, kj::evalNow([&] { return identify(*line); }));
     return greeted
         .then([&server, &own = *line](bool goes_on) -> kj::Promise<void> {
           if (!goes_on)
             return kj::READY_NOW;
-          return server.listenHttp(kj::Own<kj::AsyncIoStream>{&own, kj::NullDisposer::instance});
+          auto client = kj::heap<served_peer>(server, own);
+          auto serving = client->serve();
+          return serving.attach(kj::mv(client));
         })
         .attach(kj::mv(line), kj::defer([this] { count_connections(-1); }));
+  }
+
+  /// @returns false: the connection is refused
+  kj::Promise<bool> identify(tls::stream& line) {
+    return line.identify(options.origins)
+        .then([this, &line](const result<void>& identified) -> kj::Promise<bool> {
+          if (identified)
+            return secure(line);
+          log_refusal("a client from " + line.origin().address + " is refused at " + options.key +
+                      ": " + identified.error().detail);
+          return false;
+        });
+  }
+
+  void log_refusal(const std::string& text) {
+    if (timer->now() - logged_since >= refusals_logged_for) {
+      logged_refusals.clear();
+      logged_since = timer->now();
+    }
+    if (logged_refusals.size() < logged_refusals_max && logged_refusals.insert(text).second)
+      options.log(text);
   }
 
   /// @returns false: the peer wants TLS, and does not get it

@@ -4,6 +4,7 @@
 
 #include "config/limits.hpp"
 #include "net/http/exchange.hpp"
+#include "net/tls/client_origin.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/memory_pool.hpp"
 
@@ -43,6 +44,7 @@ struct server_options {
   std::shared_ptr<memory_pool> bodies = std::make_shared<memory_pool>();
   /// With certificates in it, TLS and plain text share the port. Null: plain text alone.
   std::shared_ptr<const tls::key_ring> keys{};
+  tls::origin_policy origins{};
 };
 
 /// Bounds: `http.connections-max`; a peer that sends or reads too slowly is cut off.

@@ -1,9 +1,8 @@
-// Turns what KJ has read into a plain request, with a body within its bounds.
+// A connection's loop: reads a request within its bounds, has it answered, and goes on or closes.
 #include "net/http/served_peer.hpp"
 
 #include "net/http/host_names.hpp"
 #include "net/tls/keys.hpp"
-#include "net/tls/socket_peer.hpp"
 
 #include <kj/debug.h>
 
@@ -15,27 +14,20 @@ namespace waybill::http {
 
 namespace {
 
+/// Longer than what Prometheus and load balancers leave between two requests.
+constexpr auto idle_timeout = 90 * kj::SECONDS;
+constexpr auto head_timeout = 15 * kj::SECONDS;
+constexpr auto body_timeout = 60 * kj::SECONDS;
 constexpr auto answer_patience = 30 * kj::SECONDS; ///< for a route that has to ask first
-constexpr auto body_patience = 60 * kj::SECONDS;
+/// For the peer to close after a whole request. One that is still sending gets `body_timeout`,
+/// because most clients read the answer only when they have sent everything.
+constexpr auto close_timeout = 2 * kj::SECONDS;
 constexpr std::uint64_t bodies_bytes_max = 256u << 20; ///< of all requests together
-constexpr std::size_t read_bytes = 64u << 10;
-/// KJ does not send this, and curl waits a second for it before a large body.
+/// A connection has the larger buffer only while input is heavy.
+constexpr std::size_t small_read_bytes = 4u << 10, large_read_bytes = 64u << 10;
 constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
 
-request plain_request(kj::HttpMethod method, kj::StringPtr url, const kj::HttpHeaders& headers) {
-  const std::string_view whole{url.begin(), url.size()};
-  const auto mark = std::min(whole.find('?'), whole.size());
-  request made{std::string{whole.substr(0, mark)},
-               std::string{whole.substr(std::min(mark + 1, whole.size()))},
-               {},
-               kj::str(method).cStr()};
-  headers.forEach([&made](kj::StringPtr name, kj::StringPtr value) {
-    auto& text = made.headers[in_small_letters(name.cStr())];
-    text += (text.empty() ? "" : ", ") + std::string{value.cStr()};
-  });
-  made.accept = made.header("accept");
-  return made;
-}
+answer refusal(unsigned status, std::string why) { return {status, shared_bytes{std::move(why)}}; }
 
 } // namespace
 
@@ -62,9 +54,12 @@ served_peer::~served_peer() {
 
 peer served_peer::describe() {
   if (!known_) {
-    const auto found = tls::peer_of(line_.socket());
-    known_ = {found.address, found.is_here, line_.secured() != nullptr,
-              tls::system_user_at(line_.socket())};
+    const auto& origin = line_.origin();
+    known_ = {.address = origin.address,
+              .is_here = origin.is_local,
+              .has_tls = line_.secured() != nullptr,
+              .is_private = origin.is_private,
+              .system_user = line_.system_user()};
     known_->has_gone = [socket = socket_] {
       const std::lock_guard lock{socket->guard};
       pollfd watched{socket->number, POLLRDHUP, 0};
@@ -80,7 +75,8 @@ peer served_peer::describe() {
     const auto& shown = *secured->peer();
     now.certificate = shown.hosts;
     now.certificate.insert(now.certificate.end(), shown.others.begin(), shown.others.end());
-    now.certificate_ends = shown.ends;
+    now.certificate_ends = secured->peer_ends();
+    now.certificate_lifetime = shown.lifetime();
   }
   return now;
 }
@@ -92,44 +88,176 @@ std::string served_peer::nothing_at(std::string_view path) const {
   return text;
 }
 
-kj::Promise<void> served_peer::request(kj::HttpMethod method, kj::StringPtr url,
-                                       const kj::HttpHeaders& headers, kj::AsyncInputStream& body,
-                                       Response& response) {
-  const auto& options = site_.options();
-  KJ_IF_MAYBE (host, headers.get(kj::HttpHeaderId::HOST))
-    if (!is_known_host(host->cStr(), options.names))
-      return site_.refuse(response, 421,
-                          "This node is not known as " + shown(host->cStr()) +
-                              ": ask it by an address in digits, or name it in http.hosts.\n");
-  auto what = plain_request(method, url, headers);
-  const auto found = std::ranges::find(options.routes, what.path, &route::path);
-  const bool has_route = found != options.routes.end();
-  if (!has_route && !options.others)
-    return site_.refuse(response, 404, nothing_at(what.path));
-  if (has_route && method != kj::HttpMethod::GET && method != kj::HttpMethod::HEAD)
-    return site_.refuse(response, 405, "Only GET and HEAD are answered here.\n");
-  what.from = describe();
-  if (!headers.isWebSocket())
-    what.headers.erase("sec-websocket-key");
-  const auto how = method == kj::HttpMethod::HEAD ? site::sent_as::head
-                   : what.is_websocket()          ? site::sent_as::websocket
-                                                  : site::sent_as::whole;
-  const auto asked = std::chrono::steady_clock::now();
-  auto answered = has_route ? ask(*found, what) : ask_others(std::move(what), body);
-  return answered.then([this, &response, &options, how, asked](answer&& told) {
-    options.took(std::chrono::duration_cast<std::chrono::microseconds>(
-        std::chrono::steady_clock::now() - asked));
-    options.answered(told.route, told.status);
-    auto due = told.delay.count() == 0
-                   ? kj::READY_NOW
-                   : site_.timer().afterDelay(told.delay.count() * kj::MILLISECONDS);
-    return due.then([this, &response, how, told = kj::mv(told)]() mutable {
-      return site_.send(response, kj::mv(told), how, [this] { line_.shutdownWrite(); });
-    });
+// ---- The connection -----------------------------------------------------------------------------
+
+kj::Promise<void> served_peer::serve() {
+  return serve_requests(head_timeout)
+      .exclusiveJoin(line_.whenWriteDisconnected().then(
+          []() -> kj::Promise<void> { return KJ_EXCEPTION(DISCONNECTED, "the peer has gone"); }))
+      .then([this] {
+        const bool is_sending = parser_.error() || (parser_.has_head() && !parser_.is_complete());
+        return line_.linger().exclusiveJoin(
+            site_.timer().afterDelay(is_sending ? body_timeout : close_timeout));
+      });
+}
+
+kj::Promise<void> served_peer::serve_requests(kj::Duration within) {
+  parser_ = {};
+  form_ = {};
+  return await_request(within).then([this](bool has_come) -> kj::Promise<void> {
+    if (!has_come)
+      return kj::READY_NOW;
+    return answer_request()
+        .then([this](answer&& told) { return respond(kj::mv(told)); })
+        .then([this]() -> kj::Promise<void> {
+          if (!form_.keeps_alive)
+            return kj::READY_NOW;
+          return serve_requests(idle_timeout);
+        });
   });
 }
 
-kj::Promise<answer> served_peer::ask(const route& whom, const http::request& what) {
+kj::Promise<void> served_peer::respond(answer what) {
+  site_.options().answered(what.route, what.status);
+  form_.is_http_1_1 = parser_.is_http_1_1();
+  form_.keeps_alive = parser_.is_complete() && parser_.keeps_alive();
+  const auto delay = what.delay.count() * kj::MILLISECONDS;
+  auto due = what.delay.count() == 0 ? kj::READY_NOW : site_.timer().afterDelay(delay);
+  auto writer = kj::heap<response_writer>(site_, line_, kj::mv(what), form_);
+  form_.keeps_alive = writer->keeps_alive();
+  auto sent = due.then([&own = *writer] { return own.send(); });
+  return sent.attach(kj::mv(writer));
+}
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+kj::Promise<bool> served_peer::fill() {
+  const bool is_heavy = parser_.has_head() && !parser_.is_complete();
+  if (const auto size = is_heavy ? large_read_bytes : small_read_bytes; size != input_.size())
+    input_ = std::vector<char>(size);
+  return line_.tryRead(input_.data(), 1, input_.size()).then([this](std::size_t count) {
+    unread_ = {input_.data(), count};
+    return count > 0;
+  });
+}
+
+kj::Promise<bool> served_peer::ends_within(kj::Duration timeout, kj::Promise<void> read) {
+  return read.then([] { return true; }).exclusiveJoin(site_.timer().afterDelay(timeout).then([] {
+    return false;
+  }));
+}
+
+/// Some clients send an empty line behind a body. That begins no request.
+kj::Promise<bool> served_peer::await_request(kj::Duration within) {
+  unread_.remove_prefix(std::min(unread_.find_first_not_of("\r\n"), unread_.size()));
+  if (!unread_.empty())
+    return true;
+  const auto until = site_.timer().now() + within;
+  return fill()
+      .exclusiveJoin(site_.timer().atTime(until).then([] { return false; }))
+      .then([this, until](bool has_more) -> kj::Promise<bool> {
+        if (!has_more || site_.timer().now() >= until)
+          return has_more;
+        return await_request(until - site_.timer().now());
+      });
+}
+
+kj::Promise<void> served_peer::read_head() {
+  parser_.read_head(unread_);
+  if (parser_.error() || parser_.has_head())
+    return kj::READY_NOW;
+  return fill().then([this](bool has_more) { return has_more ? read_head() : kj::READY_NOW; });
+}
+
+/// Room is taken as bytes come, so that a length alone costs nothing.
+kj::Promise<void> served_peer::read_body(held_request& into) {
+  auto& what = into.what;
+  parser_.read_body(unread_, what.body);
+  const auto count = what.body.size() - std::exchange(into.counted, what.body.size());
+  if (count > 0 && (*into.all += count) > bodies_bytes_max)
+    what.body_state = body_is::without_room;
+  if (const auto most = site_.options().body_bytes_max;
+      what.body.size() > most || parser_.announced_bytes() > most - what.body.size())
+    what.body_state = body_is::too_large;
+  if (parser_.error() || parser_.is_complete() || what.body_state != body_is::whole)
+    return kj::READY_NOW;
+  return fill().then(
+      [this, &into](bool has_more) { return has_more ? read_body(into) : kj::READY_NOW; });
+}
+
+// ---- Answering ----------------------------------------------------------------------------------
+
+kj::Promise<answer> served_peer::answer_request() {
+  return ends_within(head_timeout, read_head())
+      .then([this](bool was_in_time) -> kj::Promise<answer> {
+        form_.is_head = parser_.head().method == "HEAD";
+        if (!parser_.has_head())
+          return refuse_unreadable(was_in_time);
+        return dispatch();
+      })
+      .catch_([this](kj::Exception&& why) {
+        if (why.getType() == kj::Exception::Type::DISCONNECTED)
+          kj::throwFatalException(kj::mv(why));
+        site_.options().log("a request over HTTP failed: " +
+                            std::string{why.getDescription().cStr()});
+        return refusal(500, "The node could not answer; its log says why.\n");
+      });
+}
+
+answer served_peer::refuse_unreadable(bool was_in_time) const {
+  const auto why =
+      parser_.error().value_or(was_in_time ? protocol_error{400, "it ends too early"}
+                                           : protocol_error{408, "it has come too slowly"});
+  return refusal(why.status, "This is no request that is understood here: " + why.reason + ".\n");
+}
+
+kj::Promise<answer> served_peer::dispatch() {
+  const auto& options = site_.options();
+  auto what = std::move(parser_.head());
+  if (kj::tryParseHttpMethod(what.method.c_str()) == nullptr)
+    return refusal(501, "The method " + shown(what.method) + " is not known here.\n");
+  if (what.headers.contains("host") && !is_known_host(what.header("host"), options.names))
+    return refusal(421, "This node is not known as " + shown(what.header("host")) +
+                            ": ask it by an address in digits, or name it in http.hosts.\n");
+  const auto found = std::ranges::find(options.routes, what.path, &route::path);
+  const bool has_route = found != options.routes.end();
+  if (!has_route && !options.others)
+    return refusal(404, nothing_at(what.path));
+  if (has_route && what.method != "GET" && what.method != "HEAD") {
+    auto told = refusal(405, "Only GET and HEAD are answered here.\n");
+    told.headers.emplace_back("Allow", "GET, HEAD");
+    return told;
+  }
+  if (auto refused = check_upgrade(what))
+    return *std::move(refused);
+  what.from = describe();
+  const auto asked = std::chrono::steady_clock::now();
+  auto answered = has_route ? ask(*found, what) : ask_others(std::move(what));
+  return answered.then([&options, asked](answer&& told) {
+    options.took(std::chrono::duration_cast<std::chrono::microseconds>(
+        std::chrono::steady_clock::now() - asked));
+    return kj::mv(told);
+  });
+}
+
+/// Leaves the key in a request only if that asks for a WebSocket.
+std::optional<answer> served_peer::check_upgrade(request& what) {
+  if (!lists_word(what.header("upgrade"), "websocket") || !parser_.is_http_1_1()) {
+    what.headers.erase("sec-websocket-key");
+    return std::nullopt;
+  }
+  if (what.method == "GET" && what.header("sec-websocket-version") == "13" &&
+      !what.header("sec-websocket-key").empty() && parser_.is_complete() && unread_.empty()) {
+    form_.websocket_key = what.header("sec-websocket-key");
+    return std::nullopt;
+  }
+  auto told = refusal(400, "A WebSocket begins with a GET that has Sec-WebSocket-Key and "
+                           "Sec-WebSocket-Version: 13, and nothing more until the answer.\n");
+  told.headers.emplace_back("Sec-WebSocket-Version", "13");
+  return told;
+}
+
+kj::Promise<answer> served_peer::ask(const route& whom, const request& what) {
   auto late = site_.timer().afterDelay(answer_patience).then([] {
     return answer{503, shared_bytes{std::string{"No answer in time; ask again.\n"}}};
   });
@@ -141,46 +269,20 @@ kj::Promise<answer> served_peer::ask(const route& whom, const http::request& wha
       });
 }
 
-kj::Promise<answer> served_peer::ask_others(http::request what, kj::AsyncInputStream& body) {
+kj::Promise<answer> served_peer::ask_others(request what) {
+  const bool is_expected = parser_.is_http_1_1() && !parser_.is_complete() &&
+                           parser_.announced_bytes() <= site_.options().body_bytes_max &&
+                           lists_word(what.header("expect"), "100-continue");
   const auto held = std::make_shared<held_request>(std::move(what), site_.body_bytes());
-  const auto length = body.tryGetLength().orDefault(1);
-  kj::Promise<void> read = kj::READY_NOW;
-  if (length > site_.options().body_bytes_max) {
-    held->what.body_state = body_is::too_large;
-  } else if (length > 0) {
-    if (in_small_letters(held->what.header("expect")) == "100-continue")
-      read = line_.write(go_on.data(), go_on.size());
-    read =
-        read.then([this, held, &body] { return read_body(*held, body).attach(kj::cp(held)); })
-            .exclusiveJoin(site_.timer().afterDelay(body_patience).then([]() -> kj::Promise<void> {
-              return KJ_EXCEPTION(DISCONNECTED, "the body came too slowly");
-            }));
-  }
-  return read.then([this, held] {
-    return site_.await<answer>([&](answerer then) {
-      site_.options().others({held, &held->what}, std::move(then));
-    });
-  });
-}
-
-/// Room is taken as bytes come, so that a length alone costs nothing.
-kj::Promise<void> served_peer::read_body(held_request& into, kj::AsyncInputStream& body) {
-  auto& what = into.what;
-  const auto there = what.body.size();
-  const auto wanted =
-      std::clamp<std::size_t>(body.tryGetLength().orDefault(read_bytes), 1, read_bytes);
-  what.body.resize(there + wanted);
-  return body.tryRead(what.body.data() + there, wanted, wanted)
-      .then([this, &into, &what, &body, there, wanted](std::size_t count) -> kj::Promise<void> {
-        what.body.resize(there + count);
-        into.counted += count;
-        if ((*into.all += count) > bodies_bytes_max)
-          what.body_state = body_is::without_room;
-        if (what.body.size() > site_.options().body_bytes_max)
-          what.body_state = body_is::too_large;
-        if (count < wanted || what.body_state != body_is::whole)
-          return kj::READY_NOW;
-        return read_body(into, body);
+  auto invited = is_expected ? line_.write(go_on.data(), go_on.size()) : kj::READY_NOW;
+  auto read = invited.then([this, held] { return read_body(*held).attach(kj::cp(held)); });
+  return ends_within(body_timeout, kj::mv(read))
+      .then([this, held](bool was_in_time) -> kj::Promise<answer> {
+        if (!parser_.is_complete() && held->what.body_state == body_is::whole)
+          return refuse_unreadable(was_in_time);
+        return site_.await<answer>([&](answerer then) {
+          site_.options().others({held, &held->what}, std::move(then));
+        });
       });
 }
 

@@ -1,10 +1,10 @@
-// What the connections of one server share, and how answers are sent.
+// What the connections of one server share.
 #pragma once
 
 #include "net/http/http_server.hpp"
 #include "net/rpc/outbox.hpp"
 
-#include <kj/compat/http.h>
+#include <kj/timer.h>
 
 #include <atomic>
 #include <map>
@@ -12,16 +12,13 @@
 namespace waybill::http {
 
 /// Lives on the loop, until the loop has ended.
-class site final : public kj::HttpServerErrorHandler {
+class site {
 public:
-  using response = kj::HttpService::Response;
-
   /// @param options outlives the site
   /// @param out carries answers of other threads to the loop
   site(const server_options& options, std::shared_ptr<rpc::outbox> out, kj::Timer& timer)
       : options_{options}, out_{std::move(out)}, timer_{timer} {}
   [[nodiscard]] const server_options& options() const { return options_; }
-  [[nodiscard]] const kj::HttpHeaderTable& headers() const { return table_; }
   [[nodiscard]] kj::Timer& timer() const { return timer_; }
   /// The bytes of all bodies that are being read or worked on. Any thread may lower it.
   [[nodiscard]] const std::shared_ptr<std::atomic<std::uint64_t>>& body_bytes() const {
@@ -47,28 +44,10 @@ public:
         .attach(kj::defer([this, number] { waiting_.erase(number); }));
   }
 
-  enum class sent_as : std::uint8_t { head, whole, websocket };
-  /// @param cut ends the connection, when an answer that goes on breaks off
-  kj::Promise<void> send(response& to, answer what, sent_as how = sent_as::whole,
-                         const std::function<void()>& cut = {});
-  kj::Promise<void> refuse(response& to, unsigned status, std::string why);
-
-  // KJ's own handlers would print internal errors into the answer.
-  kj::Promise<void> handleClientProtocolError(kj::HttpHeaders::ProtocolError why,
-                                              response& to) override;
-  kj::Promise<void> handleApplicationError(kj::Exception why, kj::Maybe<response&> to) override;
-  kj::Promise<void> handleNoResponse(response& to) override;
-
 private:
-  using writer = std::function<kj::Promise<void>(std::string_view)>;
-  [[nodiscard]] kj::HttpHeaders headers_of(const answer& what) const;
-  kj::Promise<void> pour(const feed& from, writer write);
-  kj::Promise<void> listen(kj::WebSocket& to, const feed& whose);
-
   const server_options& options_;
   std::shared_ptr<rpc::outbox> out_;
   kj::Timer& timer_;
-  kj::HttpHeaderTable table_;
   std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<void>>> waiting_; ///< for an answer
   std::uint64_t asked_ = 0;
   std::shared_ptr<std::atomic<std::uint64_t>> body_bytes_ =
