@@ -85,14 +85,15 @@ export const awkwardTexts: Tests = {
   async "reasons and consumers' names stay text, and the suggested redrive chooses the same letters"({ page, depot }) {
     const place = `${depot.origin}/topics/-odd/groups/odd`;
     await depot.api("/topics/-odd/groups/odd", { from: "earliest", lease: "100ms" }, "PATCH");
-    const take = (count: number) => depot.take("-odd", "odd", `@ ${markup} \u202e'`, count);
+    const take = (count: number) => depot.take("-odd", "odd", `@ ${markup} \u202e' \`echo hi\``, count);
     const leases = await take(2);
     await depot.bury("-odd", "odd", leases.slice(0, 1), awkward);
     await depot.bury("-odd", "odd", leases.slice(1), "another reason");
     await take(1);
     for (const link of [place, `${depot.origin}/messages/-odd/0/0`, `${place}/dead-letters`]) {
       await open(page, link);
-      await sees(page.getByRole("main"), `@ ${markup} ⟨RLO⟩'`);
+      await sees(page.getByRole("main"), `@ ${markup} ⟨RLO⟩' \`echo hi\`${link === place ? " holds" : ""}`);
+      assert.equal(await page.locator("code", { hasText: /^echo hi$/ }).count(), 0);
       await staysText(page, link === place ? 0 : 1);
     }
     await csvStaysText(page);

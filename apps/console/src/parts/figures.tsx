@@ -158,25 +158,20 @@ export const NoMatch = () => <Empty>Nothing fits this filter.</Empty>;
 const levelTones: Record<Schema["AlarmRow"]["level"], Tone> = { critical: "bad", warning: "warning", notice: "plain" };
 export const Level = ({ of }: { of: Schema["AlarmRow"]["level"] }) => <State tone={levelTones[of]}>{of}</State>;
 
-/** A sentence of the node, which writes commands between backticks, and times in UTC. */
-export function Said({ text }: { text: string }) {
-  const shown = (piece: string, at: number) => {
-    if (at % 2 === 0) return <Foreign text={piece} />;
-    return piece.startsWith("`") ? (
-      <code>
-        <Foreign text={piece.slice(1, -1)} />
-      </code>
-    ) : (
-      <Time at={piece} />
-    );
-  };
-  return (
-    <>
-      {sentence(text)
-        .split(/(`[^`]*`|\d{4}-\d\d-\d\dT[\d:.]+Z)/)
-        .map(shown)}
-    </>
-  );
+/** Text that may quote clients, so all of it stays text. Only a time that follows a preposition gets the chosen zone. */
+export function Verbatim({ text }: { text: string }) {
+  const pieces = text.split(/(\d{4}-\d\d-\d\dT[\d:.]+Z)/);
+  const isTime = (piece: string, at: number) =>
+    at % 2 === 1 && / (since|until|at|before|after|from|to) $/.test(pieces[at - 1] ?? "") && !Number.isNaN(msOf(piece));
+  return <>{pieces.map((piece, at) => (isTime(piece, at) ? <Time at={piece} /> : <Foreign text={piece} />))}</>;
+}
+
+/** A sentence of the node. It may quote clients, so its backticks mean nothing. */
+export const Said = ({ text }: { text: string }) => <Verbatim text={sentence(text)} />;
+
+/** From the node's own table of alarms, which quotes no client, and writes commands between backticks. */
+export function Advice({ text }: { text: string }) {
+  return <>{text.split(/`([^`]*)`/).map((piece, at) => (at % 2 === 0 ? piece : <code>{piece}</code>))}</>;
 }
 
 /** Where an alarm's subject is seen: `orders#0`, or `orders#0, group billing`. */

@@ -3,7 +3,7 @@ import { useQuery } from "../data/address";
 import { at, type Schema } from "../data/api";
 import { useCell } from "../data/cell";
 import { useLive } from "../data/live";
-import { isStale, Level, Missing, Said, SubjectLink } from "../parts/figures";
+import { Advice, isStale, Level, Missing, Said, SubjectLink } from "../parts/figures";
 import { Card, Empty, Notice, Screen, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
 import { None, now, State, Time } from "../parts/text";
@@ -52,7 +52,7 @@ function Standing({ alarms }: { alarms: Alarm[] }) {
           <div class="grows stack">
             <h3>{first.alarm}</h3>
             <p class="advice">
-              <strong>What to do:</strong> <Said text={first.advice} />
+              <strong>What to do:</strong> <Advice text={first.advice} />
             </p>
             {alarms.filter((each) => kindOf(each) === kindOf(first)).map(line)}
           </div>

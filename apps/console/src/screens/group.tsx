@@ -14,8 +14,8 @@ import {
   Missing,
   NotKnown,
   Rate,
-  Said,
   toTopic,
+  Verbatim,
 } from "../parts/figures";
 import { Button } from "../parts/forms";
 import { Card, Choice, Empty, Facts, Notice, Screen, When } from "../parts/layout";
@@ -84,7 +84,7 @@ function Findings({ all }: { all: Finding[] }) {
               <State tone={causes[cause][0]}>{causes[cause][1]}</State>
             </span>
             <p class="grows">
-              <Said text={says} />{" "}
+              <Verbatim text={says} />{" "}
               {first && (
                 <>
                   First: <MessageLink id={first} />
