@@ -57,7 +57,7 @@ status trace_key(context& c, client& depot, const trace_settings& s) {
   };
   if (find_key(depot, {s.what, *s.key, s.most}, looking, tell))
     return status::done;
-  c.err.note("The log of " + printable(s.what, 200) + " has no message with this key any more.");
+  c.err.note("The log of " + printable(s.what, 200) + " holds no message with this key.");
   return status::failed;
 }
 

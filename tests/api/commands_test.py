@@ -205,6 +205,8 @@ def browsing(s: Served) -> None:
         ({"key": "k1", "header": "tens=0", "from": "earliest"}, 2)]
     for query, count in wanted:
         same(f"{query} finds", len(s.api.items(link, limit=3, **query)), count)
+    for query in ({"key": "never"}, {"key": "k1"}, {"key": "k1", "from": "earliest"}, {"key": "k1", "header": "none"}):
+        same(f"{query} has searched all messages", s.api.get(link, **query)["looked_at"], 40)
     same("from an offset", s.api.get(link, partition=1, limit=1, **{"from": 2})["items"][0]["id"], "seen/1/2")
     for wrong in ({"json": "c=1"}, {"from": "soon"}, {"after": "f1.2"}, {"after": "x"}):
         s.api.refused(400, "bad_argument", "GET", link, wrong)

@@ -51,7 +51,8 @@ def a_whole_life(cli, work):
         must(f"people are told: {words}", re.search(words, told), told)
     by_key = cli.objects("trace", "orders", "--key", "order-17")
     must("its key finds it", [each["id"] for each in by_key] == [receipt.split("@")[0]], by_key)
-    must("another does not", cli.try_call("trace", "orders", "--key", "order-18")[0] == 1)
+    status, said = cli.try_call("trace", "orders", "--key", "order-18")
+    must("another does not, and is not called gone", status == 1 and "holds no message with this key." in said, said)
     say("a message's life, on three nodes")
     return receipt, story
 

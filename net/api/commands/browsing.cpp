@@ -74,7 +74,7 @@ public:
     else if (way_ == direction::backwards && !c_.text("after"))
       newer = link(direction::forwards, [](const auto& each) { return each.end; });
     return {{"items", std::move(items)}, {"next", has_more ? json(further) : json()},
-            {"newer", std::move(newer)}, {"looked_at", looked_at},
+            {"newer", std::move(newer)}, {"looked_at", key_ ? passed_messages() : looked_at},
             {"gaps", passed_gaps()},     {"missing", std::move(missing_)}};
   }
 
@@ -220,6 +220,23 @@ private:
         first = &each;
     }
     return first;
+  }
+
+  /// The messages between this page's beginning and the next one's. In a search by key the
+  /// partitions have read all of them, and sent only the hits.
+  [[nodiscard]] std::uint64_t passed_messages() const {
+    std::uint64_t passed = 0;
+    for (const auto& p : partitions_) {
+      if (!p.begun)
+        continue;
+      const auto [low, high] = std::minmax({*p.begun, *place_in(p)});
+      passed += high.value - low.value;
+      for (const auto& gap : gaps_)
+        if (gap.partition == p.number)
+          passed -= std::clamp(gap.messages.end, low, high).value -
+                    std::clamp(gap.messages.first, low, high).value;
+    }
+    return passed;
   }
 
   /// The gaps between this page's beginning and the next one's, those that touch as one.

@@ -19,7 +19,7 @@ function KeyIn({ topic, text }: { topic: string; text: string }) {
       {({ items, next, looked_at, missing }) => (
         <>
           <p class="quiet">
-            <a href={linkTo("messages", { topic, key: text })}>{topic}</a>: {items.length || "none"} in{" "}
+            <a href={linkTo("messages", { topic, key: text })}>{topic}</a>: {items.length || "none"} among{" "}
             {next ? "the newest" : "its"} {counted(looked_at, "message")}
             {missing.length > 0 && `; ${counted(missing.length, "partition")} could not be read`}
           </p>
