@@ -151,7 +151,9 @@ private:
     for (const auto& [labels, g] : rows)
       if (g.oldest != wall_time{})
         to_.add(labels, since_1970(g.oldest));
-    each(rows, "waybill_group_consumers", gauge, "Consumers of the group.",
+    each(rows, "waybill_group_consumers", gauge,
+         "Consumers of the group; every leader of the topic counts each of them, so combine nodes "
+         "with max, not sum.",
          [](const auto& g) { return g.consumers; });
     each(rows, "waybill_group_held_back", gauge,
          "Partitions in which the group gets nothing new, for too much of it is stuck.",

@@ -62,6 +62,7 @@ TEST_CASE("a topic's sums are those of its partitions", "[figures]") {
   CHECK(value(text, "waybill_messages_acknowledged_total" + of_group + "}") == "7");
   CHECK(value(text, "waybill_group_messages" + of_group + R"(,state="ready"})") == "2");
   CHECK(value(text, "waybill_group_consumers" + of_group + "}") == "2");
+  CHECK_THAT(value(text, "# HELP waybill_group_consumers"), Catch::Contains("max, not sum"));
   CHECK(value(text, R"(waybill_partitions{state="leading"})") == "3");
   CHECK(value(text, R"(waybill_partitions{state="following"})") == "0");
   CHECK(value(text, R"(waybill_partitions{state="offline"})") == "1");
