@@ -11,13 +11,13 @@ target_link_libraries(waybill-check-history PRIVATE waybill_chaos_history CLI11:
                       nlohmann_json::nlohmann_json)
 add_executable(waybill-compare-stores compare_stores.cpp)
 target_link_libraries(waybill-compare-stores PRIVATE waybill_storage CLI11::CLI11)
-add_library(waybill-machine-faults MODULE sync_faults.cpp clock_faults.cpp)
+add_library(waybill-machine-faults MODULE sync_faults.cpp clock_faults.cpp disk_faults.cpp)
 target_link_libraries(waybill-machine-faults PRIVATE waybill_options ${CMAKE_DL_LIBS})
 
 # The checks must be able to fail, and the tool to read its own plans.
 waybill_test(chaos_checks SOURCES checks_test.cpp LIBRARIES waybill_chaos_history)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(subject IN ITEMS plan stalls report amqp_verdict)
+foreach(subject IN ITEMS plan stalls report client_record)
   add_test(NAME chaos_${subject}
            COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py)
   waybill_label(chaos_${subject} LABELS chaos)

@@ -1,12 +1,13 @@
 """ZooKeeper and the nodes of a cluster as processes that a chaos run does with as it likes."""
 import contextlib
+import http.client
 import json
 import os
 import pathlib
+import shutil
 import signal
 import struct
 import subprocess
-import sys
 import threading
 import time
 
@@ -14,11 +15,13 @@ from network import begin
 
 ZOOKEEPER = "zookeeper"
 USER = "chaos"
+PROBE_PORT = 7414
 START_PATIENCE = 60  # seconds
 CLASSES = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar"
+DISK_FREE_MIN = 24 << 20  # bytes; only the fault full-disk comes near it
 # Little of everything, so that generations are emptied and checkpoints written all the time, and a replica that
 # begins anew finds a log whose beginning is gone. Nodes audit their books by themselves meanwhile.
-SETTINGS = ["--storage.disk-free-min=0", "--storage.generation-bytes=8MiB",
+SETTINGS = [f"--storage.disk-free-min={DISK_FREE_MIN}", "--storage.generation-bytes=8MiB",
             "--storage.history-bytes=8MiB", "--storage.write-buffer-bytes=1MiB", "--partitions.checkpoint-interval=1s",
             "--partitions.checkpoint-bytes=1MiB", "--partitions.audit-interval=10s"]
 HURT_AFTERWARDS = 30  # seconds in which what failed in a process may still end it
@@ -108,6 +111,7 @@ class Cluster:
         self.network = network
         self.findings = findings
         self.looking = threading.Lock()
+        self.backed_up = {}  # the epochs that each backup of ZooKeeper has at the least, by its name
         self.processes = {ZOOKEEPER: zookeeper_at(work, self.at(ZOOKEEPER, 2181), network.inside(ZOOKEEPER))}
         self.nodes = nodes
         for name in nodes:
@@ -120,16 +124,21 @@ class Cluster:
     def amqp_at(self, name: str) -> str:
         return self.at(name, 5672)
 
+    def http_at(self, name: str) -> str:
+        return self.at(name, 7413)
+
     def node(self, name):
         self.shift_clock(name, 0)
         return Process(name, [*self.network.inside(name), self.programs.waybilld, f"--node.id={name}",
                               f"--node.data-dir={self.data(name)}", f"--net.listen={self.at(name, 7411)}",
-                              f"--node.actor-listen={self.at(name, 7412)}",
+                              f"--node.actor-listen={self.at(name, 7412)}", f"--http.listen={self.http_at(name)}",
+                              f"--http.probe-listen={self.at(name, PROBE_PORT)}",
                               f"--coordinator.servers={self.at(ZOOKEEPER, 2181)}", *self.security_of(name), *SETTINGS,
                               *([f"--amqp.listen={self.amqp_at(name)}"] if self.amqp else [])],
                        self.work / f"node-{name}.log", self.work,
                        {"LD_PRELOAD": str(self.programs.machine_faults),
                         "WAYBILL_SYNC_FAULTS": str(self.sync_faults(name)),
+                        "WAYBILL_DISK_SIZE": str(self.disk_size(name)),
                         "WAYBILL_CLOCK_SHIFT": str(self.clock_shift(name))})
 
     def security_of(self, name: str) -> list[str]:
@@ -153,7 +162,7 @@ class Cluster:
                            stdout=token, stderr=subprocess.DEVNULL, check=True)
         os.environ.update(WAYBILL_CA=str(self.work / "certs" / "ca.crt"), WAYBILL_SECRET_FILE=str(self.work / "token"))
 
-    def data(self, name):
+    def data(self, name: str) -> pathlib.Path:
         return self.work / "data" / name
 
     def sync_faults(self, name):
@@ -165,6 +174,26 @@ class Cluster:
         new = self.work / f"sync-faults-{name}.new"
         new.write_text(f"{delay_ms} {error}\n")
         new.rename(self.sync_faults(name))
+
+    def disk_size(self, name: str) -> pathlib.Path:
+        return self.work / f"disk-size-{name}"
+
+    def limit_disk(self, name: str, size: int) -> None:
+        """From now on the node's disk has so many bytes; 0: as many as it really has."""
+        new = self.work / f"disk-size-{name}.new"
+        new.write_text(f"{size}\n")
+        new.rename(self.disk_size(name))
+
+    def back_up_zookeeper(self, name: str, topic: str) -> None:
+        """The copy is taken while the process stands still, so it is what a crash would have left."""
+        process = self.processes[ZOOKEEPER]
+        self.backed_up[name] = self.epochs(topic)
+        shutil.rmtree(process.directory / name, ignore_errors=True)
+        process.signal(signal.SIGSTOP)
+        try:
+            subprocess.run(["cp", "-a", "--sparse=always", process.directory / "data", process.directory / name], check=True)
+        finally:
+            process.signal(signal.SIGCONT)
 
     def clock_shift(self, name):
         return self.work / f"clock-shift-{name}"
@@ -184,6 +213,16 @@ class Cluster:
             each.start()
         if self.closed:
             self.make_user()
+        self.create_topic(topic, partitions)
+        self.back_up_zookeeper("first", topic)
+
+    def create_group(self, topic: str, group: str) -> None:
+        """Faults cost attempts, and a dead letter would count as lost."""
+        status, said = self.waybill("group", "set", topic, group, "--attempts", "1000", "--max-delay", "1s", "--lease", "10s")
+        if status != 0:
+            raise RuntimeError(f"the group {group} cannot be created: {said}")
+
+    def create_topic(self, topic: str, partitions: int) -> None:
         deadline = time.monotonic() + START_PATIENCE
         while True:  # refused until enough nodes have met
             status, said = self.waybill("topic", "create", topic, "--partitions", str(partitions), "--replicas",
@@ -191,7 +230,7 @@ class Cluster:
             if status == 0:
                 return
             if time.monotonic() > deadline:
-                sys.exit(f"no topic can be created {START_PATIENCE} s after the start: {said}")
+                raise RuntimeError(f"the topic {topic} cannot be created within {START_PATIENCE} s: {said}")
             time.sleep(0.2)
 
     def look(self):
@@ -206,10 +245,13 @@ class Cluster:
                     self.findings.wrong_now(f"{each.ending()}: see {each.log}")
                 each.start()
 
+    def command(self, *words: str, patience: str = "10s") -> list[str]:
+        return [str(self.programs.waybill), "--server", ",".join(self.servers), "--timeout", patience, *words]
+
     def waybill(self, *words, patience="10s"):
         """@returns its exit status, and what it printed"""
-        done = subprocess.run([self.programs.waybill, "--server", ",".join(self.servers), "--timeout", patience,
-                               *words], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        done = subprocess.run(self.command(*words, patience=patience), stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True)
         return done.returncode, done.stdout if done.returncode == 0 else done.stderr
 
     def partitions(self, topic):
@@ -256,6 +298,21 @@ class Cluster:
             if not still or time.monotonic() > deadline:
                 return still
             time.sleep(0.2)
+
+    def has_zookeeper(self, name: str) -> bool:
+        """Whether the node says that it has a session."""
+        connection = http.client.HTTPConnection(self.at(name, PROBE_PORT), timeout=10)
+        with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
+            connection.request("GET", "/metrics")
+            return b"\nwaybill_coordinator_connected 1\n" in connection.getresponse().read()
+        return False
+
+    def await_zookeeper(self, timeout: float) -> list[str]:
+        """@returns the nodes that have no session after so many seconds"""
+        deadline = time.monotonic() + timeout
+        while (without := [name for name in self.nodes if not self.has_zookeeper(name)]) and time.monotonic() < deadline:
+            time.sleep(0.2)
+        return without
 
     def await_left_sync(self, topic, node, patience):
         """@returns the partitions in whose in-sync sets the node still is after so many seconds"""

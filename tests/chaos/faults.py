@@ -9,10 +9,12 @@ import pathlib
 import resource
 import shutil
 import signal
+import subprocess
 import time
 import typing
 
 from cluster import ZOOKEEPER
+from full_disk import SmallDisks
 from unsynced import forget_unsynced
 
 ALL = "all"  # nodes
@@ -227,24 +229,61 @@ def stop(scene, _nodes, line):
     process.start()
 
 
-def forget(scene, _nodes, line):
-    """it comes back without its data, as after the loss of its disk: the nodes know what was there
+def replace_records(scene, seconds, backup, what):
+    """ZooKeeper is away for so many seconds, and comes back with the backup of this name, or with nothing.
 
     A leader that dies before it has written its record back leaves that to a person: `waybill cluster adopt`. So nothing
-    else happens until all have."""
-    if not await_all_in_sync(scene, "after the faults before ZooKeeper forgets"):
-        return "left out"
-    before = scene.cluster.epochs(scene.topic)
+    else happens until all have. A leader whose epoch is in the backup has nothing to write."""
+    kept = scene.cluster.backed_up.get(backup, {})
+    before = {partition: epoch for partition, epoch in scene.cluster.epochs(scene.topic).items() if kept.get(partition) != epoch}
     process = scene.cluster.processes[ZOOKEEPER]
     process.end()
     process.await_end()
     shutil.rmtree(process.directory / "data")
-    time.sleep(line.seconds)
+    if backup:
+        subprocess.run(["cp", "-a", process.directory / backup, process.directory / "data"], check=True)
+    time.sleep(seconds)
     process.start()
+    if without := scene.cluster.await_zookeeper(IN_SYNC_PATIENCE):
+        scene.cluster.findings.wrong_now(f"{IN_SYNC_PATIENCE} s after ZooKeeper had come back {what}, nodes {without} had "
+                                         "no session")
     if still := scene.cluster.await_later_epochs(scene.topic, before, IN_SYNC_PATIENCE):
-        scene.cluster.findings.wrong_now(f"{IN_SYNC_PATIENCE} s after ZooKeeper had come back without its data nobody had "
+        scene.cluster.findings.wrong_now(f"{IN_SYNC_PATIENCE} s after ZooKeeper had come back {what} nobody had "
                                          f"written back what is so of partition {still}")
-    await_all_in_sync(scene, "after ZooKeeper had come back without its data")
+    await_all_in_sync(scene, f"after ZooKeeper had come back {what}")
+
+
+def forget(scene, _nodes, line):
+    """it comes back without its data, as after the loss of its disk: the nodes know what was there"""
+    if not await_all_in_sync(scene, "after the faults before ZooKeeper forgets"):
+        return "left out"
+    replace_records(scene, line.seconds, None, "without its data")
+    return ""
+
+
+def roll_back(scene, _nodes, line):
+    """it comes back from a backup: the first, from before any AMQP client; or a recent one, so many seconds old"""
+    if not await_all_in_sync(scene, "after the faults before ZooKeeper is rolled back"):
+        return "left out"
+    if line.how == "recent":
+        scene.cluster.back_up_zookeeper(line.how, scene.topic)
+        time.sleep(line.seconds)
+    replace_records(scene, 0, line.how, "from a backup")
+    return ""
+
+
+def full_disk(scene, nodes, line):
+    """a backlog fills its disk, and is acknowledged after a while; the disk stays small until all works again"""
+    if not await_all_in_sync(scene, "after the faults before a disk fills"):
+        return "left out"
+    with SmallDisks(scene.cluster, nodes) as disks:
+        wrong = disks.fill()
+        time.sleep(line.seconds)
+        wrong += disks.drain() + disks.await_room()
+        await_all_in_sync(scene, f"after the disk of {' and '.join(nodes)} had been full")
+        wrong += disks.drain()
+    for each in wrong:
+        scene.cluster.findings.wrong_now(f"on the small disk of {' and '.join(nodes)}: {each}")
     return ""
 
 
@@ -304,7 +343,9 @@ class Fault:
     needs_namespaces: bool = False
 
     def victims(self, nodes):
-        return list(self.drawn) if self.drawn in ((ZOOKEEPER,), (ALL,), (GROUP,)) else ["leader", "follower", *nodes]
+        if self.drawn in ((ZOOKEEPER,), (ALL,), (GROUP,)):
+            return list(self.drawn)
+        return ["leader", "follower", *nodes, *([ALL] if ALL in self.drawn else [])]
 
     def takes(self, how):
         return how in self.hows + self.written_hows or self.hows_are_numbers() and how.lstrip("+-").isdecimal()
@@ -335,5 +376,7 @@ FAULTS = {
     "slow-network": Fault(slow_network, (5, 20), ("100", "20", "400"), needs_namespaces=True),
     "slow-line": Fault(slow_line, (5, 20), ("10", "30"), needs_namespaces=True),
     "forget": Fault(forget, (0, 5), drawn=(ZOOKEEPER,), is_alone=True),
+    "roll-back": Fault(roll_back, (5, 15), ("first", "recent"), drawn=(ZOOKEEPER,), is_alone=True),
+    "full-disk": Fault(full_disk, (2, 10), drawn=(None, ALL), is_alone=True),
     "hang-consumer": Fault(hang_consumer, (20, 40), drawn=(GROUP,)),
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What libwaybill-machine-faults does to a process: its clock jumps, its syncs are slow, fail, or lie.
+"""What libwaybill-machine-faults does to a process: its clock jumps, its syncs are slow, fail, or lie, its disk is small.
 
 Usage: machine_faults_test.py LIBRARY
 """
@@ -38,6 +38,7 @@ class MachineFaults(unittest.TestCase):
         """@returns the numbers that a Python program prints which suffers what the files say"""
         done = subprocess.run([sys.executable, "-c", program], cwd=self.work, check=True, stdout=subprocess.PIPE,
                               text=True, env=dict(os.environ, LD_PRELOAD=LIBRARY, WAYBILL_CLOCK_SHIFT="clock",
+                                                  WAYBILL_DISK_SIZE="size",
                                                   WAYBILL_SYNC_FAULTS=str(self.work / "syncs")))
         return [float(each) for each in done.stdout.split()]
 
@@ -59,6 +60,23 @@ print(time.time() - wall, time.monotonic() - steady)
 """)
         self.assertAlmostEqual(jumped, -3600, delta=30)
         self.assertLess(passed, 30)
+
+    def test_a_small_disk_has_the_room_that_its_files_leave(self):
+        (self.work / "disk").mkdir()
+        (self.work / "size").write_text(f"{4 << 20}\n")
+        self.assertEqual(self.run_hurt("""
+import ctypes, os
+def tell():
+    found = (ctypes.c_ulong * 32)()
+    ctypes.CDLL(None).statvfs(b"disk", found)
+    print(round(found[1] * found[4] / 2**20))  # f_frsize, f_bavail
+tell()
+with open("disk/data", "wb") as file:
+    file.write(os.urandom(3 << 20))
+tell()
+os.remove("disk/data")
+tell()
+"""), [4, 1, 4])
 
     def test_a_sync_takes_its_time(self):
         error, seconds = self.sync("300 0\n")

@@ -3,8 +3,8 @@ import re
 
 # Those of actors/rules/alarms/alarms.cpp that say: something is lost, or differs. That a copy is begun anew (copy-renewed) is
 # none of them: a run takes disks away while the others have everything.
-GRAVE_ALARMS = ("books-differ", "books-unbalanced", "coordinator-damaged", "message-missing", "messages-lost",
-                "replica-differs", "unknown-copy", "unread-dropped")
+GRAVE_ALARMS = ("books-differ", "books-unbalanced", "confirmed-not-stored", "coordinator-damaged", "message-missing",
+                "messages-lost", "replica-differs", "unknown-copy", "unread-dropped")
 GRAVE = re.compile(rf"ALARM ({'|'.join(GRAVE_ALARMS)}) |this must be true and is not")
 # An audit that meets a table which was cut says so, and at once its copy is given up and filled again.
 FOUND_DAMAGED = re.compile(r"ALARM books-unbalanced (\(\S+\)):")

@@ -12,7 +12,7 @@ import time
 import node_logs
 import plan
 import report
-from amqp_load import QUEUE, AmqpLoad
+from client_loads import start_amqp, start_http
 from cluster import ZOOKEEPER, Cluster
 from faults import FAULTS, IN_SYNC_PATIENCE
 from findings import Findings
@@ -51,7 +51,7 @@ class Run:
         self.findings = Findings()
         self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings, closed=not options.plain,
                                amqp=not options.no_amqp)
-        self.amqp = None
+        self.clients = []  # beside the native ones
         self.scene = Scene(self.cluster, TOPIC)
         self.begun = self.healed = self.finished = None  # on the monotonic clock
         self.compared = "the replicas were not compared"
@@ -66,9 +66,12 @@ class Run:
             load = Load(self.programs.load, self.cluster, TOPIC, source, self.work, self.options.rate, progress)
             load.await_begun()
             if self.cluster.amqp:
-                self.amqp = AmqpLoad(self.cluster, self.work)
-                self.amqp.await_begun()
-                self.cluster.beside.append(QUEUE)
+                self.clients += start_amqp(self.cluster)
+            if not self.options.no_http:
+                self.clients.append(start_http(self.cluster))
+            for client in self.clients:
+                client.await_begun()
+                self.cluster.beside += client.topics
             self.begun = time.monotonic()
             self.scene.perform(self.lines, progress)
             progress.show(doing="all is healed: waiting for replicas and consumers")
@@ -78,8 +81,10 @@ class Run:
             self.healed = None if missing else time.monotonic()
             time.sleep(AFTERWARDS)
             self.finished = time.monotonic()
-            for each in (self.amqp.finish() if self.amqp else []) + load.finish():
-                self.findings.wrong(each)
+            for client in (*self.clients, load):
+                for each in client.finish():
+                    self.findings.wrong(each)
+            self.audit()
             self.keep_what_it_says()
             self.cluster.look()
             self.cluster.stop()
@@ -89,9 +94,17 @@ class Run:
             progress.clear()
             if load:
                 load.kill()
-            if self.amqp:
-                self.amqp.kill()
+            for client in self.clients:
+                client.kill()
             self.cluster.kill()
+
+    def audit(self):
+        """All topics balance, and so do the gateways of every node."""
+        done = subprocess.run(self.cluster.command("audit", "--json", patience="60s"), capture_output=True, text=True)
+        verdict = done.stdout.splitlines()[-1] if done.stdout else done.stderr
+        edges = json.loads(verdict)["edges"] if done.returncode == 0 else None
+        if not edges or edges["not_counted"]:
+            self.findings.wrong(f"the last audit has failed, or lacks a node: {verdict}")
 
     def keep_what_it_says(self):
         """For whoever looks for a cause."""
@@ -117,7 +130,7 @@ class Run:
         found = self.check_history(history, origin) if origin is not None else {}
         if found and self.begun:
             self.check_progress(found, origin)
-        amqp = self.check_amqp()
+        counts = {client.way: self.check_client(client) for client in self.clients}
         origin = origin or self.begun or time.monotonic()
 
         def since(moment):
@@ -125,15 +138,13 @@ class Run:
         events = [{**each, "begin": since(each["begin"]), "end": since(each["end"] or time.monotonic())}
                   for each in self.scene.events]
         return {"nodes": self.cluster.nodes, "partitions": PARTITIONS, "events": events, "found": found,
-                "compared": self.compared, "amqp": amqp,
+                "compared": self.compared, **counts,
                 "violations": [{**each, "at": since(each["at"])} for each in self.findings.violations],
                 "notes": [{**each, "at": since(each["at"])} for each in self.findings.notes]}
 
-    def check_amqp(self):
-        """@returns the counts of the AMQP clients; nothing: there were none"""
-        if not self.amqp:
-            return {}
-        verdict = self.amqp.verdict()
+    def check_client(self, client):
+        """@returns the counts of its own list"""
+        verdict = client.verdict()
         for each in verdict.violations:
             self.findings.wrong(each)
         return verdict.counts

@@ -42,7 +42,8 @@ def parser_of(about):
     parser.add_argument("--lines", type=int, default=1_000_000, help="of the real file (%(default)s)")
     parser.add_argument("--loopback", action="store_true", help="do without network namespaces")
     parser.add_argument("--plain", action="store_true", help="without TLS and users: net.allow-insecure")
-    parser.add_argument("--no-amqp", action="store_true", help="without the producer and the consumer that speak AMQP")
+    parser.add_argument("--no-amqp", action="store_true", help="without the clients that speak AMQP")
+    parser.add_argument("--no-http", action="store_true", help="without the clients that speak HTTP")
     parser.add_argument("--keep", action="store_true", help="keep data, logs and history whatever comes")
     return parser
 
@@ -54,6 +55,7 @@ def command(options, parser, *chosen):
         if getattr(options, name) != parser.get_default(name):
             words += [f"--{name}", getattr(options, name)]
     words += ["--loopback"] * options.loopback + ["--plain"] * options.plain + ["--no-amqp"] * options.no_amqp
+    words += ["--no-http"] * options.no_http
     return shlex.join(map(str, words))
 
 

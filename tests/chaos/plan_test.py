@@ -28,7 +28,7 @@ class Plans(unittest.TestCase):
 
     def test_a_longer_run_has_every_kind_of_fault(self):
         for seed in range(50):
-            self.assertEqual({line.fault for line in plan.draw(seed, 100, list(FAULTS), NODES)}, set(FAULTS))
+            self.assertEqual({line.fault for line in plan.draw(seed, 120, list(FAULTS), NODES)}, set(FAULTS))
 
     def test_disks_lie_everywhere_only_when_somebody_writes_so(self):
         self.assertEqual(plan.parse("5 power-cut all 3 lying", NODES), [plan.Line(5, "power-cut", "all", 3, "lying")])

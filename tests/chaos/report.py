@@ -9,8 +9,8 @@ import json
 import pathlib
 import sys
 
-import amqp_verdict
 import charts
+import client_record
 import stalls
 from findings import SHOWN_MOST, by_kind
 
@@ -100,7 +100,8 @@ def sum_of(run):
             "faults": dict(sorted(collections.Counter(each["fault"] for each in run["events"]).items())),
             "elections": len(charts.elections(found.get("leaders", []))),
             "longest_wait_s": max((wait for _, wait in found.get("waits", [])), default=0),
-            "amqp": run.get("amqp", {}), "violations": len(run["violations"]), "kept_in": run["kept_in"]}
+            **{way: run.get(way, {}) for way in client_record.WAYS},
+            "violations": len(run["violations"]), "kept_in": run["kept_in"]}
 
 
 def table_of_runs(runs):
@@ -124,8 +125,7 @@ def summary(run):
                    for name, times, median, worst in faults_by_kind(run)),
                  f"{found['confirmed']:,} confirmed, {found['delivered']:,} deliveries ({found['repeated']:,} "
                  f"repeated), {found['dead']:,} dead letters"]
-    if run.get("amqp"):
-        lines.append(amqp_verdict.in_words(run["amqp"]))
+    lines += [client_record.in_words(way, run[way]) for way in client_record.WAYS if run.get(way)]
     lines += [run["compared"], *(f"excused: {each['words']}" for each in run["notes"])]
     for alike in by_kind(run["violations"]):
         lines += [f"VIOLATION: {each}" for each in alike[:SHOWN_MOST]]
@@ -140,8 +140,9 @@ def figures(run):
              ("dead letters", f"{found['dead']:,}"), ("faults", f"{len(run['events'])}"),
              ("elections", f"{total['elections']}"),
              ("longest wait for a confirm", f"{total['longest_wait_s']:.1f} s")]
-    if amqp := run.get("amqp"):
-        shown += [(f"{name} over AMQP", f"{amqp[name]:,}") for name in ("confirmed", "consumed", "doubles")]
+    for way, words in client_record.WAYS.items():
+        if counts := run.get(way):
+            shown += [(f"{name} {words}", f"{counts[name]:,}") for name in ("confirmed", "consumed", "doubles")]
     return "<dl>" + "".join(f"<div><dt>{name}</dt><dd>{value}</dd></div>" for name, value in shown) + "</dl>"
 
 

@@ -19,11 +19,12 @@ def stalls(events, confirmed, partitions, end):
     """`confirmed`: how many messages were, by second and partition; up to `end` there were always some to confirm.
     @returns a pair of a sentence and a second for each time that was too long"""
     victims = [suffering(events, second) for second in range(int(end))]
+    refusing = [each for each in events if each.get("fault") == "full-disk"]  # that fault has a deadline of its own
     found = {}  # by the first silent second
     for partition in range(partitions):
         silent = []  # seconds
         for second, suffer in enumerate(victims):
-            if confirmed.get((second, partition)) or len(suffer) > 1:
+            if confirmed.get((second, partition)) or len(suffer) > 1 or suffering(refusing, second):
                 silent = []
                 continue
             silent.append(second)

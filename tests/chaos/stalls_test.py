@@ -30,6 +30,11 @@ class Stalls(unittest.TestCase):
     def test_it_has_time_to_go_on_without_it(self):
         self.assertEqual(sentences([fault(10, 60, "2")], busy((0, 11), (10 + PATIENCE, END))), [])
 
+    def test_a_full_disk_may_refuse_for_as_long_as_it_is_full(self):
+        full = [fault(10, 40, "2") | {"fault": "full-disk"}]
+        self.assertEqual(sentences(full, busy((0, 11), (45, END))), [])
+        self.assertEqual(len(sentences(full, busy((0, 11), (70, END)))), 1)
+
     def test_while_two_suffer_it_may_wait(self):
         both = [fault(10, 60, "2"), fault(12, 58, "3")]
         self.assertEqual(sentences(both, busy((0, 11), (60, END))), [])

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""What an AMQP producer and consumer may see, and what not."""
+"""What a producer and a consumer may see, and what not."""
 import unittest
 
-from amqp_verdict import in_words, judge
+from client_record import in_words, judge
 
 
 def record(sent: str, confirmed: str, consumed: str) -> str:
@@ -13,27 +13,33 @@ def record(sent: str, confirmed: str, consumed: str) -> str:
 
 class Verdicts(unittest.TestCase):
     def test_doubles_are_counted_and_allowed(self) -> None:
-        found = judge(record("12", "12", "12122"), is_whole=True)
+        found = judge(record("12", "12", "12122"), "amqp", is_whole=True)
         self.assertEqual(found.violations, [])
-        self.assertEqual(in_words(found.counts), "over AMQP: 2 confirmed, 0 not confirmed, 2 consumed, 3 doubles, 0 missing")
+        self.assertEqual(in_words("amqp", found.counts),
+                         "over AMQP: 2 confirmed, 0 not confirmed, 2 consumed, 3 doubles, 0 missing")
 
     def test_a_message_without_a_confirm_may_come_or_not(self) -> None:
-        found = judge(record("123", "1", "12"), is_whole=True)
+        found = judge(record("123", "1", "12"), "amqp", is_whole=True)
         self.assertEqual((found.violations, found.counts["unconfirmed"]), ([], 2))
 
     def test_a_confirmed_message_that_is_never_consumed_is_named_however_many_others_came(self) -> None:
-        self.assertEqual(judge(record("1234", "123", "1134"), is_whole=True).violations,
+        self.assertEqual(judge(record("1234", "123", "1134"), "amqp", is_whole=True).violations,
                          ["over AMQP 1 confirmed messages were never consumed: 2"])
+
+    def test_a_routed_message_is_owed_to_each_of_its_queues(self) -> None:
+        lines = "sent a:1\nsent b:1\nconfirmed a:1\nconfirmed b:1\nconsumed a:1\n"
+        self.assertEqual(judge(lines, "routed", is_whole=True).violations,
+                         ["through AMQP exchanges 1 confirmed messages were never consumed: b:1"])
 
     def test_a_run_without_a_confirm_has_proved_nothing(self) -> None:
         for each in ("", record("12", "", "12")):
-            self.assertEqual(judge(each, is_whole=True).violations, ["over AMQP nothing was confirmed at all"])
+            self.assertEqual(judge(each, "amqp", is_whole=True).violations, ["over AMQP nothing was confirmed at all"])
 
     def test_a_message_that_nobody_sent_is_found(self) -> None:
-        self.assertIn("nobody had sent: x", judge(record("1", "1", "1x"), is_whole=True).violations[0])
+        self.assertIn("nobody had sent: x", judge(record("1", "1", "1x"), "amqp", is_whole=True).violations[0])
 
     def test_a_run_that_broke_off_calls_nothing_lost(self) -> None:
-        found = judge(record("12", "12", "1") + "consu", is_whole=False)
+        found = judge(record("12", "12", "1") + "consu", "amqp", is_whole=False)
         self.assertEqual((found.violations, found.counts["missing"]), ([], 1))
 
 
