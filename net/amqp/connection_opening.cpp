@@ -46,7 +46,8 @@ refusal above_offer(const std::string& what, std::uint64_t asked, std::uint64_t 
 
 /// Any other beginning is answered with the header that is spoken here, as the specification asks.
 void connection::take_header(std::string_view& input) {
-  const bool is_spoken = input.starts_with(protocol_header);
+  const bool is_spoken =
+      input.starts_with(protocol_header) || input.starts_with(protocol_header_0_9);
   input.remove_prefix(protocol_header.size());
   if (!is_spoken) {
     client_.who.tell("it does not speak AMQP 0-9-1 at the port of amqp.listen");

@@ -32,9 +32,12 @@ void amqp_frames() {
   peer.select_confirms();
   peer.publish("jobs", std::string(10'000, 'x'));
   CHECK(peer.next().what == amqp::id::basic_ack);
+  peer.frame_max += amqp::frame_overhead; // as a client that forgets the frame's own bytes
+  peer.publish("jobs", std::string(10'000, 'x'));
+  CHECK(peer.next().what == amqp::id::basic_ack);
   ++peer.frame_max;
   peer.publish("jobs", std::string(10'000, 'x'));
-  expect_close(peer.next(), amqp::id::connection_close, 501, "4097 bytes");
+  expect_close(peer.next(), amqp::id::connection_close, 501, "4105 bytes");
   house.finish();
 }
 

@@ -28,7 +28,7 @@ std::variant<frame, partial_frame, refusal> cut_frame(std::string_view& input,
   if (!is_known(type))
     return refusal{reply::frame_error,
                    "a frame has the unknown type " + std::to_string(static_cast<unsigned>(type))};
-  if (size > frame_max)
+  if (size > frame_max + (type == frame_type::header ? 0 : frame_overhead))
     return refusal{reply::frame_error, "a frame has " + std::to_string(size) +
                                            " bytes, and the frame-max of this connection is " +
                                            std::to_string(frame_max)};

@@ -10,6 +10,8 @@
 namespace waybill::amqp {
 
 inline constexpr std::string_view protocol_header{"AMQP\0\0\x09\x01", 8};
+/// Of version 0-9. Some libraries send it and then speak 0-9-1, which RabbitMQ accepts.
+inline constexpr std::string_view protocol_header_0_9{"AMQP\x01\x01\0\x09", 8};
 inline constexpr std::size_t frame_overhead = 8; ///< type, channel, size and end
 inline constexpr std::size_t frame_max_least = 4'096;
 
@@ -27,7 +29,8 @@ struct partial_frame {
   std::size_t bytes = 0;
 };
 /// Takes the first frame off `input`. An oversized frame is refused by its first seven bytes.
-/// @param frame_max bytes of a whole frame
+/// @param frame_max bytes of a whole frame. Many clients take it for the payload's, so a frame may
+/// have `frame_overhead` more. A content header may not: no consumer could be sent it.
 [[nodiscard]] std::variant<frame, partial_frame, refusal> cut_frame(std::string_view& input,
                                                                     std::size_t frame_max);
 

@@ -18,7 +18,7 @@ public:
       const auto before = input;
       const auto cut = cut_frame(input, frame_max_least);
       if (const auto* const partial = std::get_if<partial_frame>(&cut)) {
-        demand(partial->bytes > input.size() && partial->bytes <= frame_max_least,
+        demand(partial->bytes > input.size() && partial->bytes <= frame_max_least + frame_overhead,
                "a partial frame wants more bytes, and no more than frame-max");
         break;
       }
