@@ -33,7 +33,7 @@ std::string server_properties(const broker& all) {
 bool is_capable(std::string_view client_properties, std::string_view of) {
   const auto all = find_field(client_properties, "capabilities");
   const auto found = all && all->type == 'F' ? find_field(all->value, of) : std::nullopt;
-  return found && found->shown() == "true";
+  return found && found->as_boolean().value_or(false);
 }
 
 refusal above_offer(const std::string& what, std::uint64_t asked, std::uint64_t offered) {

@@ -17,9 +17,10 @@ constexpr std::string_view requeued_reason = "requeued by an AMQP client";
 constexpr std::string_view oversized_reason =
     "its headers do not fit the frame-max of its consumer";
 
-bool wants_place(const basic_consume& what) {
+/// None: the argument is no truth value.
+std::optional<bool> wants_place(const basic_consume& what) {
   const auto found = find_field(what.arguments, "x-waybill-place");
-  return found && found->shown() == "true";
+  return found && found->type != 'V' ? found->as_boolean() : false;
 }
 
 } // namespace
@@ -36,8 +37,12 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   const auto tag = what.tag.empty() ? "amq.ctag-" + tls::random_text(22) : std::string{what.tag};
   if (consumers_.contains(tag))
     co_return refusal{reply::not_allowed, "attempt to reuse consumer tag '" + escaped(tag) + "'"};
+  const auto with_place = wants_place(what);
+  if (!with_place)
+    co_return refusal{reply::precondition_failed,
+                      "invalid arg 'x-waybill-place' for a consumer: give true or false"};
   const auto made = std::make_shared<subscription>(
-      scope_, subscription_terms{queue, tag, what.no_ack, what.exclusive, wants_place(what)});
+      scope_, subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place});
   const bool is_full = !scope_.client.has_room();
   if (is_full)
     made->throttle();

@@ -130,6 +130,8 @@ verdict publishing::take_header(std::string_view payload) {
     return refusal{reply::syntax_error, "the content header of a message is malformed"};
   if (auto why = check_properties(*given, scope_.client.user))
     return why;
+  if (auto why = message.exchange() == topics_exchange ? check_key(*given) : std::nullopt)
+    return why;
   if ((*given)[property::reply_to] == reply_queue) {
     if (scope_.reply_to.empty())
       return refusal{reply::precondition_failed, "fast reply consumer does not exist"};
@@ -215,9 +217,8 @@ publishing::way publishing::way_from(const exchange_record& exchange) {
     return found;
   if (const auto* const topic =
           scope_.all.out.known_topic(is_to_topic ? std::string{key} : topic_of(key))) {
-    const auto own_key = is_to_topic ? find_text(headers, key_header).value_or("") : "";
     found.queues.push_back(topic->as_queue);
-    found.partition = transfer_partition(own_key, turns_, topic->partitions);
+    found.partition = transfer_partition(current_->message.key(), turns_, topic->partitions);
   }
   return found;
 }
@@ -293,6 +294,8 @@ task<verdict> publishing::send(frame_place place) {
 }
 
 void publishing::ship(way to, freshness known) {
+  if (auto why = to.is_delayed ? check_delay(*current_->given) : std::nullopt)
+    return scope_.fail({*std::move(why), id::basic_publish});
   auto& client = scope_.client;
   const auto what = std::move(current_);
   if (to.queues.empty()) {

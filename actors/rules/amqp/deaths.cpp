@@ -46,7 +46,8 @@ std::vector<std::string> deaths_with(const death& what) {
   std::erase_if(all, [&](const std::string& each) {
     if (find_text(each, "queue") != what.queue || find_text(each, "reason") != what.reason)
       return false;
-    const auto count = find_integer(each, "count").value_or(0);
+    const auto counted = find_field(each, "count"); // a client that republishes may change its type
+    const auto count = counted ? counted->as_integer().value_or(0) : 0;
     entry = table_builder{}.integer("count", count < INT64_MAX ? count + 1 : count).bytes() +
             without_field(each, "count");
     return true;

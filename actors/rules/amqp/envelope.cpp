@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 
 namespace waybill::amqp {
 
@@ -16,6 +17,7 @@ constexpr std::string_view log_header = "waybill-log", place_header = "waybill-p
 constexpr std::string_view properties_header = "amqp";
 constexpr std::string_view address_header = "amqp-to";
 constexpr std::string_view count_header = "x-delivery-count";
+constexpr std::string_view delay_header = "x-delay";
 constexpr std::array<std::string_view, 2> copy_headers{"CC", "BCC"};
 constexpr milliseconds span_longest = std::chrono::days{3'650};
 /// A time to live of 0 means "only for a consumer that waits". The commit takes its time first.
@@ -34,6 +36,10 @@ std::optional<milliseconds> expiration_of(std::string_view text) {
 /// The broker's own headers are not a client's to set.
 bool is_own_header(std::string_view name) {
   return name == properties_header || name == address_header || name.starts_with("waybill-");
+}
+
+bool is_routing_key(const field& item) {
+  return item.text() && item.value.size() <= short_text_max;
 }
 
 std::optional<std::string_view> header_of(const message_view& message, std::string_view name) {
@@ -68,14 +74,23 @@ std::string_view envelope::routing_key() const {
   return std::string_view{address_}.substr(1 + exchange().size());
 }
 
+std::string_view envelope::key() const {
+  if (exchange() != topics_exchange)
+    return {};
+  const auto found = find_field(amqp::properties::read(properties)->headers(), key_header);
+  if (!found || found->text())
+    return found ? found->value : std::string_view{};
+  if (const auto number = found->as_integer(); number && key_digits_.empty())
+    key_digits_ = std::to_string(*number);
+  return key_digits_;
+}
+
 message_view envelope::stored() const {
-  message_view view{{}, {{properties_header, properties}, {address_header, address_}}, body};
+  message_view view{key(), {{properties_header, properties}, {address_header, address_}}, body};
   if (exchange() != topics_exchange)
     return view;
   for (const auto& each : fields_of(amqp::properties::read(properties)->headers()))
-    if (each.text() && each.name == key_header)
-      view.key = each.value;
-    else if (each.text() && !is_own_header(each.name))
+    if (each.text() && !is_own_header(each.name))
       view.headers.emplace_back(each.name, each.value);
   return view;
 }
@@ -85,7 +100,7 @@ std::vector<std::string_view> routing_keys(std::string_view key, std::string_vie
   for (const auto name : copy_headers)
     if (const auto found = find_field(headers, name); found && found->type == 'A')
       for (const auto& each : items_of(found->value))
-        if (each.text() && each.value.size() <= short_text_max)
+        if (is_routing_key(each))
           keys.push_back(each.value);
   return keys;
 }
@@ -100,19 +115,41 @@ verdict check_properties(const properties& given, std::string_view user) {
                                                    "' but authenticated user was '" +
                                                    escaped(user) + "'"};
   for (const auto name : copy_headers)
-    if (const auto found = find_field(given.headers(), name); found && found->type != 'A')
-      return refusal{reply::precondition_failed, "invalid message: the header " +
-                                                     std::string{name} +
-                                                     " must be an array of routing keys"};
+    if (const auto found = find_field(given.headers(), name);
+        found &&
+        (found->type != 'A' || !std::ranges::all_of(items_of(found->value), is_routing_key)))
+      return refusal{reply::precondition_failed,
+                     "invalid message: the header " + std::string{name} +
+                         " must be an array of routing keys, which are texts of 255 bytes at most"};
   if (!given.headers().empty() && routing_keys({}, given.headers()).size() > 1 + copy_keys_max)
     return refusal{reply::precondition_failed, "the headers CC and BCC have more than " +
                                                    std::to_string(copy_keys_max) + " routing keys"};
   return std::nullopt;
 }
 
+verdict check_key(const properties& given) {
+  const auto found = find_field(given.headers(), key_header);
+  if (!found || found->type == 'V' || found->text() || found->as_integer())
+    return std::nullopt;
+  return refusal{reply::precondition_failed, "invalid header waybill-key (" + found->shown() +
+                                                 "): give a text or a whole number"};
+}
+
+verdict check_delay(const properties& given) {
+  const auto found = find_field(given.headers(), delay_header);
+  if (!found || found->type == 'V' || found->as_number())
+    return std::nullopt;
+  return refusal{reply::precondition_failed, "invalid header x-delay: give a number of " +
+                                                 std::string{"milliseconds, not '"} +
+                                                 escaped(found->shown()) + "'"};
+}
+
+/// A fraction is rounded up, so that no message comes early.
 milliseconds delay_of(const properties& given) {
-  const milliseconds asked{find_integer(given.headers(), "x-delay").value_or(0)};
-  return std::clamp(asked, milliseconds{0}, span_longest / 2);
+  const auto found = find_field(given.headers(), delay_header);
+  const auto asked = found ? found->as_number().value_or(0) : 0;
+  const auto longest = static_cast<double>((span_longest / 2).count());
+  return milliseconds{static_cast<std::int64_t>(std::ceil(std::clamp(asked, 0.0, longest)))};
 }
 
 message_spans spans_of(const properties& given, const queue_terms& in, milliseconds delay) {

@@ -21,6 +21,9 @@ public:
 
   [[nodiscard]] std::string_view exchange() const;
   [[nodiscard]] std::string_view routing_key() const;
+  /// The header `waybill-key` of a message to `waybill.topics`, a whole number in its digits.
+  /// Empty: it has none.
+  [[nodiscard]] std::string_view key() const;
   /// As the topic stores it. A message to `waybill.topics` also gets its key, and its headers that
   /// are texts.
   [[nodiscard]] message_view stored() const;
@@ -30,6 +33,7 @@ public:
 
 private:
   std::string address_; ///< the exchange behind its length, and the routing key
+  mutable std::string key_digits_;
 };
 
 /// The routing key, and those of the headers `CC` and `BCC`.
@@ -37,11 +41,15 @@ private:
                                                          std::string_view headers);
 /// Why a client may not publish with these properties. @param user the name of its login
 [[nodiscard]] verdict check_properties(const properties& given, std::string_view user);
+/// Why `waybill-key` is no key. Only `waybill.topics` reads that header.
+[[nodiscard]] verdict check_key(const properties& given);
+/// Why `x-delay` is no delay. Only an exchange that delays reads that header.
+[[nodiscard]] verdict check_delay(const properties& given);
 /// When the message is due in this queue, and when it expires; `position` is 0.
 /// @param delay of an exchange that delays
 [[nodiscard]] message_spans spans_of(const properties& given, const queue_terms& in,
                                      milliseconds delay);
-/// The header `x-delay`; 0: there is none.
+/// The header `x-delay`, a number of any type or its text; 0: there is none.
 [[nodiscard]] milliseconds delay_of(const properties& given);
 
 /// A topic's message as an AMQP client sees it. It points into the message, and into itself.

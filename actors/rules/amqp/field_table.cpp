@@ -2,6 +2,9 @@
 #include "actors/rules/amqp/field_table.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <charconv>
+#include <cmath>
 
 namespace waybill::amqp {
 
@@ -94,6 +97,17 @@ std::string eight_bytes(std::uint64_t value) {
   return bytes;
 }
 
+/// Blanks around the number and a plus before it are allowed.
+std::optional<double> number_in(std::string_view text) {
+  constexpr std::string_view blanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
+  text = text.substr(0, text.find_last_not_of(blanks) + 1);
+  text.remove_prefix(text.starts_with('+') ? 1 : 0);
+  double number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return error == std::errc{} && end == text.end() ? std::optional{number} : std::nullopt;
+}
+
 } // namespace
 
 std::optional<std::int64_t> field::integer() const {
@@ -119,6 +133,43 @@ std::optional<std::int64_t> field::integer() const {
 
 std::optional<std::string_view> field::text() const {
   return type == 'S' || type == 'x' ? std::optional{value} : std::nullopt;
+}
+
+std::optional<double> field::as_number() const {
+  wire_reader in{value};
+  std::optional<double> number;
+  if (const auto whole = integer()) {
+    number = static_cast<double>(*whole);
+  } else if (text()) {
+    number = number_in(value);
+  } else if (type == 'f') {
+    number = std::bit_cast<float>(in.u32());
+  } else if (type == 'd') {
+    number = std::bit_cast<double>(in.u64());
+  } else if (type == 'D') {
+    const auto places = in.u8();
+    number = static_cast<std::int32_t>(in.u32()) / std::pow(10.0, places);
+  }
+  return number && std::isfinite(*number) ? number : std::nullopt;
+}
+
+std::optional<std::int64_t> field::as_integer() const {
+  constexpr double exact_max = 0x1p53; // beyond it a double has lost digits
+  if (const auto whole = integer())
+    return whole;
+  const auto number = as_number();
+  if (!number || std::abs(*number) > exact_max || std::trunc(*number) != *number)
+    return std::nullopt;
+  return static_cast<std::int64_t>(*number);
+}
+
+std::optional<bool> field::as_boolean() const {
+  const auto word = shown();
+  if (word == "true" || word == "True" || word == "TRUE" || as_integer() == 1)
+    return true;
+  if (word == "false" || word == "False" || word == "FALSE" || as_integer() == 0)
+    return false;
+  return std::nullopt;
 }
 
 std::string field::canonical() const {

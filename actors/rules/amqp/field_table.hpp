@@ -22,6 +22,11 @@ struct field {
   /// None, for each: the field is of another kind.
   [[nodiscard]] std::optional<std::int64_t> integer() const;
   [[nodiscard]] std::optional<std::string_view> text() const;
+  /// These read a value as its sender means it: `60000`, `60000.0` and `"60000"` are one number,
+  /// and `true`, `"true"` and `1` one truth. None: it means nothing of that kind.
+  [[nodiscard]] std::optional<double> as_number() const;
+  [[nodiscard]] std::optional<std::int64_t> as_integer() const;
+  [[nodiscard]] std::optional<bool> as_boolean() const;
   /// Equal for equal values, whatever the width of integers or the order within tables.
   [[nodiscard]] std::string canonical() const;
   /// For people: `5000`, `retry`.
