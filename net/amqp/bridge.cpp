@@ -72,13 +72,23 @@ pending<bool> bridge::sleep(milliseconds span) const {
 
 call_id bridge::expect(reply_to then, caf::actor_addr by, milliseconds deadline) {
   const call_id call{++last_number_};
+  if (by)
+    owed_.emplace(by, call);
   calls_.emplace_hint(calls_.end(), call, open_call{std::move(then), std::move(by), deadline});
   return call;
 }
 
+bridge::reply_to bridge::take_call(call_id call) {
+  const auto found = calls_.extract(call);
+  if (!found)
+    return {};
+  owed_.erase({found.mapped().by, call});
+  return std::move(found.mapped().then);
+}
+
 void bridge::answer(call_id call, client_answer what) {
-  if (const auto found = calls_.extract(call))
-    found.mapped().then(std::move(what));
+  if (const auto then = take_call(call))
+    then(std::move(what));
   else
     rpc::let_go(what);
 }
@@ -97,9 +107,8 @@ void bridge::session_ended(const caf::actor_addr& session, const failure& why) {
   if (const auto found = sessions_.extract(session))
     found.mapped()->ended(why);
   std::vector<call_id> owed;
-  for (const auto& [call, each] : calls_)
-    if (each.by == session)
-      owed.push_back(call);
+  for (auto at = owed_.lower_bound({session, {}}); at != owed_.end() && at->first == session; ++at)
+    owed.push_back(at->second);
   for (const auto call : owed)
     answer(call, why);
 }

@@ -6,6 +6,7 @@
 #include "net/amqp/task.hpp"
 
 #include <map>
+#include <set>
 
 namespace waybill::amqp {
 
@@ -63,7 +64,7 @@ public:
   /// @param by the session that owes the answer: its end answers too
   [[nodiscard]] call_id expect(reply_to then, caf::actor_addr by, milliseconds deadline);
   /// No answer comes any more. A session that the answer would have brought is ended.
-  void forget(call_id call) { calls_.erase(call); }
+  void forget(call_id call) { take_call(call); }
   /// Fails the calls that are past their deadline.
   void tick();
 
@@ -96,6 +97,8 @@ private:
     caf::actor_addr by;
     milliseconds deadline;
   };
+  /// Empty: the call is not open.
+  reply_to take_call(call_id call);
   void answer(call_id call, client_answer what);
   void session_ended(const caf::actor_addr& session, const failure& why);
   [[nodiscard]] session_listener* listener_of(subscription_id which) const;
@@ -109,6 +112,7 @@ private:
   const port_ptr port_;
   std::uint64_t last_number_ = 0;
   std::map<call_id, open_call> calls_;
+  std::set<std::pair<caf::actor_addr, call_id>> owed_; ///< the same, by the session that owes them
   std::map<subscription_id, session_listener*> subscriptions_;
   std::map<caf::actor_addr, session_listener*> sessions_;
   admin_session_actor admin_;

@@ -141,25 +141,28 @@ verdict connection::take_for_channel(const frame& what) {
 
 // ---- Output -------------------------------------------------------------------------------------
 
-/// Channels that found no room come first the next time, so that a busy one starves no other.
+/// Channels that found no room come first, in turns, so that a busy one starves no other.
 void connection::flush_channels() {
-  auto due = client_.has_room() ? std::exchange(starved_, {}) : std::vector<channel_number>{};
-  due.insert(due.end(), client_.due.begin(), client_.due.end());
-  client_.due.clear();
-  std::vector<channel_number> served;
-  for (const auto number : due) {
-    const auto found = channels_.find(number);
-    if (found == channels_.end())
-      continue;
-    const bool had_room = client_.has_room();
-    found->second->flush();
-    if (found->second->is_closed())
-      channels_.erase(found);
-    else if (found->second->waits_for_room() && std::ranges::count(starved_, number) == 0 &&
-             std::ranges::count(served, number) == 0)
-      (had_room ? served : starved_).push_back(number);
+  const auto due = std::exchange(client_.due, {});
+  for (auto left = starved_.size(); left > 0 && client_.has_room(); --left) {
+    const auto number = starved_.front();
+    starved_.pop_front();
+    is_starved_.erase(number);
+    flush_channel(number);
   }
-  starved_.insert(starved_.end(), served.begin(), served.end());
+  for (const auto number : due)
+    flush_channel(number);
+}
+
+void connection::flush_channel(channel_number number) {
+  const auto found = channels_.find(number);
+  if (found == channels_.end())
+    return;
+  found->second->flush();
+  if (found->second->is_closed())
+    channels_.erase(found);
+  else if (found->second->waits_for_room() && is_starved_.insert(number).second)
+    starved_.push_back(number);
 }
 
 void connection::flush() {

@@ -66,6 +66,7 @@ private:
   [[nodiscard]] verdict take_own(const frame& what);
   [[nodiscard]] verdict take_for_channel(const frame& what);
   void flush_channels();
+  void flush_channel(channel_number number);
   void close_for_fault();
   void end_channels(leaving how);
   [[nodiscard]] task<> delete_exclusive_queues();
@@ -79,7 +80,8 @@ private:
   channel_number channel_max_ = 0;
   milliseconds heartbeat_{0}; ///< 0: none
   std::map<channel_number, std::unique_ptr<channel>> channels_;
-  std::vector<channel_number> starved_; ///< channels that wait for room, the longest first
+  std::deque<channel_number> starved_;  ///< channels that wait for room, the longest first
+  std::set<channel_number> is_starved_; ///< the same ones
   read_mark read_;
   milliseconds heard_at_, wrote_at_;
   bool waits_for_disk_ = false; ///< the next frame is a publish, and the disk is full

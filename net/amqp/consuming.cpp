@@ -33,6 +33,16 @@ std::uint32_t consuming::credit() const {
                                                  : std::min(prefetch_, shared_prefetch_);
 }
 
+void consuming::add(const subscription_ptr& made) {
+  open_.emplace(made->number(), made);
+  news_.insert(made->number()); // messages may have come while it was opened
+}
+
+consuming::subscription_ptr consuming::find(subscription_id which) const {
+  const auto found = open_.find(which);
+  return found == open_.end() ? nullptr : found->second;
+}
+
 task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   const auto tag = what.tag.empty() ? "amq.ctag-" + tls::random_text(22) : std::string{what.tag};
   if (consumers_.contains(tag))
@@ -42,7 +52,7 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
     co_return refusal{reply::precondition_failed,
                       "invalid arg 'x-waybill-place' for a consumer: give true or false"};
   const auto made = std::make_shared<subscription>(
-      scope_, subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place});
+      scope_, news_, subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place});
   const bool is_full = !scope_.client.has_room();
   if (is_full)
     made->throttle();
@@ -56,7 +66,7 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   }
   if (!what.no_wait)
     scope_.write(id::basic_consume_ok).short_text(tag);
-  open_.push_back(consumers_[tag] = made);
+  add(consumers_[tag] = made);
   is_throttled_ = is_throttled_ || is_full;
   scope_.flush_soon();
   co_return std::nullopt;
@@ -88,7 +98,9 @@ verdict consuming::set_prefetch(const basic_qos& what) {
   if (what.prefetch_bytes != 0)
     return refusal{reply::not_implemented,
                    "prefetch_size!=0 (" + std::to_string(what.prefetch_bytes) + ")"};
-  (what.global ? shared_prefetch_ : prefetch_) = what.prefetch_count;
+  auto& changed = what.global ? shared_prefetch_ : prefetch_;
+  if (std::exchange(changed, what.prefetch_count) == what.prefetch_count)
+    return std::nullopt; // libraries repeat it before each consumer
   for (const auto& [tag, each] : consumers_)
     each->set_prefetch(credit());
   scope_.flush_soon();
@@ -109,9 +121,11 @@ void consuming::hear_of_end(const subscription_ptr& which, const failure& why) {
 
 std::vector<queue_ptr> consuming::close(leaving how) {
   std::vector<queue_ptr> consumed;
+  std::set<std::pair<std::string, entity_id>> listed;
   for (const auto& [tag, each] : std::exchange(consumers_, {}))
-    consumed.push_back(each->terms().queue);
-  for (const auto& each : std::exchange(open_, {}))
+    if (const auto& queue = each->terms().queue; listed.emplace(queue->name, queue->id).second)
+      consumed.push_back(queue);
+  for (const auto& [number, each] : std::exchange(open_, {}))
     each->close(how);
   getters_.clear();
   unacked_.clear();
@@ -167,10 +181,33 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
 
 /// The prefetch is kept here too: tags whose leases ended with a leader still count for the client.
 bool consuming::may_deliver(const subscription& from) const {
-  if (!from.has_waiting() || from.is_paused())
-    return false;
-  return from.terms().no_ack || ((prefetch_ == 0 || from.out() < prefetch_) &&
-                                 (shared_prefetch_ == 0 || out_of_consumers_ < shared_prefetch_));
+  return from.has_waiting() && !from.is_paused() &&
+         (from.terms().no_ack || prefetch_ == 0 || from.out() < prefetch_);
+}
+
+void consuming::line_up(const subscription& which) {
+  if (may_deliver(which) && lined_up_.insert(which.number()).second)
+    line_.push_back(which.number());
+}
+
+/// It stays at the front of the line. Null: no subscription may deliver.
+consuming::subscription_ptr consuming::next_in_line() {
+  const bool has_shared_room = shared_prefetch_ == 0 || out_of_consumers_ < shared_prefetch_;
+  while (!line_.empty() || (has_shared_room && !parked_.empty())) {
+    if (has_shared_room && !parked_.empty()) {
+      line_.push_front(parked_.front());
+      parked_.pop_front();
+    }
+    auto first = find(line_.front());
+    if (!first || !may_deliver(*first))
+      lined_up_.erase(line_.front());
+    else if (has_shared_room || first->terms().no_ack)
+      return first;
+    else
+      parked_.push_back(line_.front());
+    line_.pop_front();
+  }
+  return nullptr;
 }
 
 void consuming::deliver_waiting() {
@@ -182,20 +219,20 @@ void consuming::deliver_waiting() {
   if (waits_for_room_)
     return;
   if (std::exchange(is_throttled_, false))
-    for (const auto& each : open_)
+    for (const auto& [number, each] : open_)
       each->end_throttle();
-  for (std::size_t passed = 0; passed < open_.size() && !scope_.failed;) {
-    const auto& from = open_[next_turn_ % open_.size()];
-    const bool is_due = may_deliver(*from);
-    if (is_due && client.who.visitor().delivery_wait().count() > 0)
+  for (const auto number : news_)
+    if (const auto each = find(number))
+      line_up(*each);
+  while (const auto from = scope_.failed ? nullptr : next_in_line()) {
+    if (client.who.visitor().delivery_wait().count() > 0)
       return; // a tick goes on
-    waits_for_room_ = is_due && !client.has_room();
+    waits_for_room_ = !client.has_room();
     if (waits_for_room_)
       return;
-    if (is_due)
-      deliver(from, from->terms().no_ack, std::nullopt);
-    passed = is_due ? 0 : passed + 1;
-    ++next_turn_;
+    line_.pop_front();
+    line_.push_back(from->number());
+    deliver(from, from->terms().no_ack, std::nullopt);
   }
 }
 
@@ -205,7 +242,10 @@ void consuming::flush() {
 }
 
 void consuming::flush_settlements() {
-  for (const auto& each : open_) {
+  for (const auto number : std::exchange(news_, {})) {
+    const auto each = find(number);
+    if (!each)
+      continue;
     if (const auto why = each->take_end())
       hear_of_end(each, *why);
     const auto& tag = each->terms().tag;
@@ -213,8 +253,11 @@ void consuming::flush_settlements() {
     if (!tag.empty() && each->out() == 0 && (found == consumers_.end() || found->second != each))
       each->close(leaving::closed);
     each->flush();
+    if (each->is_open())
+      line_up(*each);
+    else
+      open_.erase(number);
   }
-  std::erase_if(open_, [](const subscription_ptr& each) { return !each->is_open(); });
 }
 
 void consuming::watch_for_stall(milliseconds now) {
@@ -228,11 +271,10 @@ void consuming::watch_for_stall(milliseconds now) {
 
 void consuming::tick(milliseconds now) {
   watch_for_stall(now);
-  for (const auto& each : open_) {
+  for (const auto& [number, each] : open_)
     each->tick(now);
-    if (!waits_for_room_ && may_deliver(*each))
-      scope_.flush_soon();
-  }
+  if (!waits_for_room_ && !line_.empty())
+    scope_.flush_soon();
   std::erase_if(getters_, [now](const auto& each) {
     const auto& [getter, used] = each.second;
     const bool is_idle = getter->out() == 0 && now - used >= getter_idle_max;
@@ -263,11 +305,11 @@ task<verdict> consuming::open_getter(queue_ptr queue) {
   if (found != getters_.end() && found->second.first->is_open() &&
       found->second.first->terms().queue->id == queue->id)
     co_return std::nullopt;
-  const auto made = std::make_shared<subscription>(scope_, subscription_terms{queue});
+  const auto made = std::make_shared<subscription>(scope_, news_, subscription_terms{queue});
   auto why = co_await made->open(1);
   if (why)
     co_return why;
-  getters_[queue->name].first = open_.emplace_back(made);
+  add(getters_[queue->name].first = made);
   co_return std::nullopt;
 }
 

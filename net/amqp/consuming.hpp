@@ -50,7 +50,13 @@ private:
   using by_tag = std::map<std::uint64_t, unacked>;
 
   [[nodiscard]] std::uint32_t credit() const;
+  void add(const subscription_ptr& made);
+  /// Null: it is over.
+  [[nodiscard]] subscription_ptr find(subscription_id which) const;
+  /// By its own prefetch. The channel's shared one is not asked.
   [[nodiscard]] bool may_deliver(const subscription& from) const;
+  void line_up(const subscription& which);
+  [[nodiscard]] subscription_ptr next_in_line();
   /// @param ready for `basic.get`: how many messages are left @returns false: it was not written
   bool deliver(const subscription_ptr& from, bool no_ack, std::optional<std::uint64_t> ready);
   void deliver_waiting();
@@ -62,15 +68,19 @@ private:
   [[nodiscard]] milliseconds patience_of(const subscription& from) const;
 
   channel_scope& scope_;
-  std::vector<subscription_ptr> open_; ///< also cancelled ones that have messages out
+  /// A flush looks only at the subscriptions in these, so idle ones cost nothing.
+  std::set<subscription_id> news_;
+  std::deque<subscription_id> line_;   ///< that have a message to deliver, in turns
+  std::deque<subscription_id> parked_; ///< likewise, but the shared prefetch was used up
+  std::set<subscription_id> lined_up_; ///< in one of these two
+  std::map<subscription_id, subscription_ptr> open_; ///< also cancelled ones that have messages out
   std::map<std::string, subscription_ptr, std::less<>> consumers_;           ///< by tag
   std::map<std::string, std::pair<subscription_ptr, milliseconds>> getters_; ///< by queue; last use
   by_tag unacked_;
   std::vector<std::pair<by_tag::node_type, settlement>> uncommitted_;
   std::uint64_t last_tag_ = 0;
-  std::uint32_t prefetch_ = 0, shared_prefetch_ = 0; ///< 0: no bound
-  std::uint64_t out_of_consumers_ = 0;               ///< what counts against `shared_prefetch_`
-  std::size_t next_turn_ = 0;
+  std::uint32_t prefetch_ = 0, shared_prefetch_ = 0;  ///< 0: no bound
+  std::uint64_t out_of_consumers_ = 0;                ///< what counts against `shared_prefetch_`
   milliseconds first_deadline_ = milliseconds::max(); ///< no tag has an earlier one
   bool waits_for_room_ = false;
   std::optional<milliseconds> full_since_; ///< the output has had no room for a message

@@ -14,8 +14,9 @@ constexpr offset_range every_offset{message_offset{}, message_offset{UINT64_MAX}
 
 } // namespace
 
-subscription::subscription(channel_scope& scope, subscription_terms terms)
-    : scope_{scope}, bridge_{scope.all.sessions}, terms_{std::move(terms)},
+subscription::subscription(channel_scope& scope, std::set<subscription_id>& news,
+                           subscription_terms terms)
+    : scope_{scope}, news_{news}, bridge_{scope.all.sessions}, terms_{std::move(terms)},
       id_{bridge_.listen(*this)}, is_paused_{terms_.tag.empty()}, wants_credit_{!is_paused_} {
   ++scope_.client.subscriptions;
 }
@@ -34,6 +35,11 @@ void subscription::let_go() {
   scope_.client.who.visitor().let_go(standing_);
   waiting_.clear();
   gathered_.clear();
+}
+
+void subscription::note_news() {
+  news_.insert(id_);
+  scope_.flush_soon();
 }
 
 // ---- Opening ------------------------------------------------------------------------------------
@@ -115,7 +121,7 @@ void subscription::delivered(chunks what) {
   }
   if (is_paused_ && !is_taking_)
     give_back_waiting();
-  scope_.flush_soon();
+  note_news();
 }
 
 void subscription::settled(std::uint32_t partition, const std::vector<offset_range>& messages) {
@@ -145,7 +151,7 @@ void subscription::leases_ended(std::uint32_t partition) {
 void subscription::ended(const failure& why) {
   let_go();
   ended_ = why;
-  scope_.flush_soon();
+  note_news();
 }
 
 // ---- Messages -----------------------------------------------------------------------------------
@@ -159,6 +165,7 @@ void subscription::pop(
     first.contents = *std::move(contents);
   }
   const held_delivery which{first.what.partition, first.what.messages[first.next]};
+  news_.insert(id_); // its credit follows
   ++out_;
   out_bytes_ += which.what.bytes;
   write(which, first.contents[which.what.position]);
@@ -186,11 +193,12 @@ void subscription::give_back_waiting() {
     for (auto at = each.next; at < each.what.messages.size(); ++at)
       gathered_[{each.what.partition, settle_kind::give_back}].add(
           just(each.what.messages[at].offset));
-  scope_.flush_soon();
+  note_news();
 }
 
 void subscription::settle(const held_delivery& which, settle_kind how, std::string_view reason) {
   WAYBILL_ASSERT(out_ > 0 && out_bytes_ >= which.what.bytes); // each tag is settled once
+  news_.insert(id_);
   --out_;
   out_bytes_ -= which.what.bytes;
   if (!session_)
@@ -247,6 +255,16 @@ void subscription::throttle() {
     give_back_waiting();
 }
 
+void subscription::end_throttle() {
+  if (std::exchange(is_throttled_, false))
+    note_news();
+}
+
+void subscription::set_prefetch(std::uint32_t prefetch) {
+  prefetch_ = prefetch;
+  note_news();
+}
+
 void subscription::pause() {
   is_paused_ = true;
   give_back_waiting();
@@ -299,6 +317,7 @@ void subscription::close(leaving how) {
   else
     caf::anon_send(session_, atom::close_v, counted_call());
   let_go();
+  note_news();
 }
 
 } // namespace waybill::amqp

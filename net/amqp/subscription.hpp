@@ -24,13 +24,15 @@ struct held_delivery {
 
 class subscription final : private session_listener {
 public:
-  subscription(channel_scope& scope, subscription_terms terms);
+  /// @param news outlives this, and gets its number whenever a `flush` may have work to do
+  subscription(channel_scope& scope, std::set<subscription_id>& news, subscription_terms terms);
   /// An open session is told that its client has vanished.
   ~subscription();
   subscription(const subscription&) = delete;
   subscription& operator=(const subscription&) = delete;
 
   [[nodiscard]] const subscription_terms& terms() const { return terms_; }
+  [[nodiscard]] subscription_id number() const { return id_; }
   /// @param prefetch 0: as many as the node allows
   [[nodiscard]] task<verdict> open(std::uint32_t prefetch);
   [[nodiscard]] bool is_open() const { return static_cast<bool>(session_); }
@@ -54,14 +56,14 @@ public:
   void settle(const held_delivery& which, settle_kind how, std::string_view reason = {});
 
   // ---- Credit. The channel can wait for each call that changes a group.
-  void set_prefetch(std::uint32_t prefetch) { prefetch_ = prefetch; }
+  void set_prefetch(std::uint32_t prefetch);
   /// Nothing more comes; what comes all the same is given back.
   void pause();
   /// The leaders send nothing more; what they have sent still goes to the client.
   void end_credit();
   /// The consumer stays, with credit for one message. Further ones that wait are given back.
   void throttle();
-  void end_throttle() { is_throttled_ = false; }
+  void end_throttle();
   [[nodiscard]] bool is_paused() const { return is_paused_; }
   void flush();
   void tick(milliseconds now);
@@ -90,8 +92,10 @@ private:
   void grant(credit next);
   void send(std::uint32_t partition, settle_request request);
   void let_go();
+  void note_news();
 
   channel_scope& scope_;
+  std::set<subscription_id>& news_;
   bridge& bridge_;
   const subscription_terms terms_;
   const subscription_id id_;
