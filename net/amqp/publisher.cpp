@@ -15,8 +15,9 @@ constexpr milliseconds reopen_first{2}, reopen_max{200};
 class publisher::writer final : private session_listener {
 public:
   writer(publisher& of, queue_ptr queue, std::uint32_t partition)
-      : owner_{of}, bridge_{of.bridge_}, queue_{std::move(queue)},
-        partition_{partition}, lane_{bridge_.node().bounds.net} {}
+      : owner_{of}, bridge_{of.bridge_}, queue_{std::move(queue)}, partition_{partition},
+        lane_{bridge_.node().bounds.net}, memory_{memory_account{
+                                              bridge_.node().figures->memory->batches}} {}
   ~writer() { drop_session(); }
   writer(const writer&) = delete;
   writer& operator=(const writer&) = delete;
@@ -33,7 +34,12 @@ public:
       opening_ = open();
       opening_.start();
     }
-    while (const auto next = lane_.next()) {
+    bool is_denied = false;
+    const publish_lane::room_check has_room = [this, &is_denied](std::uint64_t bytes) {
+      is_denied = !memory_.try_resize(bytes);
+      return !is_denied;
+    };
+    while (const auto next = lane_.next(has_room)) {
       WAYBILL_ASSERT(session_); // a lane is open only while its session is
       const auto call = bridge_.expect(std::bind_front(&writer::answered, this, next->number),
                                        session_.address(), milliseconds::max());
@@ -41,6 +47,16 @@ public:
       caf::anon_send(session_, atom::publish_v, call, partition_, next->number, next->previous,
                      next->batch);
     }
+    is_starved_ = is_denied && memory_.bytes() == 0; // else its next answer brings it here again
+    if (is_starved_ && !std::exchange(is_in_line_, true))
+      owner_.starved_.emplace_back(queue_->topic_number, partition_);
+  }
+
+  /// For the first of the writers that wait for memory. @returns false: it has to wait on
+  bool take_turn() {
+    flush();
+    is_in_line_ = is_starved_;
+    return !is_starved_;
   }
 
   /// @returns false: the writer is not needed any more
@@ -64,6 +80,7 @@ private:
     for (const auto& [number, call] : std::exchange(calls_, {}))
       bridge_.forget(call);
     lane_.close();
+    memory_.resize(0);
     if (const auto gone = std::exchange(session_, producer_session_actor{})) {
       bridge_.unwatch(gone.address());
       caf::anon_send(gone, atom::vanished_v);
@@ -79,7 +96,7 @@ private:
     trouble_ = ": " + why.detail;
     lacks_topic_ = why.code == ec::unknown_topic;
     // A batch that the partition has refused is halved, and its halves need not wait.
-    if (retry_can_help(why.code) || lacks_topic_ || calls_.contains({}))
+    if ((retry_can_help(why.code) && !is_timed_limit(why)) || lacks_topic_ || calls_.contains({}))
       pause_ = std::clamp(pause_ * 2, reopen_first, reopen_max);
   }
 
@@ -94,6 +111,7 @@ private:
     if (why.code == ec::none)
       bridge_.counts().stored += std::get<publish_outcome>(what).messages;
     lane_.answered(number, why);
+    memory_.resize(lane_.serialised_bytes());
     if (why.code != ec::none)
       return ended(why);
     pause_ = {};
@@ -147,10 +165,12 @@ private:
   const queue_ptr queue_;
   const std::uint32_t partition_;
   publish_lane lane_;
+  memory_reservation memory_; ///< for the batches of `lane_`
   producer_session_actor session_;
   std::map<batch_number, call_id> calls_; ///< without an answer; number 0: the opening
   std::string trouble_;                   ///< the last one, for people
   bool lacks_topic_ = false, is_due_ = false;
+  bool is_starved_ = false, is_in_line_ = false;
   milliseconds pause_{}, used_at_{};
   task<> opening_;
 };
@@ -174,7 +194,15 @@ void publisher::flush_soon(const place& which) {
   due_.push_back(which);
 }
 
+void publisher::feed_starved() {
+  for (; !starved_.empty(); starved_.pop_front())
+    if (const auto found = writers_.find(starved_.front());
+        found != writers_.end() && !found->second->take_turn())
+      return;
+}
+
 void publisher::flush() {
+  feed_starved();
   for (const auto& which : std::exchange(due_, {}))
     if (const auto found = writers_.find(which); found != writers_.end())
       found->second->flush();
@@ -183,6 +211,7 @@ void publisher::flush() {
 void publisher::tick() {
   const auto now = bridge_.on().now();
   std::erase_if(writers_, [now](const auto& each) { return !each.second->tick(now); });
+  feed_starved();
 }
 
 /// This node may have routed by an old view while the queue was declared anew elsewhere. The new

@@ -31,6 +31,7 @@ private:
   class writer;
   using place = std::pair<topic_id, std::uint32_t>;
   void flush();
+  void feed_starved();
   void flush_soon(const place& which);
   /// The writer's topic is gone.
   void abandon(const queue_ptr& queue, std::vector<lane_message> messages);
@@ -42,6 +43,9 @@ private:
   std::map<std::string, plain_topic, std::less<>> topics_;
   std::map<place, std::unique_ptr<writer>> writers_;
   std::vector<place> due_;
+  /// Writers that wait for memory for a batch, the longest first. A message to many queues is
+  /// serialised for a few of them at a time.
+  std::deque<place> starved_;
 };
 
 } // namespace waybill::amqp

@@ -5,12 +5,16 @@
 // tells the last number that the partition has taken. Batches up to that number are sent again as
 // they were, and get their first receipt. Later ones have not arrived, and are numbered anew. So no
 // repeat inside the node doubles a message or changes the order.
+//
+// The disk keeps a batch until its last message is settled. So a batch ends where messages that are
+// due soon meet messages that are due much later. Only a transaction may mix them.
 #pragma once
 
 #include "config/limits.hpp"
 #include "storage/model/records_codec.hpp"
 
 #include <deque>
+#include <functional>
 #include <memory>
 
 namespace waybill::amqp {
@@ -36,6 +40,10 @@ struct lane_message {
   milliseconds deadline{}; ///< on the steady clock
 };
 
+/// The partition holds `delivery.timed-max` messages with a time. Unlike every other `overloaded`,
+/// that does not pass by itself.
+[[nodiscard]] bool is_timed_limit(const failure& why);
+
 class publish_lane {
 public:
   /// @param bounds outlive the lane
@@ -49,16 +57,21 @@ public:
   /// The producer was opened anew. @param last the highest number that the partition has of it
   void opened(batch_number last);
   /// The session is gone. No answer to an earlier send may be given to this lane afterwards.
-  void close() { is_open_ = false; }
+  void close();
+  /// About what the serialised batches take that the lane holds. A closed lane holds none.
+  [[nodiscard]] std::uint64_t serialised_bytes() const;
 
   struct sending {
     batch_number number, previous;
     shared_bytes batch;
   };
-  /// The next batch to send now; none: the lane is closed, empty, or has enough under way.
-  [[nodiscard]] std::optional<sending> next();
+  /// Whether `serialised_bytes` may grow to this.
+  using room_check = std::function<bool(std::uint64_t)>;
+  /// The next batch to send now; none: the lane is closed, empty, has enough under way, or no room.
+  [[nodiscard]] std::optional<sending> next(const room_check& has_room = {});
   /// Any failure closes the lane. A batch that is refused for good is halved until the messages at
-  /// fault stand alone, so that they fail no others.
+  /// fault stand alone, so that they fail no others. Messages beyond `delivery.timed-max` fail at
+  /// once, and the others go on.
   void answered(batch_number number, const failure& why);
 
   /// Fails what is past its deadline. Giving up a batch that was sent closes the lane.
@@ -72,16 +85,22 @@ private:
     shared_bytes bytes{};
     batch_number number{}; ///< 0: it has none under this opening
     bool is_under_way = false;
+    bool is_cut_short = false; ///< by a message with another delay
+    std::uint64_t weight = 0;  ///< at least the size of `bytes`, once it has them
   };
   [[nodiscard]] batch cut_waiting();
   /// @returns false: the batch is one message, or one transaction
   bool halve(std::deque<batch>::iterator which);
+  void refuse_timed(std::deque<batch>::iterator which, const failure& why);
+  [[nodiscard]] bool may_send(std::deque<batch>::const_iterator next) const;
 
   const net_limits& bounds_;
   std::deque<lane_message> waiting_;
   std::deque<batch> batches_;
   batch_number last_;
   bool is_open_ = false;
+  /// Messages with a time in one batch. Refusals lower it, to find how many the partition takes.
+  std::uint64_t timed_most_ = bounds_.batch_messages_max;
 };
 
 } // namespace waybill::amqp

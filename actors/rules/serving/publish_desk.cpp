@@ -154,7 +154,8 @@ std::optional<failure> publish_desk::never_delivered(const publish_request& requ
   return std::nullopt;
 }
 
-/// Each message with a time takes memory, and room in every checkpoint.
+/// Each message with a time takes memory, and room in every checkpoint. Gateways of all releases
+/// know this refusal by its words "delivery.timed-max allows".
 std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const {
   const auto most = context_.bounds().delivery.timed_max;
   const auto held = context_.groups().timed_count() + timed_appended_;
