@@ -87,7 +87,7 @@ add_library(waybill_actors STATIC
   partition/supervising/topic_desk.cpp partition/supervising/topic_recall.cpp
   partition/supervising/topic_table.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
-  figures/figures_desk.cpp
+  figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp
   partition/leading/drop_counter.cpp session/edge_survey.cpp)
 waybill_use_precompiled(waybill_actors caf)

@@ -3,6 +3,7 @@
 
 #include "actors/figures/desk/gatherer.hpp"
 #include "actors/figures/desk/letter_walks.hpp"
+#include "actors/figures/desk/memory_watch.hpp"
 #include "actors/figures/desk/recorder.hpp"
 
 namespace waybill {
@@ -18,6 +19,7 @@ struct figures_desk_state {
   figures_recorder recorder{scope};
   letter_walks letters{scope, recorder.reports()};
   figures_gatherer gatherer{scope};
+  memory_watch memory{scope};
 
   void tell_part(const group_wish_ptr& wish, const answer_to<group_part_ptr>& answer) {
     if (!wish) // another node can send that

@@ -31,6 +31,7 @@ public:
     books();
     edges();
     clients();
+    memory();
     limits_used();
     http();
     return std::move(to_).finish();
@@ -274,6 +275,31 @@ private:
     for (std::size_t code = 0; code < board_.refused.size(); ++code)
       if (const std::uint64_t times = board_.refused[code])
         to_.add(label("code", to_string(static_cast<ec>(code))), times);
+  }
+
+  void memory() {
+    const auto& all = *board_.memory;
+    const std::array<std::pair<std::string_view, const memory_pool*>, 7> pools{
+        {{"publishes", all.publishes.get()},
+         {"calls", all.calls.get()},
+         {"sockets", all.sockets.get()},
+         {"batches", all.batches.get()},
+         {"uncommitted", all.uncommitted.get()},
+         {"read_ahead", all.read_ahead.get()},
+         {"deliveries", all.deliveries.get()}}};
+    one("waybill_memory_max_bytes", gauge, "memory.bytes-max: the bound of all caches and buffers.",
+        frame_.bounds.memory.bytes_max);
+    to_.begin("waybill_memory_pool_used_bytes", gauge, "What one kind of buffer holds.");
+    for (const auto& [name, pool] : pools)
+      to_.add(label("pool", name), pool->used);
+    to_.begin("waybill_memory_pool_max_bytes", gauge, "That kind's share of memory.bytes-max.");
+    for (const auto& [name, pool] : pools)
+      to_.add(label("pool", name), pool->limit);
+    to_.begin("waybill_memory_pool_denials", counter, "Times that a buffer found no room.");
+    for (const auto& [name, pool] : pools)
+      to_.add(label("pool", name), pool->denials);
+    one("waybill_connections_blocked", gauge, "AMQP connections that wait for memory to publish.",
+        all.blocked_connections.load());
   }
 
   void limits_used() {

@@ -21,6 +21,7 @@ bool holds(const cached_entry& what, message_offset offset) {
 } // namespace
 
 void delivery_pump::keep_ahead(const std::vector<cached_entry_ptr>& read) {
+  is_ahead_used_ = true;
   std::size_t fresh = 0;
   std::uint64_t fresh_bytes = 0;
   for (const auto& each : read) {
@@ -41,6 +42,11 @@ void delivery_pump::keep_ahead(const std::vector<cached_entry_ptr>& read) {
   }
 }
 
+void delivery_pump::drop_ahead() {
+  ahead_.clear();
+  ahead_bytes_ = 0;
+}
+
 void delivery_pump::let_go() { held_.clear(); }
 
 cached_entry_ptr delivery_pump::find_ahead(message_offset offset) const {
@@ -54,8 +60,10 @@ cached_entry_ptr delivery_pump::find(message_offset offset) {
     if (const auto& [first, what] = *--after; holds(*what, offset))
       return what;
   auto found = cache_.find(partition_, offset);
-  if (!found)
+  if (!found) {
     found = find_ahead(offset);
+    is_ahead_used_ = is_ahead_used_ || found != nullptr;
+  }
   if (found) {
     fill_sizes(*found);
     held_.insert_or_assign(found->content.first_offset, found); // the cache may let it go

@@ -22,6 +22,10 @@ public:
   /// who lags does not push out what the others are about to get. The oldest go first beyond 4 MiB,
   /// and of one reading so much at most is kept, its first entry in any case.
   void keep_ahead(const std::vector<cached_entry_ptr>& read);
+  [[nodiscard]] std::uint64_t ahead_bytes() const { return ahead_bytes_; }
+  /// Whether one of these entries was read or looked up since the last call.
+  [[nodiscard]] bool take_ahead_use() { return std::exchange(is_ahead_used_, false); }
+  void drop_ahead();
   /// The end of a round: forgets what was looked up in it.
   void let_go();
   /// Bytes of a message, as it counts against credit; none: it must be read.
@@ -55,6 +59,7 @@ private:
   std::map<message_offset, cached_entry_ptr> held_; ///< of this round, by first offset
   std::deque<cached_entry_ptr> ahead_;
   std::uint64_t ahead_bytes_ = 0;
+  bool is_ahead_used_ = false;
 };
 
 } // namespace waybill

@@ -198,7 +198,7 @@ private:
 auto partition_leader_state::messages_of_clients() {
   return std::tuple{
       [this](atom::publish, const publisher_actor& from, const publish_request& request) {
-        served_.producers(now()).publish(request, clients_.receipts_for(from));
+        clients_.publish(served_.producers(now()), from, request);
       },
       [this](atom::open, text producer, std::uint64_t instance, bool take_over, naming named,
              text user) {

@@ -323,6 +323,7 @@ http_front::start(const node_config& config, std::shared_ptr<figures_board> figu
     http::server_options options;
     options.others = std::bind_front(&front_state::serve_api, made->state);
     options.body_bytes_max = config.bounds().net.batch_bytes_max;
+    options.bodies = figures->memory->publishes;
     options.keys = std::move(keys);
     auto started =
         serve_at("http.listen", *settings.listen, config, made->state, log, std::move(options));

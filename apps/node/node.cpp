@@ -10,6 +10,7 @@
 #include "actors/node/version_keeper.hpp"
 #include "apps/node/http_front.hpp"
 #include "apps/node/security.hpp"
+#include "config/memory_plan.hpp"
 #include "net/amqp/gateway.hpp"
 #include "net/rpc/rpc_server.hpp"
 #include "net/tls/keys.hpp"
@@ -139,7 +140,26 @@ struct node::impl {
 
   impl(node_config& c, node_options o) : config{c}, options{std::move(o)} {}
 
+  /// Before anything reads the limits.
+  void fit_memory() {
+    const auto fitted = fit_to_memory(config.bounds(), available_memory());
+    std::string lowered;
+    for (const auto& each : limit_keys()) {
+      const auto value = each.read(fitted);
+      if (value < each.read(config.bounds()))
+        lowered +=
+            (lowered.empty() ? "" : ", ") + std::string{each.key} + " to " + to_string(value);
+      config.set(each, value);
+    }
+    set_limits(*figures->memory, fitted);
+    if (!lowered.empty())
+      options.log(log_level::info, "memory.bytes-max is " +
+                                       std::to_string(fitted.memory.bytes_max) + ", which lowers " +
+                                       lowered);
+  }
+
   result<void> start() {
+    fit_memory();
     if (auto free = look_at_port(); !free)
       return free;
     if (auto found = look_at_door(config.values()); !found)
@@ -256,6 +276,7 @@ struct node::impl {
         closed->access(),
     };
     serving.edges = {context->figures, &context->figures->edges};
+    serving.memory = figures->memory;
     const auto& asked = settings.amqp;
     amqp::add_gateway(serving, *system, context,
                       {asked.product, asked.nack_counts, asked.keep_expired});

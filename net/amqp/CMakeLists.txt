@@ -2,7 +2,8 @@
 set(shared_sources bridge.cpp broker.cpp catalog.cpp exchange_desk.cpp letter_forwarder.cpp publisher.cpp
                    queue_desk.cpp queue_keeper.cpp queue_removal.cpp record_relay.cpp)
 set(connection_sources channel.cpp connection.cpp connection_opening.cpp consuming.cpp declaring_exchanges.cpp
-                       declaring_queues.cpp gateway.cpp guest.cpp publishing.cpp served_connection.cpp subscription.cpp)
+                       declaring_queues.cpp gateway.cpp guest.cpp publishing.cpp served_connection.cpp subscription.cpp
+                       admission.cpp)
 add_library(waybill_amqp STATIC ${shared_sources} ${connection_sources})
 set_source_files_properties(${shared_sources} PROPERTIES UNITY_GROUP shared)
 set_source_files_properties(${connection_sources} PROPERTIES UNITY_GROUP connection)

@@ -1,6 +1,7 @@
 // What all AMQP connections of a node share. On the loop.
 #pragma once
 
+#include "net/amqp/admission.hpp"
 #include "net/amqp/gateway_settings.hpp"
 #include "net/amqp/queue_keeper.hpp"
 
@@ -13,6 +14,7 @@ public:
       : settings{std::move(given)}, sessions{on, system, std::move(node)} {}
 
   [[nodiscard]] const limits& bounds() const { return sessions.node().bounds; }
+  [[nodiscard]] node_memory& memory() const { return *sessions.node().figures->memory; }
   [[nodiscard]] loop& on() const { return sessions.on(); }
   [[nodiscard]] const topology& view() const { return records.view(); }
 
@@ -24,6 +26,7 @@ public:
 
   const gateway_settings settings;
   bridge sessions;
+  admission_queue admissions{sessions};
   catalog records{sessions, [this](const queue_ptr& queue) { keeper.changed(queue); }};
   exchange_desk exchanges{sessions, records};
   queue_desk queues{sessions, records, exchanges};

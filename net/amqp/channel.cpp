@@ -32,9 +32,9 @@ void channel::refuse_unless_fine(verdict why, method_id cause) {
     scope_.fail({*std::move(why), cause});
 }
 
-bool channel::serve_at_once(const frame& what, frame_place place) {
+bool channel::serve_at_once(const frame& what, frame_place place, memory_reservation& admitted) {
   if (publishing_.expects_content()) {
-    refuse_unless_fine(publishing_.take_content(what), id::basic_publish);
+    refuse_unless_fine(publishing_.take_content(what, admitted), id::basic_publish);
     if (!scope_.failed && !scope_.client.failed && publishing_.is_whole() &&
         !publishing_.send_at_once(place))
       unsent_ = place;
@@ -70,18 +70,19 @@ void channel::take_while_refused(const frame& what) {
   }
 }
 
-void channel::take(const frame& what, read_mark read) {
+void channel::take(const frame& what, read_mark read, memory_reservation admitted) {
   if (state_ == state::refused)
     return take_while_refused(what);
   const frame_place place{read, scope_.client.declarations.mark_if_open()};
-  if (worker_.is_running() || scope_.failed || !serve_at_once(what, place))
-    keep(what, place);
+  if (worker_.is_running() || scope_.failed || !serve_at_once(what, place, admitted))
+    keep(what, place, std::move(admitted));
   if (!backlog_.empty() || unsent_)
     wake_worker();
 }
 
-void channel::keep(const frame& what, frame_place place) {
-  auto& kept = backlog_.emplace_back(kept_frame{what.type, std::string{what.payload}, place});
+void channel::keep(const frame& what, frame_place place, memory_reservation admitted) {
+  auto& kept = backlog_.emplace_back(
+      kept_frame{what.type, std::string{what.payload}, place, std::move(admitted)});
   scope_.client.backlog_bytes += kept_frame_bytes + what.payload.size();
   if (may_give_a_way(what))
     kept.declaration = scope_.client.declarations.begin();
@@ -139,15 +140,18 @@ task<> channel::work() {
 }
 
 task<> channel::serve_next() {
-  const auto kept = std::move(backlog_.front());
+  auto kept = std::move(backlog_.front());
   backlog_.pop_front();
   const frame what{kept.type, scope_.number, kept.payload};
-  if (!serve_at_once(what, kept.place)) {
+  if (!serve_at_once(what, kept.place, kept.admitted)) {
     const auto asked = read_method(what.payload);
     const auto why = co_await serve(asked);
     refuse_unless_fine(why, id_of(what));
   }
   release(kept);
+  // Messages that were admitted as small ones grow with each queue that they are routed to.
+  if (scope_.client.publishing_bytes >= scope_.all.bounds().net.connection_bytes_max)
+    co_await drain();
 }
 
 task<> channel::drain() {

@@ -16,10 +16,15 @@ public:
   channel(const channel&) = delete;
   channel& operator=(const channel&) = delete;
 
-  void take(const frame& what, read_mark read);
+  /// @param admitted for a content header: the memory of its message
+  void take(const frame& what, read_mark read, memory_reservation admitted);
   /// Writes confirms and deliveries, sends settlements, and acts on a fault.
   void flush();
   [[nodiscard]] bool waits_for_room() const { return consuming_.waits_for_room(); }
+  /// Of messages for which the channel waits for the client: to finish them, or to commit.
+  [[nodiscard]] std::uint64_t withheld_bytes() const {
+    return worker_.is_running() ? 0 : publishing_.gathered_bytes();
+  }
   void tick(milliseconds now);
   /// The connection ends. The frames that have come are still served, unless it has failed.
   void end(leaving how);
@@ -35,13 +40,15 @@ private:
     frame_type type;
     std::string payload;
     frame_place place;
+    memory_reservation admitted;
     std::optional<open_calls::round> declaration{}; ///< it is one of the connection's
   };
   /// @returns false: the frame needs `serve`
-  [[nodiscard]] bool serve_at_once(const frame& what, frame_place place);
+  [[nodiscard]] bool serve_at_once(const frame& what, frame_place place,
+                                   memory_reservation& admitted);
   void take_while_refused(const frame& what);
   void refuse_unless_fine(verdict why, method_id cause);
-  void keep(const frame& what, frame_place place);
+  void keep(const frame& what, frame_place place, memory_reservation admitted);
   void release(const kept_frame& what);
   void drop_backlog();
   void wake_worker();

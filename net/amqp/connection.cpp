@@ -9,6 +9,10 @@ namespace {
 constexpr std::uint64_t backlog_bytes_max = 1u << 20;
 /// A client is told `connection.blocked` when it has not been read for so long.
 constexpr milliseconds blocked_after{1'000};
+/// While others wait for memory, a connection may keep so much in unfinished messages and open
+/// transactions without going on, or more for so long.
+constexpr std::uint64_t withheld_bytes_max = 64u << 10;
+constexpr milliseconds withheld_timeout{5'000};
 /// For the client's `close-ok`, and for the last bytes to it.
 constexpr milliseconds parting_patience{3'000};
 
@@ -43,6 +47,26 @@ bool connection::may_read() const {
          !client_.failed && !is_overfull() && client_.all.on().now() >= client_.reads_from;
 }
 
+bool connection::has_unfinished() const {
+  return client_.gathered_bytes > 0 || client_.backlog_bytes > 0;
+}
+
+/// Only a content header can be held back. The channel refuses a message that is too large.
+bool connection::is_admitted(std::string_view input) {
+  if (state_ != state::open || input.empty())
+    return true;
+  if (const auto type = static_cast<frame_type>(input.front());
+      type == frame_type::header || type == frame_type::body)
+    content_at_ = std::max(content_at_, heard_at_);
+  const auto next = peek_content_header(input);
+  if (!next)
+    return true;
+  const auto body =
+      next->body_bytes > client_.all.bounds().net.message_bytes_max ? 0 : next->body_bytes;
+  return admission_.request(publication_bytes + next->header_bytes + body,
+                            {has_unfinished(), client_.publishing_bytes > 0});
+}
+
 std::size_t connection::take(std::string_view& input) {
   while (may_read()) {
     if (state_ == state::header) {
@@ -53,8 +77,6 @@ std::size_t connection::take(std::string_view& input) {
     }
     auto rest = input;
     const auto cut = cut_frame(rest, client_.frame_max);
-    if (const auto* const partial = std::get_if<partial_frame>(&cut))
-      return partial->bytes;
     if (const auto* const why = std::get_if<refusal>(&cut)) {
       if (state_ == state::refused)
         state_ = state::parted; // no later frame can be found
@@ -63,6 +85,10 @@ std::size_t connection::take(std::string_view& input) {
       client_.wake();
       break;
     }
+    if (!is_admitted(input))
+      break;
+    if (const auto* const partial = std::get_if<partial_frame>(&cut))
+      return partial->bytes;
     const auto& what = std::get<frame>(cut);
     waits_for_disk_ = state_ == state::open && id_of(what) == id::basic_publish &&
                       client_.all.sessions.node().disk_full;
@@ -121,7 +147,7 @@ verdict connection::take_for_channel(const frame& what) {
   const auto found = channels_.find(what.channel);
   if (found != channels_.end() && !found->second->is_closed() &&
       !(which == id::channel_open && found->second->awaits_close_ok())) {
-    found->second->take(what, read_);
+    found->second->take(what, read_, admission_.take());
     return std::nullopt;
   }
   // Libraries settle from other threads, which may not have seen the close yet.
@@ -166,6 +192,9 @@ void connection::flush_channel(channel_number number) {
 }
 
 void connection::flush() {
+  if (!has_unfinished() && admission_.granted_bytes() == 0)
+    admission_.end_exemption();
+  client_.all.admissions.admit_waiting();
   flush_channels();
   if (client_.failed && state_ != state::header && state_ != state::refused &&
       state_ != state::parted)
@@ -191,8 +220,8 @@ void connection::written() {
 // ---- Time ---------------------------------------------------------------------------------------
 
 void connection::tell_blocked(milliseconds now) {
-  const bool is_held =
-      waits_for_disk_ || client_.publishing_bytes >= client_.all.bounds().net.connection_bytes_max;
+  const bool is_held = waits_for_disk_ || admission_.is_waiting() ||
+                       client_.publishing_bytes >= client_.all.bounds().net.connection_bytes_max;
   if (!is_held)
     held_since_.reset();
   else if (!held_since_)
@@ -202,11 +231,30 @@ void connection::tell_blocked(milliseconds now) {
     return;
   frame_writer to{client_.out(), 0, is_blocked ? id::connection_blocked : id::connection_unblocked};
   if (is_blocked)
-    to.short_text(waits_for_disk_ ? "low on disk" : "its messages wait for their queues");
+    to.short_text(waits_for_disk_           ? "low on disk"
+                  : admission_.is_waiting() ? "low on memory"
+                                            : "its messages wait for their queues");
+}
+
+/// Nothing that this ends has been confirmed.
+void connection::watch_withheld(milliseconds now) {
+  if (!may_read() || waits_for_disk_ || admission_.is_waiting())
+    content_at_ = now;
+  if (now - content_at_ < withheld_timeout || !client_.all.admissions.is_exhausted())
+    return;
+  auto bytes = admission_.granted_bytes();
+  for (const auto& [number, each] : channels_)
+    bytes += each->withheld_bytes();
+  if (bytes <= (admission_.is_exempt() ? 0 : withheld_bytes_max))
+    return;
+  client_.failed = {{reply::resource_error,
+                     "an unfinished message or an open transaction has not gone on for 5 s, and "
+                     "other publishers wait for its memory (memory.bytes-max): send it again"}};
+  client_.wake();
 }
 
 void connection::watch_line(milliseconds now) {
-  if (!may_read() || waits_for_disk_) {
+  if (!may_read() || waits_for_disk_ || admission_.is_waiting()) {
     heard_at_ = now; // its silence is not the client's
     client_.wake();
   }
@@ -226,8 +274,10 @@ void connection::tick() {
   const auto now = client_.all.on().now();
   for (const auto& [number, each] : channels_)
     each->tick(now);
-  if (state_ == state::open)
+  if (state_ == state::open) {
     tell_blocked(now);
+    watch_withheld(now);
+  }
   if (state_ == state::open || state_ == state::closing)
     watch_line(now);
   if (is_ending_ || client_.reads_from.count() > 0)
@@ -240,6 +290,7 @@ void connection::tick() {
 
 void connection::end_channels(leaving how) {
   is_ending_ = true;
+  admission_.withdraw();
   for (const auto& [number, each] : channels_)
     each->end(how);
   client_.wake();

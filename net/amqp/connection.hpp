@@ -62,6 +62,8 @@ private:
   // connection.cpp
   [[nodiscard]] bool may_read() const;
   [[nodiscard]] bool is_overfull() const;
+  [[nodiscard]] bool is_admitted(std::string_view input);
+  [[nodiscard]] bool has_unfinished() const;
   void take_frame(const frame& what);
   [[nodiscard]] verdict take_own(const frame& what);
   [[nodiscard]] verdict take_for_channel(const frame& what);
@@ -72,9 +74,11 @@ private:
   [[nodiscard]] task<> delete_exclusive_queues();
   void finish_ending();
   void tell_blocked(milliseconds now);
+  void watch_withheld(milliseconds now);
   void watch_line(milliseconds now);
 
   client_scope client_;
+  admission admission_{client_.all.admissions, [this] { client_.wake(); }};
   state state_ = state::header;
   bool has_opened_ = false, hears_of_blocks_ = false;
   channel_number channel_max_ = 0;
@@ -84,6 +88,7 @@ private:
   std::set<channel_number> is_starved_; ///< the same ones
   read_mark read_;
   milliseconds heard_at_, wrote_at_;
+  milliseconds content_at_{};   ///< bytes of a message came, or nothing was read
   bool waits_for_disk_ = false; ///< the next frame is a publish, and the disk is full
   std::optional<milliseconds> held_since_;
   bool is_blocked_ = false; ///< as the client was told

@@ -236,8 +236,41 @@ void consuming::deliver_waiting() {
   }
 }
 
+void consuming::suspend(subscription& which) {
+  if (!which.has_waiting() || which.is_paused())
+    return;
+  ++scope_.client.deliveries.pool().denials;
+  which.suspend();
+  suspended_.push_back(which.number());
+}
+
+/// What has just come and cannot be written goes back, while the node holds too much of that.
+void consuming::suspend_beyond_memory() {
+  const auto& pool = scope_.client.deliveries.pool();
+  for (auto at = news_.begin(); at != news_.end() && pool.used > pool.limit; ++at)
+    if (const auto each = find(*at))
+      suspend(*each);
+}
+
+/// As many as there is memory for. At least one, whose first message can be written at once.
+void consuming::resume_suspended() {
+  const auto& pool = scope_.client.deliveries.pool();
+  std::uint64_t expected = pool.used;
+  while (!suspended_.empty() && scope_.client.has_room()) {
+    const auto each = find(suspended_.front());
+    suspended_.pop_front();
+    if (!each || !each->is_suspended())
+      continue;
+    each->resume();
+    expected += each->window_bytes();
+    if (expected >= pool.limit)
+      return;
+  }
+}
+
 void consuming::flush() {
   deliver_waiting();
+  suspend_beyond_memory();
   flush_settlements();
 }
 
@@ -265,12 +298,17 @@ void consuming::watch_for_stall(milliseconds now) {
   if (!full_since_ || now - *full_since_ < stalled_after)
     return;
   is_throttled_ = true;
-  for (const auto& [tag, each] : consumers_)
+  const auto& pool = scope_.client.deliveries.pool();
+  for (const auto& [tag, each] : consumers_) {
     each->throttle();
+    if (pool.used > pool.limit / 2) // the rest of the pool is for clients that read
+      suspend(*each);
+  }
 }
 
 void consuming::tick(milliseconds now) {
   watch_for_stall(now);
+  resume_suspended();
   for (const auto& [number, each] : open_)
     each->tick(now);
   if (!waits_for_room_ && !line_.empty())

@@ -60,6 +60,9 @@ private:
   /// @param ready for `basic.get`: how many messages are left @returns false: it was not written
   bool deliver(const subscription_ptr& from, bool no_ack, std::optional<std::uint64_t> ready);
   void deliver_waiting();
+  void suspend(subscription& which);
+  void suspend_beyond_memory();
+  void resume_suspended();
   void watch_for_stall(milliseconds now);
   [[nodiscard]] settlement meaning_of(const basic_settle& what) const;
   void carry_out(const unacked& what, const settlement& as);
@@ -70,9 +73,10 @@ private:
   channel_scope& scope_;
   /// A flush looks only at the subscriptions in these, so idle ones cost nothing.
   std::set<subscription_id> news_;
-  std::deque<subscription_id> line_;   ///< that have a message to deliver, in turns
-  std::deque<subscription_id> parked_; ///< likewise, but the shared prefetch was used up
-  std::set<subscription_id> lined_up_; ///< in one of these two
+  std::deque<subscription_id> line_;      ///< that have a message to deliver, in turns
+  std::deque<subscription_id> parked_;    ///< likewise, but the shared prefetch was used up
+  std::set<subscription_id> lined_up_;    ///< in one of these two
+  std::deque<subscription_id> suspended_; ///< for lack of memory, the longest first
   std::map<subscription_id, subscription_ptr> open_; ///< also cancelled ones that have messages out
   std::map<std::string, subscription_ptr, std::less<>> consumers_;           ///< by tag
   std::map<std::string, std::pair<subscription_ptr, milliseconds>> getters_; ///< by queue; last use

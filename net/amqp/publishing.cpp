@@ -8,8 +8,6 @@ namespace waybill::amqp {
 
 namespace {
 
-/// What a message costs beside its bytes, so that empty ones are bounded too.
-constexpr std::uint64_t publication_bytes = 512;
 constexpr std::uint64_t further_queue_bytes = 400; ///< its place in the lane of each further queue
 
 } // namespace
@@ -37,6 +35,7 @@ public:
   envelope message;
   std::optional<amqp::properties> given; ///< points into `message`; none before the header
   std::uint64_t body_bytes = 0, weight = 0;
+  memory_reservation memory;
   bool is_doubtful = false; ///< this node may not know all bindings
 
 private:
@@ -158,13 +157,15 @@ verdict publishing::take_header(std::string_view payload) {
   return std::nullopt;
 }
 
-verdict publishing::take_content(const frame& what) {
+verdict publishing::take_content(const frame& what, memory_reservation& admitted) {
   if (what.type != (current_->given ? frame_type::body : frame_type::header))
     return refusal{reply::unexpected_frame, current_->given
                                                 ? "expected content body, got another frame"
                                                 : "expected content header, got another frame"};
-  if (what.type == frame_type::header)
+  if (what.type == frame_type::header) {
+    current_->memory = std::move(admitted);
     return take_header(what.payload);
+  }
   auto& body = current_->message.body;
   if (what.payload.size() > current_->body_bytes - body.size())
     return refusal{reply::frame_error, "a message's body is longer than its header says"};
@@ -308,6 +309,7 @@ void publishing::ship(way to, freshness known) {
   }
   const auto further = to.queues.empty() ? 0 : (to.queues.size() - 1) * further_queue_bytes;
   what->weight += further;
+  what->memory.resize(what->weight);
   client.gathered_bytes += further;
   if (const auto wait = client.who.visitor().charge_published(what->body_bytes); wait.count() > 0)
     client.reads_from = scope_.all.on().now() + wait;
@@ -341,6 +343,13 @@ void publishing::commit() {
   const auto transaction = ++scope_.all.last_transaction;
   for (const auto& [what, to] : std::exchange(uncommitted_, {}))
     start(what, to, transaction);
+}
+
+std::uint64_t publishing::gathered_bytes() const {
+  auto bytes = current_ ? current_->weight : 0;
+  for (const auto& [what, to] : uncommitted_)
+    bytes += what->weight;
+  return bytes;
 }
 
 void publishing::drop_gathered() {

@@ -9,6 +9,9 @@
 
 namespace waybill::amqp {
 
+/// What a message costs beside its bytes, so that empty ones are bounded too.
+inline constexpr std::uint64_t publication_bytes = 512;
+
 class publishing {
 public:
   explicit publishing(channel_scope& scope) : scope_{scope} {}
@@ -20,7 +23,8 @@ public:
   [[nodiscard]] verdict begin(const basic_publish& what);
   /// Between `begin` and the last frame of the body.
   [[nodiscard]] bool expects_content() const { return current_ != nullptr; }
-  [[nodiscard]] verdict take_content(const frame& what);
+  /// @param admitted the message's memory, which comes with its header and is taken over
+  [[nodiscard]] verdict take_content(const frame& what, memory_reservation& admitted);
   [[nodiscard]] bool is_whole() const;
   /// Sends the whole message if nothing stands in its way. @returns false: `send` is needed
   /// @param place of its last frame
@@ -32,6 +36,8 @@ public:
   [[nodiscard]] bool is_confirming() const { return confirms_ != nullptr; }
   /// Sends what the transaction has gathered.
   void commit();
+  /// The bytes of what `drop_gathered` would forget.
+  [[nodiscard]] std::uint64_t gathered_bytes() const;
   /// Forgets the transaction's messages, and one that is not whole.
   void drop_gathered();
   /// Writes the confirms that are due.

@@ -56,6 +56,8 @@ public:
   std::uint64_t backlog_bytes = 0;    ///< of frames that wait in channels
   milliseconds reads_from{};          ///< the user's pace of publishing
 
+  const memory_account deliveries{all.memory().deliveries}; ///< that wait in subscriptions
+
   std::string output;
   std::size_t writing_bytes = 0;
   bool is_mute = false;            ///< channels have nothing more to say

@@ -52,13 +52,17 @@ kj::Promise<void> served_connection::serve_calls() {
 
 // ---- Reading ------------------------------------------------------------------------------------
 
-/// Moves what is unread to the front of a buffer that holds `needed` bytes.
+/// Moves what is unread to the front of a buffer that holds `needed` bytes. A busy client gets a
+/// larger one if the node has the memory.
 void served_connection::make_room(std::size_t needed) {
-  const auto bytes = std::max(needed, is_busy_ ? busy_bytes : quiet_bytes);
+  const bool is_large = is_busy_ && input_memory_.try_resize(busy_bytes);
+  const auto bytes = std::max({needed, unread_.size(), is_large ? busy_bytes : quiet_bytes});
   std::unique_ptr<char[]> before;
-  if (bytes > input_bytes_ || (!is_busy_ && unread_.empty() && bytes < input_bytes_)) {
+  if (bytes > input_bytes_ ||
+      (bytes < input_bytes_ && !is_large && (unread_.empty() || input_memory_.bytes() == 0))) {
     before = std::exchange(input_, std::make_unique_for_overwrite<char[]>(bytes));
     input_bytes_ = bytes;
+    input_memory_.resize(is_large ? busy_bytes : 0);
   }
   if (!unread_.empty())
     std::memmove(input_.get(), unread_.data(), unread_.size());
@@ -69,6 +73,10 @@ void served_connection::make_room(std::size_t needed) {
 kj::Promise<void> served_connection::read() {
   const auto needed = link_->take(unread_);
   if (needed == 0) {
+    if (input_memory_.bytes() == 0 && input_bytes_ > std::max(unread_.size(), quiet_bytes)) {
+      is_busy_ = false; // thousands may wait like this
+      make_room(0);
+    }
     auto again = kj::newPromiseAndFulfiller<void>();
     may_read_ = kj::mv(again.fulfiller);
     return again.promise.then([this] { return read(); });

@@ -36,6 +36,8 @@ private:
   std::optional<connection> link_;
   std::unique_ptr<char[]> input_;
   std::size_t input_bytes_ = 0;
+  /// Of a large buffer. Any other one holds a single frame.
+  memory_reservation input_memory_{memory_account{all_.memory().sockets}};
   std::string_view unread_; ///< of `input_`
   bool is_busy_ = false;    ///< the last read filled the buffer
   std::string writing_;

@@ -117,10 +117,14 @@ void subscription::delivered(chunks what) {
     extends_at_ = bridge_.on().now() + lease_ / 3;
   for (auto& each : what) {
     partitions_.insert(each.partition);
-    waiting_.push_back({std::move(each)});
+    memory_reservation memory{scope_.client.deliveries};
+    memory.resize(each.batch.size());
+    waiting_.push_back({std::move(each), std::move(memory)});
   }
   if (is_paused_ && !is_taking_)
     give_back_waiting();
+  else if (is_suspended_)
+    suspend();
   note_news();
 }
 
@@ -144,6 +148,8 @@ void subscription::settled(std::uint32_t partition, const std::vector<offset_ran
 }
 
 void subscription::leases_ended(std::uint32_t partition) {
+  if (placeholder_ && placeholder_->first == partition)
+    placeholder_.reset();
   std::erase_if(waiting_,
                 [partition](const arrival& each) { return each.what.partition == partition; });
 }
@@ -189,6 +195,8 @@ pending<client_answer> subscription::take() {
 
 void subscription::give_back_waiting() {
   is_taking_ = false;
+  if (const auto kept = std::exchange(placeholder_, std::nullopt))
+    gathered_[{kept->first, settle_kind::give_back}].add(just(kept->second));
   for (const auto& each : std::exchange(waiting_, {}))
     for (auto at = each.next; at < each.what.messages.size(); ++at)
       gathered_[{each.what.partition, settle_kind::give_back}].add(
@@ -228,13 +236,14 @@ void subscription::send(std::uint32_t partition, settle_request request) {
   caf::anon_send(session_, atom::settle_v, counted_call(), partition, std::move(request));
 }
 
-/// Bytes that may come beyond what the client has. So a client that never reads costs no more.
 std::uint64_t subscription::window_bytes() const {
-  return std::max(window_bytes_usual, 4 * scope_.all.bounds().net.message_bytes_max);
+  const auto largest = scope_.all.bounds().net.message_bytes_max;
+  const auto& pool = scope_.client.deliveries.pool();
+  return pool.used > pool.limit / 2 ? 2 * largest : std::max(window_bytes_usual, 4 * largest);
 }
 
 subscription::credit subscription::wanted() const {
-  if (is_throttled_)
+  if (is_throttled_ || is_suspended_)
     return {1, 1};
   const auto& bounds = scope_.all.bounds().delivery;
   const auto most = static_cast<std::uint32_t>(bounds.credit_messages_max);
@@ -253,6 +262,27 @@ void subscription::throttle() {
     grant(wanted());
   if (waiting_.size() > 1 || (has_waiting() && waiting_.front().what.messages.size() > 1))
     give_back_waiting();
+}
+
+/// The credit falls first here too.
+void subscription::suspend() {
+  if (!std::exchange(is_suspended_, true) && session_ && wants_credit_)
+    grant(wanted());
+  if (waiting_.empty())
+    return;
+  const auto& first = waiting_.front();
+  const std::pair kept{first.what.partition, first.what.messages[first.next].offset};
+  give_back_waiting();
+  const auto given = gathered_.find({kept.first, settle_kind::give_back});
+  given->second.remove(just(kept.second));
+  if (given->second.empty())
+    gathered_.erase(given);
+  placeholder_ = kept;
+}
+
+void subscription::resume() {
+  is_suspended_ = false;
+  give_back_waiting();
 }
 
 void subscription::end_throttle() {
@@ -294,7 +324,7 @@ void subscription::flush() {
 
 /// The leader extends whatever this consumer holds, and passes over the rest.
 void subscription::tick(milliseconds now) {
-  if (out_ == 0 && waiting_.empty())
+  if (out_ == 0 && waiting_.empty() && !placeholder_)
     partitions_.clear();
   if (!session_ || now < extends_at_)
     return;

@@ -64,6 +64,13 @@ public:
   /// The consumer stays, with credit for one message. Further ones that wait are given back.
   void throttle();
   void end_throttle();
+  /// Frees the memory of what waits, by giving it back. One message stays leased without its bytes:
+  /// it uses up a credit of one, so the consumer still counts and gets nothing.
+  void suspend();
+  void resume();
+  [[nodiscard]] bool is_suspended() const { return is_suspended_; }
+  /// Bytes that may come beyond what the client has. So a client that never reads costs no more.
+  [[nodiscard]] std::uint64_t window_bytes() const;
   [[nodiscard]] bool is_paused() const { return is_paused_; }
   void flush();
   void tick(milliseconds now);
@@ -72,6 +79,7 @@ public:
 private:
   struct arrival {
     chunk what;
+    memory_reservation memory;
     std::vector<message_view> contents{}; ///< of its batch, once they are needed
     std::size_t next = 0;
   };
@@ -87,7 +95,6 @@ private:
   void opened(const pending<result<void>>& then, const client_answer& what);
   [[nodiscard]] subscribe_call opening_call();
   [[nodiscard]] call_id counted_call();
-  [[nodiscard]] std::uint64_t window_bytes() const;
   [[nodiscard]] credit wanted() const;
   void grant(credit next);
   void send(std::uint32_t partition, settle_request request);
@@ -106,6 +113,8 @@ private:
   std::deque<arrival> waiting_;
   std::map<std::pair<std::uint32_t, settle_kind>, offset_set> gathered_; ///< by partition
   std::set<std::uint32_t> partitions_;                                   ///< that may have leases
+  std::optional<std::pair<std::uint32_t, message_offset>> placeholder_;  ///< of `suspend`
+  bool is_suspended_ = false;
   std::uint64_t out_ = 0, out_bytes_ = 0;
   std::uint32_t prefetch_ = 0;
   credit granted_;

@@ -62,7 +62,9 @@ void check_line(const node_parts& node, const http::request& what) {
                    "a request's body has " + std::to_string(node.node->bounds.net.batch_bytes_max) +
                        " bytes at the most (net.batch-bytes-max): send it in parts"}};
   if (what.body_state == http::body_is::without_room)
-    throw problem{{ec::overloaded, "the bodies of other requests fill this node; repeat"}};
+    throw problem{
+        {ec::overloaded,
+         "as many messages wait in this node's memory as memory.bytes-max allows; repeat later"}};
   if (what.header("content-type").starts_with("multipart/form-data"))
     throw problem{
         415,

@@ -22,7 +22,9 @@ constexpr auto answer_patience = 30 * kj::SECONDS; ///< for a route that has to 
 /// For the peer to close after a whole request. One that is still sending gets `body_timeout`,
 /// because most clients read the answer only when they have sent everything.
 constexpr auto close_timeout = 2 * kj::SECONDS;
-constexpr std::uint64_t bodies_bytes_max = 256u << 20; ///< of all requests together
+/// So much of a body always has room, so that acks get through when publishers are held back.
+constexpr std::size_t body_bytes_uncounted = 16u << 10;
+constexpr std::uint64_t body_copies = 3; ///< as it came, as messages, and as batches
 /// A connection has the larger buffer only while input is heavy.
 constexpr std::size_t small_read_bytes = 4u << 10, large_read_bytes = 64u << 10;
 constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -32,15 +34,8 @@ answer refusal(unsigned status, std::string why) { return {status, shared_bytes{
 } // namespace
 
 struct served_peer::held_request {
-  held_request(http::request asked, std::shared_ptr<std::atomic<std::uint64_t>> among)
-      : what{std::move(asked)}, all{std::move(among)} {}
-  ~held_request() { *all -= counted; }
-  held_request(const held_request&) = delete;
-  held_request& operator=(const held_request&) = delete;
-
   http::request what;
-  std::shared_ptr<std::atomic<std::uint64_t>> all;
-  std::uint64_t counted = 0;
+  memory_reservation memory;
 };
 
 served_peer::served_peer(site& at, tls::stream& line) : site_{at}, line_{line} {
@@ -173,8 +168,8 @@ kj::Promise<void> served_peer::read_head() {
 kj::Promise<void> served_peer::read_body(held_request& into) {
   auto& what = into.what;
   parser_.read_body(unread_, what.body);
-  const auto count = what.body.size() - std::exchange(into.counted, what.body.size());
-  if (count > 0 && (*into.all += count) > bodies_bytes_max)
+  if (what.body.size() > body_bytes_uncounted &&
+      !into.memory.try_resize(body_copies * (what.body.size() - body_bytes_uncounted)))
     what.body_state = body_is::without_room;
   if (const auto most = site_.options().body_bytes_max;
       what.body.size() > most || parser_.announced_bytes() > most - what.body.size())
@@ -273,7 +268,8 @@ kj::Promise<answer> served_peer::ask_others(request what) {
   const bool is_expected = parser_.is_http_1_1() && !parser_.is_complete() &&
                            parser_.announced_bytes() <= site_.options().body_bytes_max &&
                            lists_word(what.header("expect"), "100-continue");
-  const auto held = std::make_shared<held_request>(std::move(what), site_.body_bytes());
+  const auto held = std::make_shared<held_request>(
+      held_request{std::move(what), memory_reservation{memory_account{site_.options().bodies}}});
   auto invited = is_expected ? line_.write(go_on.data(), go_on.size()) : kj::READY_NOW;
   auto read = invited.then([this, held] { return read_body(*held).attach(kj::cp(held)); });
   return ends_within(body_timeout, kj::mv(read))

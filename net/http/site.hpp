@@ -6,7 +6,6 @@
 
 #include <kj/timer.h>
 
-#include <atomic>
 #include <map>
 
 namespace waybill::http {
@@ -20,10 +19,6 @@ public:
       : options_{options}, out_{std::move(out)}, timer_{timer} {}
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] kj::Timer& timer() const { return timer_; }
-  /// The bytes of all bodies that are being read or worked on. Any thread may lower it.
-  [[nodiscard]] const std::shared_ptr<std::atomic<std::uint64_t>>& body_bytes() const {
-    return body_bytes_;
-  }
 
   /// @param ask is given a function, to be called once from any thread, even after the peer has
   ///   gone
@@ -50,8 +45,6 @@ private:
   kj::Timer& timer_;
   std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<void>>> waiting_; ///< for an answer
   std::uint64_t asked_ = 0;
-  std::shared_ptr<std::atomic<std::uint64_t>> body_bytes_ =
-      std::make_shared<std::atomic<std::uint64_t>>(0);
 };
 
 } // namespace waybill::http

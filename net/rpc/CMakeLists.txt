@@ -4,7 +4,8 @@ target_link_libraries(waybill_loop PUBLIC waybill_options CapnProto::kj-async)
 
 # The server of the contract, and the bridge between its KJ loop and the actors.
 add_library(waybill_rpc STATIC connection.cpp convert.cpp convert_story.cpp convert_cluster.cpp convert_groups.cpp convert_edges.cpp heedful_stream.cpp
-            gate.cpp needs.cpp opened_services.cpp rpc_server.cpp served_client.cpp served_line.cpp services.cpp user_calls.cpp visitor.cpp)
+            gate.cpp needs.cpp opened_services.cpp rpc_server.cpp served_client.cpp served_line.cpp services.cpp user_calls.cpp visitor.cpp
+            budgeted_input.cpp)
 set_target_properties(waybill_rpc PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 waybill_use_precompiled(waybill_rpc caf)
 target_link_libraries(waybill_rpc PUBLIC waybill_wire waybill_nouns CAF::core PRIVATE waybill_access waybill_actors waybill_loop waybill_tls)

@@ -44,6 +44,8 @@ public:
   [[nodiscard]] const server_options& options() const { return gate_.options(); }
   [[nodiscard]] gate& at() const { return gate_; }
   [[nodiscard]] visitor& guest() { return guest_; }
+  /// Of the batches that wait for their answers.
+  [[nodiscard]] const memory_account& publishes() const { return publishes_; }
   /// A call that was read before the end may still be served after it, when the line is gone.
   [[nodiscard]] bool has_ended() const { return tasks_.get() == nullptr; }
 
@@ -112,6 +114,7 @@ private:
 
   gate& gate_;
   visitor guest_;
+  const memory_account publishes_{gate_.options().memory->publishes};
   enum class login_state : std::uint8_t { stranger, asking, known };
   login_state stands_ = login_state::stranger;
   std::shared_ptr<connection*> alive_;

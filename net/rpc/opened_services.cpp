@@ -55,6 +55,13 @@ public:
       return kj::READY_NOW;
     }
     const auto batch = params.getBatch().asChars();
+    memory_reservation memory{over_->publishes()};
+    if (!memory.try_resize(batch.size())) { // refused instead of left unread, so that acks get by
+      write(context.getResults().initOutcome().initError(),
+            failure{ec::overloaded, "as many messages wait in this node's memory as "
+                                    "memory.bytes-max allows; repeat later"});
+      return kj::READY_NOW;
+    }
     auto call = over_->begin(session_.address());
     std::optional<lent_thread> here;
     if (!is_compressed({batch.begin(), batch.size()})) // else it may unpack to megabytes
@@ -70,11 +77,12 @@ public:
                         .then([answer = kj::mv(call.answer)]() mutable { return kj::mv(answer); });
     const auto sent = messages_in_batch({batch.begin(), batch.size()});
     context.releaseParams();
-    return call.answer.then(
-        [context, sent, edges = over_->options().edges.get()](client_answer what) mutable {
-          count_confirm(*edges, sent, what);
-          write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), what);
-        });
+    return call.answer.then([context, sent, memory = std::move(memory),
+                             edges = over_->options().edges.get()](client_answer what) mutable {
+      memory.resize(0);
+      count_confirm(*edges, sent, what);
+      write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), what);
+    });
   }
 
   kj::Promise<void> close(CloseContext) override {

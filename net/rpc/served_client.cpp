@@ -1,6 +1,7 @@
 // The RPC system of one client.
 #include "net/rpc/served_client.hpp"
 
+#include "net/rpc/budgeted_input.hpp"
 #include "net/rpc/services.hpp"
 
 namespace waybill::rpc {
@@ -28,14 +29,17 @@ capnp::ReaderOptions options_of_answers() {
 struct served_client::rpc_parts {
   rpc_parts(kj::AsyncIoStream& socket, const std::shared_ptr<connection>& link,
             const net_limits& limits)
-      : line{socket, link->at().timer(), capnp::rpc::twoparty::Side::SERVER},
+      : input{budgeted_input(socket, link->at().timer(), link->options().memory->calls)},
+        line{socket, link->at().timer(), capnp::rpc::twoparty::Side::SERVER},
         stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
                limits.batch_bytes_max + slack_bytes, [c = link.get()] { return c->is_known(); }},
         network{stream, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
         rpc{capnp::makeRpcServer(network, make_depot(link))} {
+    line.read_from(*input);
     line.serve(network);
     rpc.setFlowLimit(limits.connection_bytes_max / sizeof(capnp::word));
   }
+  kj::Own<kj::AsyncInputStream> input;
   message_line line;
   heedful_stream stream;
   capnp::TwoPartyVatNetwork network;

@@ -3,10 +3,18 @@
 
 namespace waybill {
 
-receipt_to client_lines::receipts_for(const publisher_actor& session) {
-  return [this, session](publish_outcome outcome) {
+void client_lines::publish(publish_desk& to, const publisher_actor& session,
+                           const publish_request& request) {
+  const auto memory = std::make_shared<memory_reservation>(uncommitted_);
+  receipt_to answer = [this, session, memory](publish_outcome outcome) {
     receipts_[session].push_back(std::move(outcome));
   };
+  if (request.refused.code != ec::none || memory->try_resize(request.body.size()))
+    return to.publish(request, std::move(answer));
+  auto refused = request;
+  refused.refused = {ec::overloaded, "as many bytes wait for their commit in " + scope_.name() +
+                                         " as its leader's memory.bytes-max allows; repeat later"};
+  to.publish(refused, std::move(answer));
 }
 
 settlement_to client_lines::settlements_for(consumer_id who) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/partition/leading/leader_scope.hpp"
+#include "actors/rules/serving/publish_desk.hpp"
 
 #include <map>
 #include <optional>
@@ -12,7 +13,9 @@ class client_lines final : public client_host, public partition_observer {
 public:
   explicit client_lines(const leader_scope& scope) : scope_{scope} {}
 
-  [[nodiscard]] receipt_to receipts_for(const publisher_actor& session);
+  /// Hands a session's batch to `to`. It counts as the partition's memory until it is answered,
+  /// even if its sender has given up. Without room, a new batch is refused.
+  void publish(publish_desk& to, const publisher_actor& session, const publish_request& request);
   /// @pre the consumer has joined, for this and for `deliver`
   [[nodiscard]] settlement_to settlements_for(consumer_id who);
   void deliver(consumer_id who, chunks messages);
@@ -30,6 +33,7 @@ private:
   void left(consumer_id who) override;
 
   const leader_scope& scope_;
+  const memory_account uncommitted_{scope_.node->figures->memory->uncommitted};
   std::map<consumer_id, receiver_actor> sessions_;
   std::map<caf::actor_addr, consumer_id> consumers_;
   std::map<publisher_actor, publish_outcomes> receipts_;

@@ -7,6 +7,7 @@ namespace {
 
 constexpr std::uint64_t read_ahead_bytes = 1u << 20;
 constexpr std::uint64_t taken_bytes_max = 4u << 20; ///< of messages, for one call
+constexpr milliseconds read_ahead_idle_max{5'000};
 
 } // namespace
 
@@ -60,6 +61,21 @@ void message_feed::read_letters(const std::string& group,
                                 host_answer<letter_list> then) {
   read_letters_behind_writer(scope_.self, *scope_.node, scope_.gate(std::move(then)),
                              atom::redrive_v, scope_.partition, group, offsets, taken_bytes_max);
+}
+
+/// The turn that follows a read has used it. The rest stays while it is in use and there is room.
+void message_feed::turned() {
+  pump_.let_go();
+  if (pump_.ahead_bytes() == 0)
+    return;
+  auto& lead = served_.lead();
+  if (pump_.take_ahead_use())
+    ahead_used_at_ = lead.time().steady();
+  const auto expires = ahead_used_at_ + read_ahead_idle_max;
+  if (lead.time().steady() < expires && ahead_memory_.try_resize(pump_.ahead_bytes()))
+    return lead.wake_at(expires);
+  pump_.drop_ahead();
+  ahead_memory_.resize(0);
 }
 
 void message_feed::applied(const entry& e, const applied_entry& changes, const own_entry&) {

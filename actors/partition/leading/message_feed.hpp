@@ -25,7 +25,7 @@ private:
                     host_answer<letter_list> then) override;
 
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
-  void turned() override { pump_.let_go(); }
+  void turned() override;
   [[nodiscard]] delivery_pump::epoch_list epochs() const { return served_.lead().state().epochs(); }
 
   const leader_scope& scope_;
@@ -33,6 +33,8 @@ private:
   figures_teller& figures_;
   served_partition& served_;
   delivery_pump pump_;
+  memory_reservation ahead_memory_{memory_account{scope_.node->figures->memory->read_ahead}};
+  milliseconds ahead_used_at_{};
 };
 
 } // namespace waybill

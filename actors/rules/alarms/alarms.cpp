@@ -20,6 +20,11 @@ constexpr std::array kinds{
                "more.",
                "Free space on the disk of node.data-dir, or let groups settle what they hold "
                "(`waybill topic list` shows which topics hold most)."},
+    alarm_kind{"memory-full",
+               "Messages that wait for their receipts fill their share of memory.bytes-max: "
+               "publishers are held back, until none has been for three seconds.",
+               "Look for a partition that waits for replicas (`waybill cluster status`) or for a "
+               "slow disk; if there is none, raise memory.bytes-max."},
     alarm_kind{"storage-failed", "The store failed, and the node stops.",
                "Look after the disk, and start the node again: it begins with what is really on "
                "it."},

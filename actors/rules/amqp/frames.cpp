@@ -72,6 +72,17 @@ std::optional<content_header> read_content_header(std::string_view payload) {
   return content_header{body_bytes, in.rest()};
 }
 
+std::optional<announced_content> peek_content_header(std::string_view input) {
+  wire_reader in{input};
+  if (static_cast<frame_type>(in.u8()) != frame_type::header)
+    return std::nullopt;
+  in.u16(); // the channel
+  const auto header_bytes = in.u32();
+  in.u32(); // class and weight
+  const auto body_bytes = in.u64();
+  return in.good() ? std::optional{announced_content{header_bytes, body_bytes}} : std::nullopt;
+}
+
 bool content::fits(std::size_t frame_max) const {
   return frame_overhead + header_overhead + properties.size() <= frame_max;
 }

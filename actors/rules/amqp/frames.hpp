@@ -63,6 +63,14 @@ struct content_header {
 /// None: the payload is malformed, or of another class than `basic`.
 [[nodiscard]] std::optional<content_header> read_content_header(std::string_view payload);
 
+/// What the message weighs whose header frame begins `input`, which need not hold all of that
+/// frame.
+struct announced_content {
+  std::uint64_t header_bytes = 0, body_bytes = 0;
+};
+/// None: another frame comes first, or too little of it is there.
+[[nodiscard]] std::optional<announced_content> peek_content_header(std::string_view input);
+
 struct content {
   std::string_view properties, body;
   /// A header frame cannot be cut.

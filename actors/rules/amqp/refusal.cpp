@@ -31,6 +31,8 @@ std::string_view name_of(reply code) {
     return "CHANNEL_ERROR";
   case reply::unexpected_frame:
     return "UNEXPECTED_FRAME";
+  case reply::resource_error:
+    return "RESOURCE_ERROR";
   case reply::not_allowed:
     return "NOT_ALLOWED";
   case reply::not_implemented:
