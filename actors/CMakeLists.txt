@@ -69,7 +69,7 @@ add_library(waybill_actors STATIC
   node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_reader.cpp
   node/extension_supervisor.cpp node/link_supervisor.cpp node/lost_lists.cpp node/lost_survey.cpp
   node/node_link.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
-  node/story_reader.cpp
+  node/story_reader.cpp node/disk_monitor.cpp node/filling_writer.cpp
   session/admin_session.cpp session/consumer_session.cpp session/producer_session.cpp
   session/session_supervisor.cpp
   partition/copy_carrier.cpp partition/courier.cpp partition/delivery_pump.cpp

@@ -19,10 +19,10 @@
   /* replication, and what nodes say to each other */                                              \
   X(replica_name, 2)                                                                               \
   X(replication, 6)                                                                                \
-  X(replica_answer, 7)                                                                             \
+  X(replica_answer, 8, 7)                                                                          \
   X(epoch_begin, 4)                                                                                \
   X(follow_request, 7)                                                                             \
-  X(following, 4)                                                                                  \
+  X(following, 5, 4)                                                                               \
   X(forced_leader, 5)                                                                              \
   X(replica_end, 2)                                                                                \
   X(stray_copy, 6)                                                                                 \

@@ -15,7 +15,7 @@ result<void> store_impl::reserve(std::uint64_t bytes) {
 
 result<void> store_impl::prepare_commit(std::span<const entry> entries) {
   const auto bytes = frame_bytes({std::nullopt, entries});
-  if (auto room = check_room(bytes); !room)
+  if (auto room = check_room(bytes, entries); !room)
     return room;
   if (auto sealed = poisoned_by(seal_if_due()); !sealed)
     return sealed;

@@ -7,6 +7,9 @@
 #include "storage/model/assert.hpp"
 #include "storage/model/bytes.hpp"
 
+#include <algorithm>
+#include <iterator>
+
 namespace waybill {
 
 result<filling*> store_impl::filling_of(partition_id partition) {
@@ -39,7 +42,7 @@ result<void> store_impl::begin_filling(partition_id partition, copy_id copy, che
   WAYBILL_ASSERT(!letters_of_ended_.contains({partition, copy}));
   const copy_record record{copy, next_sequence_, now()};
   batch.put_filling(partition, record);
-  if (auto room = check_room(batch.bytes()); !room)
+  if (auto room = check_room(batch.bytes(), write_class::state); !room)
     return room;
   if (auto written = poisoned_by(state_->commit(batch)); !written)
     return written;
@@ -67,13 +70,21 @@ result<void> store_impl::fill(partition_id partition, std::span<const entry> ent
   const auto end = (*found)->plan.follow(entries);
   if (!end)
     return end.error();
-  if (entries.empty())
-    return {};
-  if (auto room = prepare_commit(entries); !room)
-    return room;
-  if (auto written = append(entries); !written)
-    return written;
-  (*found)->plan.advance(*end);
+  auto& plan = (*found)->plan;
+  const bool keeps_history = !is_low(options_.history_free_min + options_.history_bytes);
+  const auto is_kept = [&](const entry& e) { return keeps_history || plan.needs(e); };
+  std::vector<entry> kept;
+  std::ranges::copy_if(entries, std::back_inserter(kept), is_kept);
+  if (!kept.empty()) {
+    if (auto room = prepare_commit(kept); !room)
+      return room;
+    if (auto written = append(kept); !written)
+      return written;
+  }
+  for (const auto& e : entries)
+    if (!is_kept(e))
+      plan.drop(e);
+  plan.advance(*end);
   return {};
 }
 
@@ -84,6 +95,7 @@ result<void> store_impl::fill_letters(partition_id partition,
     return found.error();
   auto& [plan, record, index] = **found;
   state_batch batch;
+  std::vector<stored_letter> stored;
   for (const auto& change : letters) {
     const auto* put = std::get_if<dead_letter_put>(&change);
     const auto of = put ? put->partition : std::get<dead_letter_removed>(change).partition;
@@ -91,12 +103,15 @@ result<void> store_impl::fill_letters(partition_id partition,
       return failure{ec::damaged, "a dead letter of partition " + name_of(of) +
                                       " came for a copy of partition " + name_of(partition)};
     if (put && plan.holds(put->group, put->letter.offset))
-      batch.put_dead_letter(record.copy, *put);
+      stored.push_back(batch.put_dead_letter(record.copy, *put));
   }
-  if (auto room = check_room(batch.bytes()); !room)
+  if (auto room = check_room(batch.bytes(), write_class::payload); !room)
     return room;
   // Pending letters are written at the latest with the record that finishes the filling.
-  if (auto kept = poisoned_by(state_->add_pending(std::move(batch))); !kept)
+  state_->add_pending(std::move(batch));
+  for (const auto& letter : stored)
+    index.letters.put(letter); // no reader sees a filling's index
+  if (auto kept = write_pending_letters(); !kept)
     return kept;
   for (const auto& change : letters) {
     const auto* put = std::get_if<dead_letter_put>(&change);
@@ -118,11 +133,12 @@ result<void> store_impl::finish_filling(partition_id partition) {
   state_batch batch;
   batch.put_filled(partition, record, plan.up_to(), plan.dropped());
   batch.put_sequence(next_sequence_ - 1); // so that a journal that lost its end is found out
-  if (auto room = check_room(batch.bytes()); !room)
-    return room;
-  if (auto written = poisoned_by(state_->commit_with_pending(batch)); !written)
+  const copy_name replica{partition, record.copy};
+  if (auto written = commit_with_letters(batch, {&replica, 1}); !written)
     return written;
   std::lock_guard lock{mutex_};
+  is_active_judged_ = false;
+  index.letters.checkpointed(plan.up_to().state);
   index.last = end->last;
   index.next_offset = end->next_offset;
   index.last_stamp = end->last_stamp;

@@ -2,6 +2,7 @@
 #include "storage/filling_plan.hpp"
 
 #include "storage/model/bytes.hpp"
+#include "storage/partition_index.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -57,7 +58,8 @@ std::optional<std::string> objection_to(const entry& e, const filling_plan::plac
 } // namespace
 
 filling_plan::filling_plan(partition_id partition, checkpoint up_to, dropped_books dropped)
-    : partition_{partition}, up_to_{std::move(up_to)}, dropped_{std::move(dropped)} {
+    : partition_{partition}, up_to_{std::move(up_to)}, dropped_{std::move(dropped)}, all_dropped_{
+                                                                                         dropped_} {
   for (const auto& group : up_to_.state.groups)
     for (const auto& [offset, died] : group.dead_letters)
       letters_missing_.emplace(group.group, offset);
@@ -108,6 +110,17 @@ result<filling_plan::place> filling_plan::follow(std::span<const entry> entries)
       return crossed.error();
   }
   return at;
+}
+
+bool filling_plan::needs(const entry& e) const {
+  const auto offsets = offsets_of(e);
+  const auto range = std::ranges::upper_bound(up_to_.needed, offsets.first, {}, &offset_range::end);
+  return e.message_count > 0 && range != up_to_.needed.end() && range->first < offsets.end;
+}
+
+void filling_plan::drop(const entry& e) {
+  add_dropped(all_dropped_, {{e.index, e.index}, e.previous, e.hash, offsets_of(e)},
+              e.message_count);
 }
 
 bool filling_plan::holds(const std::string& group, message_offset offset) const {

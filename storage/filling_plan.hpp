@@ -32,6 +32,11 @@ public:
   [[nodiscard]] result<place> follow(std::span<const entry> entries) const;
   void advance(const place& to) { place_ = to; }
 
+  /// Whether the checkpoint needs one of the entry's messages.
+  [[nodiscard]] bool needs(const entry& e) const;
+  /// Books an entry that `follow` has accepted as dropped. @pre it is not needed
+  void drop(const entry& e);
+
   /// Whether the checkpoint holds such a dead letter.
   [[nodiscard]] bool holds(const std::string& group, message_offset offset) const;
   void settle_letter(const std::string& group, message_offset offset);
@@ -40,7 +45,8 @@ public:
   /// the chain does not lead to the checkpoint
   [[nodiscard]] result<place> end() const;
   [[nodiscard]] const checkpoint& up_to() const { return up_to_; }
-  [[nodiscard]] const dropped_books& dropped() const { return dropped_; }
+  /// What the leader had dropped, and what was dropped here.
+  [[nodiscard]] const dropped_books& dropped() const { return all_dropped_; }
 
 private:
   filling_plan(partition_id partition, checkpoint up_to, dropped_books dropped);
@@ -50,7 +56,8 @@ private:
 
   partition_id partition_;
   checkpoint up_to_;
-  dropped_books dropped_;
+  dropped_books dropped_; ///< by the leader
+  dropped_books all_dropped_;
   place place_;
   std::set<std::pair<std::string, message_offset>> letters_missing_;
 };

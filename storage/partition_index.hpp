@@ -3,6 +3,7 @@
 // true and the answer is void. Source: docs/internals/storage.md.
 #pragma once
 
+#include "storage/letter_index.hpp"
 #include "storage/page_cache.hpp"
 #include "storage/store.hpp"
 #include "storage/table.hpp"
@@ -38,6 +39,7 @@ struct partition_index {
   dropped_books dropped;
   std::map<std::uint64_t, sealed_part> sealed; ///< by generation
   active_table active;
+  letter_index letters;
   std::optional<failure> damage; ///< such a copy is neither written to nor tidied
 
   /// The first entry at or after `from`; of two equal copies the newer one.

@@ -185,6 +185,8 @@ void recovery::begin_partitions() {
     if (copy) {
       index.copy = copy->copy;
       index.first_sequence = copy->first_sequence;
+      if (auto letters = state_.letters.extract({id, copy->copy}))
+        index.letters = std::move(letters.mapped());
     } else {
       damage(index, copy.error());
     }
@@ -336,16 +338,16 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
 
 /// Half a checkpoint is useless: a copy that was being filled ends, and its name is retired.
 result<void> recovery::end_fillings() {
-  store_.letters_of_ended_ = std::move(state_.letters_of_ended);
-  for (const auto& [id, copy] : state_.copies)
-    if (copy) // random names never repeat, but a repeat must not cost a live copy its letters
-      store_.letters_of_ended_.erase({id, copy->copy});
+  for (const auto& ended : state_.letters_of_ended)
+    if (auto letters = state_.letters.extract(ended)) // else a live replica has taken them
+      store_.letters_of_ended_.insert(std::move(letters));
   if (state_.fillings.empty())
     return {};
   state_batch ends;
   for (const auto& [id, copy] : state_.fillings) {
     ends.end_copy(id, copy.copy, store_.next_sequence_, store_impl::now());
-    store_.letters_of_ended_.insert({id, copy.copy});
+    store_.letters_of_ended_.emplace(copy_name{id, copy.copy},
+                                     std::move(state_.letters[{id, copy.copy}]));
     store_.log("partition " + name_of(id) +
                ": its copy was not complete when the node stopped, and is begun anew");
   }

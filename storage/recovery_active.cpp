@@ -159,8 +159,10 @@ result<void> recovery::begin_segments() {
   const auto& directory = *store_.directory_;
   store_.segments_ = std::make_unique<segment_writer>(
       store_.levels_, directory.journal(), store_.options_.generation_bytes, [&store = store_] {
-        const auto free = store.disk_free();
-        return free ? *free - std::min(*free, store.reserved_bytes()) : 0;
+        // Below the reserve, acknowledgements must not need a new file each.
+        constexpr std::uint64_t for_control_max = 2u << 20;
+        return std::max(store.room_for(write_class::payload),
+                        std::min(store.room_for(write_class::control), for_control_max));
       });
   auto* files = store_.active_->segments();
   if (!files)

@@ -114,6 +114,7 @@ result<void> recovery::finish_partition(partition_index& index) {
   if (newest) {
     index.checkpointed = newest->state.at;
     index.needed = newest->needed;
+    index.letters.checkpointed(newest->state);
   }
   if (auto found = find_end(index, last); !found)
     return found;

@@ -12,8 +12,17 @@ std::uint64_t store_impl::active_room() const {
   return active_->segments() ? next_sequence_ - active_first_sequence_ : active_bytes_;
 }
 
+/// Dead bytes are freed by rewriting the live ones of their generation. So generations get smaller
+/// as the disk fills: the room that the small ones give back serves to empty the larger ones.
+bool store_impl::is_active_too_large() const {
+  constexpr std::uint64_t smallest_bytes = 8u << 20;
+  const auto bytes = active_room();
+  return bytes >= options_.generation_bytes ||
+         (bytes >= smallest_bytes && bytes >= room_for(write_class::payload) / 2);
+}
+
 result<void> store_impl::seal_if_due() {
-  if (active_room() < options_.generation_bytes && active_entries_ < options_.generation_entries &&
+  if (!is_active_too_large() && active_entries_ < options_.generation_entries &&
       !active_->is_hurt())
     return {};
   return seal();

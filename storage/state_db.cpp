@@ -14,11 +14,6 @@
 namespace waybill {
 namespace {
 
-constexpr std::uint64_t pending_bytes_max = 4u << 20;
-/// Rough bounds for one step of removing an ended copy's dead letters.
-constexpr std::uint64_t removed_bytes_max = 4u << 20;
-constexpr std::size_t removed_letters_max = 1'000;
-
 leveldb::ReadOptions careful_reads() {
   leveldb::ReadOptions options;
   options.verify_checksums = true;
@@ -44,17 +39,31 @@ std::optional<epoch> decode_epoch(std::string_view bytes) {
   return in.whole() ? std::optional{value} : std::nullopt;
 }
 
+/// A key that is too short for its kind is no letter that anybody could ask for.
+void index_letter(stored_state& all, std::string_view key, std::uint64_t bytes) {
+  constexpr std::size_t offset_bytes = 8;
+  const auto replica_bytes = state_key::of_letters({}, {}).size();
+  if (key.size() <= replica_bytes + offset_bytes)
+    return;
+  byte_reader name{key.substr(1)};
+  const auto partition = name.partition();
+  const copy_id copy{name.u64()};
+  const auto group = key.substr(replica_bytes, key.size() - replica_bytes - offset_bytes - 1);
+  const message_offset offset{byte_reader{key.substr(key.size() - offset_bytes)}.u64()};
+  all.letters[{partition, copy}].put({std::string{group}, offset, bytes});
+}
+
 } // namespace
 
 void state_batch::put(std::string key, std::string_view content) {
   auto value = framed(key, content);
   bytes_ += key.size() + value.size();
-  changes_.emplace_back(std::move(key), std::move(value));
+  changes_.emplace_back(std::move(key), value_change{std::move(value)});
 }
 
 void state_batch::remove(std::string key) {
   bytes_ += key.size();
-  changes_.emplace_back(std::move(key), std::nullopt);
+  changes_.emplace_back(std::move(key), value_change{});
 }
 
 void state_batch::put_copy(partition_id partition, const copy_record& record) {
@@ -122,13 +131,15 @@ void state_batch::put_record(const std::string& key, const std::string& value) {
     put(state_key::of_record(key), value);
 }
 
-void state_batch::put_dead_letter(copy_id copy, const dead_letter_put& change) {
+stored_letter state_batch::put_dead_letter(copy_id copy, const dead_letter_put& change) {
   put(state_key::of_dead_letter(change.partition, copy, change.group, change.letter.offset),
       encode(change.letter));
+  return {change.group, change.letter.offset, changes_.back().second.framed->size()};
 }
 
-void state_batch::remove_dead_letter(copy_id copy, const dead_letter_removed& change) {
-  remove(state_key::of_dead_letter(change.partition, copy, change.group, change.offset));
+void state_batch::remove_dead_letter(const copy_name& of, const stored_letter& letter) {
+  remove(state_key::of_dead_letter(of.partition, of.copy, letter.group, letter.offset));
+  changes_.back().second.freed_bytes = letter.bytes;
 }
 
 state_db::state_db(std::string path) : path_{std::move(path)} {}
@@ -161,154 +172,236 @@ failure state_db::damage_at(const std::string& key) const {
                            "'"};
 }
 
-result<stored_state> state_db::load() const noexcept {
+result<stored_state> state_db::load() noexcept {
   stored_state all;
-  std::set<copy_name> with_letters;
   const std::unique_ptr<leveldb::Iterator> each{database_->NewIterator(careful_reads())};
   for (each->SeekToFirst(); each->Valid(); each->Next()) {
     const auto key = each->key().ToString();
-    const auto what = key.empty() ? '\0' : key[0];
-    byte_reader name{std::string_view{key}.substr(1)};
-    if (what == state_key::dead_letter) {
-      const auto partition = name.partition();
-      with_letters.insert({partition, copy_id{name.u64()}});
-    }
-    if (what == state_key::record || what == state_key::dead_letter)
-      continue; // read on demand
     const auto frame = each->value();
-    std::string_view bytes;
-    const bool good = unframe(key, {frame.data(), frame.size()}, bytes);
-    const auto when_good = [good, bytes]<class T>(std::optional<T> (*decode)(std::string_view)) {
-      return good ? decode(bytes) : std::optional<T>{};
-    };
-    switch (what) {
-    case state_key::copy:
-      keep(all.copies, name.partition(), when_good(decode_state<copy_record>), damage_at(key));
-      break;
-    case state_key::promise:
-      keep(all.promised, name.partition(), when_good(decode_epoch), damage_at(key));
-      break;
-    case state_key::checkpoint:
-      keep(all.checkpoints, name.partition(), when_good(decode_state<checkpoint>), damage_at(key));
-      break;
-    case state_key::dropped:
-      keep(all.dropped, name.partition(), when_good(decode_state<dropped_books>), damage_at(key));
-      break;
-    case state_key::ended: {
-      if (!good)
-        return damage_at(key);
-      const auto partition = name.partition();
-      auto& until = all.ended[partition];
-      until = std::max(until, byte_reader{bytes}.u64());
-      // Keys are ordered, so all dead letters were seen by now.
-      if (const copy_name ended{partition, copy_id{name.u64()}}; with_letters.contains(ended))
-        all.letters_of_ended.insert(ended);
-      break;
-    }
-    case state_key::filling: {
-      const auto record = when_good(decode_state<copy_record>);
-      if (!record)
-        return damage_at(key);
-      all.fillings.emplace(name.partition(), *record);
-      break;
-    }
-    case state_key::generation: {
-      const auto record = when_good(decode_state<generation_record>);
-      if (!record)
-        return damage_at(key);
-      all.generations[name.u64()] = *record;
-      break;
-    }
-    case state_key::sequence:
-      if (!good)
-        return damage_at(key);
-      all.last_sequence = byte_reader{bytes}.u64();
-      break;
-    default:
-      return damage_at(key);
-    }
+    garbage_.found(key, frame.size());
+    if (auto loaded = load_record(all, key, {frame.data(), frame.size()}); !loaded)
+      return loaded.error();
   }
   if (!each->status().ok())
     return read_failure(each->status(), "the small store (" + path_ + ")");
   return all;
 }
 
-result<void> state_db::write(const std::vector<const state_batch*>& batches) noexcept {
-  leveldb::WriteBatch all;
-  for (const auto* batch : batches)
-    for (const auto& [key, value] : batch->changes_) {
-      if (value)
-        all.Put(key, *value);
-      else
-        all.Delete(key);
-    }
+result<void> state_db::load_record(stored_state& all, const std::string& key,
+                                   std::string_view frame) const {
+  const auto what = key.empty() ? '\0' : key[0];
+  byte_reader name{std::string_view{key}.substr(1)};
+  if (what == state_key::dead_letter)
+    index_letter(all, key, frame.size());
+  if (what == state_key::record || what == state_key::dead_letter)
+    return {}; // read on demand
+  std::string_view bytes;
+  const bool good = unframe(key, frame, bytes);
+  const auto when_good = [good, bytes]<class T>(std::optional<T> (*decode)(std::string_view)) {
+    return good ? decode(bytes) : std::optional<T>{};
+  };
+  switch (what) {
+  case state_key::copy:
+    keep(all.copies, name.partition(), when_good(decode_state<copy_record>), damage_at(key));
+    return {};
+  case state_key::promise:
+    keep(all.promised, name.partition(), when_good(decode_epoch), damage_at(key));
+    return {};
+  case state_key::checkpoint:
+    keep(all.checkpoints, name.partition(), when_good(decode_state<checkpoint>), damage_at(key));
+    return {};
+  case state_key::dropped:
+    keep(all.dropped, name.partition(), when_good(decode_state<dropped_books>), damage_at(key));
+    return {};
+  case state_key::ended: {
+    if (!good)
+      return damage_at(key);
+    const auto partition = name.partition();
+    auto& until = all.ended[partition];
+    until = std::max(until, byte_reader{bytes}.u64());
+    // Keys are ordered, so all dead letters were seen by now.
+    if (const copy_name ended{partition, copy_id{name.u64()}}; all.letters.contains(ended))
+      all.letters_of_ended.insert(ended);
+    return {};
+  }
+  case state_key::filling: {
+    const auto record = when_good(decode_state<copy_record>);
+    if (!record)
+      return damage_at(key);
+    all.fillings.emplace(name.partition(), *record);
+    return {};
+  }
+  case state_key::generation: {
+    const auto record = when_good(decode_state<generation_record>);
+    if (!record)
+      return damage_at(key);
+    all.generations[name.u64()] = *record;
+    return {};
+  }
+  case state_key::sequence:
+    if (!good)
+      return damage_at(key);
+    all.last_sequence = byte_reader{bytes}.u64();
+    return {};
+  default:
+    return damage_at(key);
+  }
+}
+
+result<void> state_db::write_synced(leveldb::WriteBatch& batch) noexcept {
+  if (failed_)
+    return *failed_;
   leveldb::WriteOptions options;
   options.sync = true; // without exception: see `add_pending`
-  const auto status = database_->Write(options, &all);
-  if (!status.ok())
-    return write_failure(status, "the small store (" + path_ + ")");
-  return {};
+  const auto status = database_->Write(options, &batch);
+  if (status.ok())
+    return {};
+  failed_ = write_failure(status, "the small store (" + path_ + ")");
+  return *failed_;
+}
+
+result<void> state_db::write(const std::vector<const state_batch*>& batches) noexcept {
+  leveldb::WriteBatch all;
+  const std::lock_guard lock{write_mutex_};
+  for (const auto* batch : batches)
+    for (const auto& [key, change] : batch->changes_) {
+      if (!change.framed) {
+        all.Delete(key);
+        if (change.freed_bytes > 0)
+          garbage_.deleted(key, change.freed_bytes);
+        continue;
+      }
+      all.Put(key, *change.framed);
+      if (key.front() == state_key::dead_letter)
+        garbage_.stored(key, change.framed->size());
+    }
+  return write_synced(all);
 }
 
 result<void> state_db::commit(const state_batch& batch) { return write({&batch}); }
 
-result<void> state_db::add_pending(state_batch batch) {
-  {
-    std::lock_guard lock{pending_mutex_};
-    pending_bytes_ += batch.bytes_;
-    for (auto& [key, value] : batch.changes_)
-      pending_.insert_or_assign(std::move(key), std::move(value));
-    if (pending_bytes_ < pending_bytes_max)
-      return {};
+// ---- Dead letters that wait in memory -----------------------------------------------------------
+
+void state_db::add_pending(state_batch batch) {
+  const std::lock_guard lock{pending_mutex_};
+  for (auto& [key, change] : batch.changes_) {
+    if (const auto older = pending_.find(key); older != pending_.end())
+      erase_pending(older);
+    pending_bytes_ += key.size() + (change.framed ? change.framed->size() : 0);
+    pending_.emplace(std::move(key), std::move(change));
   }
-  return commit_with_pending({});
+}
+
+/// @pre `pending_mutex_` is held
+void state_db::erase_pending(pending_changes::iterator which) {
+  const auto& [key, change] = *which;
+  pending_bytes_ -= key.size() + (change.framed ? change.framed->size() : 0);
+  pending_.erase(which);
+}
+
+std::uint64_t state_db::pending_bytes(std::span<const copy_name> replicas) const {
+  std::uint64_t bytes = 0;
+  for (const auto& each : replicas) {
+    const auto prefix = state_key::of_letters(each.partition, each.copy);
+    for (auto at = pending_.lower_bound(prefix);
+         at != pending_.end() && at->first.starts_with(prefix); ++at)
+      bytes += at->second.framed ? at->second.framed->size() : 0;
+  }
+  return bytes;
 }
 
 result<void> state_db::commit_with_pending(const state_batch& batch) {
+  return commit_with_prefixes(batch, {std::string{}});
+}
+
+result<void> state_db::commit_with_pending(const state_batch& batch,
+                                           std::span<const copy_name> replicas) {
+  std::vector<std::string> prefixes;
+  for (const auto& each : replicas)
+    prefixes.push_back(state_key::of_letters(each.partition, each.copy));
+  return commit_with_prefixes(batch, prefixes);
+}
+
+result<void> state_db::commit_with_prefixes(const state_batch& batch,
+                                            const std::vector<std::string>& prefixes) {
   state_batch pending;
-  {
-    std::lock_guard lock{pending_mutex_}; // only the writer changes it, so it may be copied
-    pending.changes_.assign(pending_.begin(), pending_.end());
-  }
+  for (const auto& prefix : prefixes)
+    for (auto at = pending_.lower_bound(prefix);
+         at != pending_.end() && at->first.starts_with(prefix); ++at)
+      pending.changes_.emplace_back(*at);
   if (auto written = write({&pending, &batch}); !written)
     return written;
-  std::lock_guard lock{pending_mutex_};
-  pending_.clear();
-  pending_bytes_ = 0;
+  const std::lock_guard lock{pending_mutex_};
+  for (const auto& [key, change] : pending.changes_)
+    if (const auto found = pending_.find(key); found != pending_.end())
+      erase_pending(found);
   return {};
 }
 
-result<bool> state_db::remove_letters(const copy_name& ended) noexcept {
+void state_db::discard_pending(const copy_name& ended) {
   const auto prefix = state_key::of_letters(ended.partition, ended.copy);
-  {
-    std::lock_guard lock{pending_mutex_};
-    const auto first = pending_.lower_bound(prefix);
-    auto end = first;
-    while (end != pending_.end() && end->first.starts_with(prefix))
-      ++end;
-    pending_.erase(first, end);
-  }
-  state_batch gone;
-  std::uint64_t bytes = 0;
-  const std::unique_ptr<leveldb::Iterator> each{database_->NewIterator(careful_reads())};
-  for (each->Seek(prefix); each->Valid() && begins_with(each->key(), prefix) &&
-                           gone.changes_.size() < removed_letters_max && bytes < removed_bytes_max;
-       each->Next()) {
-    bytes += each->value().size();
-    gone.remove(each->key().ToString());
-  }
-  if (!each->status().ok())
-    return read_failure(each->status(), "the small store (" + path_ + ")");
-  if (gone.empty())
-    return false;
-  if (auto written = commit(gone); !written)
-    return written.error();
-  return true;
+  const std::lock_guard lock{pending_mutex_};
+  for (auto at = pending_.lower_bound(prefix);
+       at != pending_.end() && at->first.starts_with(prefix);)
+    if (const auto each = at++; each->second.framed)
+      erase_pending(each);
 }
 
-result<std::optional<std::string>> state_db::content(const std::string& key) const noexcept {
+// ---- Compaction ---------------------------------------------------------------------------------
+
+void state_db::compact(disk_pressure pressure, std::uint64_t free_bytes) {
+  if (compactions_ > 0)
+    return;
+  const std::lock_guard lock{write_mutex_};
+  if (free_bytes < garbage_.room_needed())
+    return;
+  const auto size = [this](const key_range& keys) {
+    const leveldb::Range range{keys.first, keys.last};
+    std::uint64_t bytes = 0;
+    database_->GetApproximateSizes(&range, 1, &bytes);
+    return bytes;
+  };
+  for (auto& range : garbage_.take_due(pressure, size)) {
+    ++compactions_;
+    compactor_.run([this, range = std::move(range)] {
+      compact_range(range);
+      --compactions_;
+    });
+  }
+}
+
+/// LevelDB rewrites a file of its last level only for newer keys from above. A value can reach that
+/// level together with its deletion, from one memtable or under a snapshot. So the memtable is
+/// flushed, and some keys are deleted once more. A failure ends the writer at its next write.
+void state_db::compact_range(const key_range& range) noexcept {
+  const leveldb::Slice none;
+  database_->CompactRange(&none, &none);
+  {
+    const std::lock_guard lock{write_mutex_};
+    leveldb::WriteBatch again;
+    for (const auto& key : garbage_.take_deleted_in(range))
+      again.Delete(key);
+    if (!write_synced(again))
+      return;
+  }
+  const leveldb::Slice first{range.first}, last{range.last};
+  database_->CompactRange(&first, &last);
+}
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+state_snapshot state_db::snapshot() const {
+  return {database_->GetSnapshot(), [database = database_.get()](const leveldb::Snapshot* which) {
+            database->ReleaseSnapshot(which);
+          }};
+}
+
+result<std::optional<std::string>> state_db::content(const std::string& key,
+                                                     const state_snapshot& at) const noexcept {
   std::string frame;
-  const auto status = database_->Get(careful_reads(), key, &frame);
+  auto options = careful_reads();
+  options.snapshot = at.get();
+  const auto status = database_->Get(options, key, &frame);
   if (status.IsNotFound())
     return std::optional<std::string>{};
   if (!status.ok())
@@ -353,55 +446,33 @@ state_db::records(const std::string& prefix) const noexcept {
   return found;
 }
 
-result<std::vector<dead_letter>> state_db::dead_letters(partition_id partition, copy_id copy,
-                                                        const std::string& group,
-                                                        message_offset from, std::size_t most,
-                                                        std::size_t bytes_max) const noexcept {
-  const auto prefix = state_key::of_dead_letters(partition, copy, group);
-  const auto first = state_key::of_dead_letter(partition, copy, group, from);
-  std::map<std::string, std::optional<std::string>> pending;
-  std::unique_ptr<leveldb::Iterator> each;
-  {
-    // One lock for both views, so that a change is in at least one.
-    std::lock_guard lock{pending_mutex_};
-    for (auto it = pending_.lower_bound(first);
-         it != pending_.end() && it->first.starts_with(prefix); ++it)
-      pending.insert(*it);
-    each.reset(database_->NewIterator(careful_reads()));
-  }
-  std::vector<dead_letter> found;
-  std::size_t bytes = 0;
-  each->Seek(first);
-  while (found.size() < most && (found.empty() || bytes < bytes_max)) {
-    const bool stored = each->Valid() && begins_with(each->key(), prefix);
-    if (!stored && pending.empty())
-      break;
-    std::string key = stored ? each->key().ToString() : pending.begin()->first;
-    if (!pending.empty())
-      key = std::min(key, pending.begin()->first);
-    std::optional<std::string> frame;
-    if (stored && each->key() == leveldb::Slice{key}) {
-      frame = each->value().ToString();
-      each->Next();
-    }
-    if (!pending.empty() && pending.begin()->first == key) {
-      frame = std::move(pending.begin()->second); // newer than what is stored
-      pending.erase(pending.begin());
-    }
-    if (!frame)
-      continue;
-    std::string_view content;
-    if (!unframe(key, *frame, content))
+result<std::optional<dead_letter>> state_db::letter(const copy_name& of, const std::string& group,
+                                                    message_offset offset,
+                                                    const state_snapshot& at) const {
+  const auto key = state_key::of_dead_letter(of.partition, of.copy, group, offset);
+  const auto decoded = [&](std::string_view bytes) -> result<std::optional<dead_letter>> {
+    auto found = decode_dead_letter(bytes);
+    if (!found)
       return damage_at(key);
-    auto letter = decode_dead_letter(content);
-    if (!letter)
-      return damage_at(key);
-    bytes += content.size();
-    found.push_back(std::move(*letter));
+    return std::optional{*std::move(found)};
+  };
+  if (!at) { // a change leaves `pending_` only after it is written
+    const std::lock_guard lock{pending_mutex_};
+    if (const auto found = pending_.find(key); found != pending_.end()) {
+      std::string_view bytes;
+      if (!found->second.framed)
+        return std::optional<dead_letter>{};
+      if (!unframe(key, *found->second.framed, bytes))
+        return damage_at(key);
+      return decoded(bytes);
+    }
   }
-  if (!each->status().ok())
-    return read_failure(each->status(), "the small store (" + path_ + ")");
-  return found;
+  const auto bytes = content(key, at);
+  if (!bytes)
+    return bytes.error();
+  if (!*bytes)
+    return std::optional<dead_letter>{};
+  return decoded(**bytes);
 }
 
 } // namespace waybill

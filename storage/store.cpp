@@ -67,23 +67,6 @@ result<void> store_impl::poisoned_by(result<void> outcome) {
   return outcome;
 }
 
-/// For the buffers that LevelDB is about to turn into tables. LevelDB never recovers from ENOSPC,
-/// so that error must not happen.
-std::uint64_t store_impl::reserved_bytes() const {
-  return 3 * options_.write_buffer_bytes + (8u << 20);
-}
-
-result<void> store_impl::check_room(std::uint64_t bytes) const {
-  const auto free = disk_free();
-  if (!free)
-    return free.error();
-  if (*free < reserved_bytes() + 2 * bytes)
-    return failure{ec::disk_full, "only " + std::to_string(*free >> 20) +
-                                      " MiB are free on the disk of " +
-                                      options_.directory.string() + ": make room, then repeat"};
-  return {};
-}
-
 result<void> store_impl::check_writable(std::span<const entry> entries) const {
   const partition_index* last = nullptr;
   for (const auto& e : entries) {
@@ -127,7 +110,7 @@ result<void> store_impl::write_small(const write_set& what) {
   }
   if (batch.empty())
     return {}; // the common case: the journal's sync is the only one
-  if (auto room = check_room(batch.bytes()); !room)
+  if (auto room = check_room(batch.bytes(), write_class::state); !room)
     return room;
   if (auto written = poisoned_by(state_->commit(batch)); !written)
     return written;
@@ -148,7 +131,9 @@ result<void> store_impl::write(const write_set& what) {
     ends.try_emplace(e.partition, log_end{index.last, index.next_offset});
   }
   check_chain(what.entries, std::move(ends));
-  if (auto room = what.entries.empty() ? check_room(0) : prepare_commit(what.entries); !room)
+  if (auto room =
+          what.entries.empty() ? check_room(0, write_class::state) : prepare_commit(what.entries);
+      !room)
     return room;
   // A promise is on the disk before the first entry that rests on it.
   if (auto written = write_small(what); !written || what.entries.empty())
@@ -170,7 +155,7 @@ result<void> store_impl::begin_copy(partition_id partition, copy_id copy) {
   WAYBILL_ASSERT(!letters_of_ended_.contains({partition, copy})); // no name comes a second time
   state_batch batch;
   batch.put_copy(partition, {copy, next_sequence_, now()});
-  if (auto room = check_room(batch.bytes()); !room)
+  if (auto room = check_room(batch.bytes(), write_class::state); !room)
     return room;
   if (auto written = poisoned_by(state_->commit(batch)); !written)
     return written;
@@ -204,39 +189,14 @@ result<void> store_impl::record_end(partition_id partition, copy_id copy) {
   return poisoned_by(state_->commit(batch));
 }
 
-void store_impl::let_go_of(const partition_index& ended) {
+void store_impl::let_go_of(partition_index& ended) {
   for (const auto& [number, part] : ended.sealed) {
     auto& generation = sealed_.at(number);
     generation.partitions.erase(ended.id);
     generation.check = true;
   }
-  letters_of_ended_.insert({ended.id, ended.copy});
-}
-
-result<void> store_impl::write_dead_letters(std::span<const letter_change> changes) {
-  if (auto fine = usable(); !fine)
-    return fine;
-  const auto copy_of = [this](partition_id partition) -> std::optional<copy_id> {
-    const auto index = partitions_.find(partition);
-    return index == partitions_.end() ? std::nullopt : std::optional{index->second.copy};
-  };
-  state_batch batch;
-  for (const auto& change : changes) {
-    const auto* put = std::get_if<dead_letter_put>(&change);
-    const auto* removed = std::get_if<dead_letter_removed>(&change);
-    const auto partition = put ? put->partition : removed->partition;
-    const auto copy = copy_of(partition);
-    if (!copy)
-      return failure{ec::unknown_partition,
-                     "no copy of partition " + name_of(partition) + " lives here"};
-    if (put)
-      batch.put_dead_letter(*copy, *put);
-    else
-      batch.remove_dead_letter(*copy, *removed);
-  }
-  if (auto room = check_room(batch.bytes()); !room)
-    return room;
-  return poisoned_by(state_->add_pending(std::move(batch)));
+  letters_of_ended_.emplace(copy_name{ended.id, ended.copy}, std::move(ended.letters));
+  is_active_judged_ = false;
 }
 
 result<void>
@@ -244,6 +204,7 @@ store_impl::write_checkpoints(std::span<const std::pair<partition_id, checkpoint
   if (auto fine = usable(); !fine)
     return fine;
   state_batch batch;
+  std::vector<copy_name> replicas;
   for (const auto& [id, value] : checkpoints) {
     const auto index = partitions_.find(id);
     if (index == partitions_.end())
@@ -256,15 +217,17 @@ store_impl::write_checkpoints(std::span<const std::pair<partition_id, checkpoint
     WAYBILL_ASSERT(!index->second.checkpointed ||
                    value.state.at.index >= index->second.checkpointed->index);
     batch.put_checkpoint(id, value);
+    delete_obsolete_letters(index->second, value, batch);
+    replicas.push_back({id, index->second.copy});
   }
   batch.put_sequence(next_sequence_ - 1); // so that a journal that lost its end is found out
-  if (auto room = check_room(batch.bytes()); !room)
-    return room;
-  if (auto written = poisoned_by(state_->commit_with_pending(batch)); !written)
+  if (auto written = commit_with_letters(batch, replicas); !written)
     return written;
   std::lock_guard lock{mutex_};
+  is_active_judged_ = false;
   for (const auto& [id, value] : checkpoints) {
     auto& index = partitions_.at(id);
+    index.letters.checkpointed(value.state);
     index.checkpointed = value.state.at;
     index.needed = value.needed;
     for (const auto& [number, part] : index.sealed)

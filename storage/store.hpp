@@ -44,7 +44,8 @@ struct store_options {
   std::uint64_t tables_bytes_max = 64u << 20;
   std::uint64_t empty_below_percent = 10;
   /// This many bytes at the journal's end stay even when dead: they tell what happened to messages.
-  /// They may go while less than `history_free_min` is free on the disk.
+  /// They may go while less than `history_free_min` is free on the disk. Below two thirds of that,
+  /// generations that are mostly alive are emptied too.
   std::uint64_t history_bytes = 0;
   std::uint64_t history_free_min = 0;
   /// Null: the machine's files. Tests put the fault Env here. An Env cannot write amid a file, so
@@ -177,9 +178,15 @@ public:
   [[nodiscard]] virtual result<void> truncate(partition_id partition, log_index keep,
                                               std::span<const entry> replacement) = 0;
   /// Applies the changes in order, unsynced: the next checkpoint syncs them, and a replay repeats
-  /// them.
+  /// them. A removed letter that the written checkpoint holds is only hidden, because the log may
+  /// still lose the entry that removed it. Never `disk_full`: the letters then wait in memory.
+  /// @pre no checkpoint from before these changes is written after them
   [[nodiscard]] virtual result<void> write_dead_letters(std::span<const letter_change> changes) = 0;
-  /// Synced. From then on, entries that the checkpoint makes dead may be dropped.
+  /// Takes back all changes of dead letters since the written checkpoint. For whoever builds the
+  /// partition's state from that checkpoint. Does nothing if there is no such replica.
+  virtual void rewind_dead_letters(partition_id partition) { (void)partition; }
+  /// Synced. From then on, entries that the checkpoint makes dead may be dropped. Hidden dead
+  /// letters that it no longer holds are deleted by the same write. @errors `disk_full`
   [[nodiscard]] virtual result<void>
   write_checkpoints(std::span<const std::pair<partition_id, checkpoint>> checkpoints) = 0;
   /// Appends to `lost-receipts/NAME`, a file for people in the data directory; synced. A failure
@@ -188,8 +195,9 @@ public:
                                                         std::string_view lines) = 0;
   /// Removes that file, if any, so that it can be written anew. Threads as above.
   virtual void remove_lost(const std::string& name) { (void)name; }
-  /// One bounded step of tidying: destroys a dead generation, or empties a nearly dead one. The
-  /// long part of a destruction runs on the store's own thread. @returns whether more work remains
+  /// One bounded step of tidying: destroys a dead generation, or empties a nearly dead one. When
+  /// room is short it seals the active generation for that. Destructions and the compaction of the
+  /// small store run on the store's own threads. @returns whether more work remains
   [[nodiscard]] virtual result<bool> tidy() = 0;
 
   // A copy is filled from a leader's checkpoint when the leader has dropped earlier entries. Until
@@ -204,14 +212,15 @@ public:
   [[nodiscard]] virtual result<void> begin_filling(partition_id partition, copy_id copy,
                                                    checkpoint up_to, dropped_books dropped) = 0;
   /// Writes the next live entries up to the checkpoint: consecutive, except for dropped ranges.
-  /// Synced like `write`. @errors `damaged`: an entry is missing, or not of this chain;
-  /// `disk_full`; `unknown_partition`: the partition is not being filled
+  /// Synced like `write`. A disk without room for history drops the dead ones at once.
+  /// @errors `damaged`: an entry is missing, or not of this chain; `disk_full`;
+  /// `unknown_partition`: the partition is not being filled
   [[nodiscard]] virtual result<void> fill(partition_id partition,
                                           std::span<const entry> entries) = 0;
   /// Writes dead letters that the checkpoint holds, in any order. Other dead letters are skipped,
-  /// because the log after the checkpoint brings them. A `removed` letter was held at the
-  /// checkpoint, but a later entry has taken it away. It has no body, and does not count as
-  /// missing. @errors like `fill`
+  /// because the log after the checkpoint brings them. A `removed` letter is one whose body the
+  /// sender lacks; commit ce17d4b sends those that a later entry has taken away like that. It does
+  /// not count as missing. @errors like `fill`
   [[nodiscard]] virtual result<void> fill_letters(partition_id partition,
                                                   std::span<const letter_change> letters) = 0;
   /// Makes the filled copy the partition's copy, by one synced record. Its log ends at the
@@ -267,7 +276,8 @@ public:
                std::size_t most, std::size_t bytes_max) const = 0;
   /// A written checkpoint's dead letters, as another copy's `fill_letters` takes them. Starts at
   /// number `from` (the first is 0). Returns about `bytes_max` of bodies, and at least one letter
-  /// if any is left. Letters that an entry after the checkpoint has taken away are `removed`.
+  /// if any is left. A letter whose body is not here is `removed`. Under a pin that was taken
+  /// before the checkpoint was read, no later entry or checkpoint causes that.
   /// @errors `bad_argument`: the checkpoint is not written yet, so a missing letter may be gone or
   /// still to come
   [[nodiscard]] virtual result<std::vector<letter_change>>
@@ -299,6 +309,11 @@ public:
   [[nodiscard]] virtual result<void> raise_format() { return {}; }
   /// Bytes free on the directory's file system.
   [[nodiscard]] virtual result<std::uint64_t> disk_free() const = 0;
+  /// The free bytes below which the store refuses entries with messages or dead letters. The rest
+  /// serves writes that make room: acknowledgements, purges, checkpoints.
+  [[nodiscard]] virtual std::uint64_t reserved_bytes() const { return 0; }
+  /// Whether the directory lies on tmpfs or ramfs, where a sync keeps nothing.
+  [[nodiscard]] virtual bool is_in_memory() const { return false; }
 };
 
 } // namespace waybill

@@ -36,8 +36,17 @@ struct sealed_generation {
   bool check = true; ///< something has changed since the generation was last found alive
   /// Messages that groups needed at that check. The generation stays alive until they need fewer.
   std::uint64_t needed_when_kept = 0;
+  std::uint64_t live_when_kept = 0; ///< at least so many bytes were alive at that check
+  bool is_emptying = false;         ///< some of its live entries were written again
   /// What emptying would free, and what history counts: padding included.
   [[nodiscard]] std::uint64_t room() const;
+};
+
+/// The closer a write is to giving room back, the more of the disk it may take.
+enum class write_class : std::uint8_t {
+  payload, ///< messages and dead letters
+  control, ///< all other entries, and live ones that are written again
+  state    ///< promises, records, checkpoints, tables of contents
 };
 
 /// Where a log ends: its last entry, and the offset after its last message.
@@ -67,6 +76,7 @@ public:
   result<void> truncate(partition_id partition, log_index keep,
                         std::span<const entry> replacement) override;
   result<void> write_dead_letters(std::span<const letter_change> changes) override;
+  void rewind_dead_letters(partition_id partition) override;
   result<void>
   write_checkpoints(std::span<const std::pair<partition_id, checkpoint>> checkpoints) override;
   result<std::string> append_lost(const std::string& name, std::string_view lines) override;
@@ -113,6 +123,8 @@ public:
   int format_version() const override { return directory_->version(); }
   result<void> raise_format() override { return directory_->raise_format(); }
   result<std::uint64_t> disk_free() const override;
+  std::uint64_t reserved_bytes() const override;
+  bool is_in_memory() const override;
 
 private:
   friend class recovery;
@@ -149,9 +161,6 @@ private:
   /// Ends all writing. @returns `why`
   failure poison(failure why);
   [[nodiscard]] result<void> poisoned_by(result<void> outcome);
-  /// Bytes of the disk that stay free for LevelDB.
-  [[nodiscard]] std::uint64_t reserved_bytes() const;
-  [[nodiscard]] result<void> check_room(std::uint64_t bytes) const;
   [[nodiscard]] result<void> check_writable(std::span<const entry> entries) const;
   /// Asserts that the entries go on where the logs end. @pre `ends` has all their partitions
   static void check_chain(std::span<const entry> entries, std::map<partition_id, log_end> ends);
@@ -164,12 +173,39 @@ private:
   [[nodiscard]] std::vector<const partition_index*> indexes() const;
   /// Releases the entries of a copy whose end is on the disk.
   /// @pre `mutex_` is held
-  void let_go_of(const partition_index& ended);
+  void let_go_of(partition_index& ended);
   /// Records a copy's end durably. @errors `storage_failed`: the store has ended
   [[nodiscard]] result<void> record_end(partition_id partition, copy_id copy);
   /// @errors `unknown_partition`: the partition is not being filled; the failure that ended the
   /// store
   [[nodiscard]] result<filling*> filling_of(partition_id partition);
+
+  // ---- room.cpp
+  /// The free bytes that such writes must leave.
+  [[nodiscard]] std::uint64_t reserved_from(write_class writes) const;
+  /// The free bytes beyond those. Any thread.
+  [[nodiscard]] std::uint64_t room_for(write_class writes) const;
+  [[nodiscard]] bool is_low(std::uint64_t least) const;
+  /// @errors `disk_full`
+  [[nodiscard]] result<void> check_room(std::uint64_t bytes, write_class writes) const;
+  /// Likewise, by the class of these entries.
+  [[nodiscard]] result<void> check_room(std::uint64_t bytes, std::span<const entry> entries) const;
+  [[nodiscard]] disk_pressure measure_pressure() const;
+
+  // ---- letters.cpp
+  using checkpoint_name = std::pair<copy_name, log_index>;
+  void put_letter(partition_index& index, const dead_letter_put& change);
+  void remove_letter(partition_index& index, const dead_letter_removed& change);
+  /// Writes the letters that wait in memory, if they are many and there is room.
+  [[nodiscard]] result<void> write_pending_letters();
+  /// One synced write with the waiting letters of at least these replicas. @errors `disk_full`
+  [[nodiscard]] result<void> commit_with_letters(const state_batch& batch,
+                                                 std::span<const copy_name> replicas);
+  void delete_obsolete_letters(const partition_index& index, const checkpoint& next,
+                               state_batch& batch);
+  [[nodiscard]] result<void> tidy_letters();
+  [[nodiscard]] result<std::optional<dead_letter>>
+  letter_at(const checkpoint_name& of, const std::string& group, message_offset offset) const;
 
   // ---- commit.cpp
   using sequences = std::vector<std::uint64_t>;
@@ -195,6 +231,7 @@ private:
   /// Also seals a hurt generation: once sealed, its damage concerns only its own partitions, also
   /// at a start.
   [[nodiscard]] result<void> seal_if_due();
+  [[nodiscard]] bool is_active_too_large() const;
   [[nodiscard]] result<void> seal();
   table_of_contents build_table(generation_batch& batch) const;
   void prepare_next();
@@ -218,11 +255,18 @@ private:
   failure give_up(partition_index& index, const failure& why);
 
   // ---- tidy.cpp
-  [[nodiscard]] result<verdict> judge(const sealed_generation& generation) const;
+  void compact_state();
+  [[nodiscard]] result<bool> tidy_generations();
+  [[nodiscard]] std::uint64_t rewrite_limit(std::uint64_t generation_bytes) const;
+  /// @returns whether the active generation was sealed
+  [[nodiscard]] result<bool> seal_if_dead();
+  /// @param live_limit a generation with so many live bytes is kept
+  [[nodiscard]] result<verdict> judge(const sealed_generation& generation,
+                                      std::uint64_t live_limit) const;
   [[nodiscard]] result<void> judge_page(const partition_index& index, const sealed_part& part,
                                         const page_summary& summary, verdict& so_far) const;
-  [[nodiscard]] result<bool> tidy_one(sealed_generation& generation);
-  [[nodiscard]] result<bool> drop_or_keep(sealed_generation& generation);
+  [[nodiscard]] result<bool> tidy_one(sealed_generation& generation, std::uint64_t live_limit);
+  [[nodiscard]] result<bool> drop_or_keep(sealed_generation& generation, std::uint64_t live_limit);
   [[nodiscard]] result<void> move_live(const sealed_generation& from,
                                        std::span<const std::pair<partition_id, table_entry>> live);
   [[nodiscard]] result<void> destroy(sealed_generation& generation);
@@ -230,11 +274,9 @@ private:
   [[nodiscard]] result<dropped_books> books_without(const partition_index& index,
                                                     const sealed_part& part) const;
 
-  [[nodiscard]] result<void> tidy_letters();
   /// @returns whether room is about to become free
   [[nodiscard]] result<bool> tidy_segments();
   [[nodiscard]] std::uint64_t first_of_history() const;
-  [[nodiscard]] bool is_low(std::uint64_t least) const;
 
   // ---- store_read.cpp
   template <class F>
@@ -276,6 +318,8 @@ private:
   std::map<partition_id, epoch> promised_;
   std::map<std::uint64_t, sealed_generation> sealed_;
   generation_ptr active_;
+  /// The small store before a later checkpoint deleted letters of these; kept while there are pins.
+  std::map<checkpoint_name, state_snapshot> replaced_checkpoints_;
   store_statistics counters_;
   std::vector<std::string> worker_said_; ///< for the log, which only the writer calls
 
@@ -285,7 +329,9 @@ private:
   std::uint64_t active_first_sequence_ = 1;
   std::uint64_t active_bytes_ = 0; ///< of its entries
   std::uint64_t active_entries_ = 0;
-  std::set<copy_name> letters_of_ended_; ///< copies whose dead letters may still be on the disk
+  std::map<copy_name, letter_index> letters_of_ended_; ///< that may still be on the disk
+  disk_pressure pressure_ = disk_pressure::none;       ///< at the last step of tidying
+  bool is_active_judged_ = false; ///< nothing in the active generation has died since
   std::future<result<generation_ptr>> next_;
   std::optional<failure> poisoned_;
 

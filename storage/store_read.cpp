@@ -5,8 +5,6 @@
 #include "storage/model/bytes.hpp"
 
 #include <algorithm>
-#include <filesystem>
-#include <iterator>
 
 namespace waybill {
 namespace {
@@ -299,63 +297,6 @@ result<dropped_books> store_impl::dropped(partition_id partition) const {
   return index->second.dropped;
 }
 
-result<std::vector<dead_letter>> store_impl::dead_letters(partition_id partition,
-                                                          const std::string& group,
-                                                          message_offset from, std::size_t most,
-                                                          std::size_t bytes_max) const {
-  copy_id copy;
-  {
-    std::lock_guard lock{mutex_};
-    const auto index = partitions_.find(partition);
-    if (index == partitions_.end())
-      return unknown(partition);
-    copy = index->second.copy;
-  }
-  return state_->dead_letters(partition, copy, group, from, most, bytes_max);
-}
-
-result<std::vector<letter_change>> store_impl::checkpoint_letters(partition_id partition,
-                                                                  const checkpoint& of,
-                                                                  std::size_t from,
-                                                                  std::size_t bytes_max) const {
-  {
-    std::lock_guard lock{mutex_};
-    const auto index = partitions_.find(partition);
-    if (index == partitions_.end())
-      return unknown(partition);
-    const auto& written = index->second.checkpointed;
-    if (!written || written->index < of.state.at.index)
-      return failure{ec::bad_argument, "the checkpoint of partition " + name_of(partition) +
-                                           " at entry " + std::to_string(of.state.at.index.value) +
-                                           " is not written yet"};
-  }
-  std::vector<letter_change> all;
-  std::size_t bytes = 0;
-  for (const auto& group : of.state.groups) {
-    const auto skipped = std::min(from, group.dead_letters.size());
-    from -= skipped;
-    auto next = std::next(group.dead_letters.begin(), static_cast<std::ptrdiff_t>(skipped));
-    while (next != group.dead_letters.end()) {
-      if (!all.empty() && bytes >= bytes_max)
-        return all;
-      auto held = dead_letters(partition, group.group, next->first, 1, 1);
-      if (!held)
-        return held.error();
-      // All letters before the found one are gone. The found letter may have died after the
-      // checkpoint.
-      const auto found = held->empty() ? std::nullopt : std::optional{held->front().offset};
-      for (; next != group.dead_letters.end() && (!found || next->first < *found); ++next)
-        all.emplace_back(dead_letter_removed{partition, group.group, next->first});
-      if (next == group.dead_letters.end() || next->first != *found)
-        continue;
-      bytes += held->front().message.size();
-      all.emplace_back(dead_letter_put{partition, group.group, std::move(held->front())});
-      ++next;
-    }
-  }
-  return all;
-}
-
 result<std::optional<std::string>> store_impl::record(const std::string& key) const {
   return state_->record(key);
 }
@@ -383,21 +324,6 @@ store_statistics store_impl::statistics() const {
       now.table_bytes += part.pages.size() * sizeof(page_summary);
   }
   return now;
-}
-
-result<std::uint64_t> store_impl::disk_free() const {
-  if (options_.disk_free)
-    return options_.disk_free();
-  // A test's Env may keep its files elsewhere; then the nearest directory that exists answers.
-  for (auto where = std::filesystem::absolute(options_.directory);; where = where.parent_path()) {
-    std::error_code wrong;
-    const auto space = std::filesystem::space(where, wrong);
-    if (!wrong)
-      return static_cast<std::uint64_t>(space.available);
-    if (wrong != std::errc::no_such_file_or_directory || where == where.parent_path())
-      return failure{ec::storage_failed, "asking for the free space of " + where.string() +
-                                             " failed: " + wrong.message()};
-  }
 }
 
 } // namespace waybill

@@ -6,6 +6,8 @@
 #include "storage/model/bytes.hpp"
 
 #include <algorithm>
+#include <limits>
+#include <utility>
 
 namespace waybill {
 namespace {
@@ -14,6 +16,8 @@ namespace {
 constexpr std::uint64_t step_bytes_max = 4u << 20;
 /// Each entry is a read of its own, on the writer's thread.
 constexpr std::size_t step_entries_max = 4'096;
+/// A full disk is worth a rewrite or an early seal only for so many dead bytes.
+constexpr std::uint64_t gain_bytes_min = 1u << 20;
 
 /// Messages of [first, end) that some group needs.
 std::uint64_t count_needed(const partition_index& index, const offset_range& offsets) {
@@ -54,7 +58,7 @@ result<bool> store_impl::tidy() {
   const auto frees_room = tidy_segments();
   if (!frees_room)
     return poison(frees_room.error());
-  if (active_->is_hurt() && check_room(0)) {
+  if (active_->is_hurt() && check_room(0, write_class::payload)) {
     if (auto sealed = poisoned_by(seal_if_due()); !sealed)
       return sealed.error();
     return true;
@@ -67,24 +71,87 @@ result<bool> store_impl::tidy() {
   std::lock_guard step{pins_->mutex};
   if (pins_->count > 0)
     return false; // a pin keeps the whole log
-  const bool is_scarce =
-      !*frees_room && options_.history_bytes > 0 && is_low(options_.history_free_min);
-  const auto history = is_scarce ? active_->number() : first_of_history();
-  const auto is_due = [history](const auto& each) {
-    return each.first < history && each.second.check;
+  const auto pressure = *frees_room ? disk_pressure::none : measure_pressure();
+  if (std::exchange(pressure_, pressure) < pressure)
+    is_active_judged_ = false;
+  compact_state();
+  return tidy_generations();
+}
+
+/// @pre nothing is pinned
+void store_impl::compact_state() {
+  {
+    const std::lock_guard lock{mutex_};
+    replaced_checkpoints_.clear();
+  }
+  if (const auto free = disk_free())
+    state_->compact(pressure_, *free);
+}
+
+result<bool> store_impl::tidy_generations() {
+  const auto history = pressure_ == disk_pressure::none ? first_of_history() : active_->number();
+  // An emptying that stops half way would take room and free none, so the live bytes must fit.
+  const auto fits = room_for(write_class::control) / 4 * 3;
+  const auto limit_of = [&](const sealed_generation& generation) {
+    return std::min(rewrite_limit(generation.room()), fits);
+  };
+  const auto is_due = [&](const auto& each) {
+    const sealed_generation& generation = each.second;
+    return (each.first < history || generation.is_emptying) &&
+           (generation.check || generation.live_when_kept < limit_of(generation));
   };
   for (auto& each : sealed_) {
     if (!is_due(each))
       continue;
-    auto done = tidy_one(each.second);
-    if (!done && (done.error().code == ec::overloaded || done.error().code == ec::disk_full))
+    const auto before = sealed_.size();
+    auto done = tidy_one(each.second, limit_of(each.second));
+    if (!done && done.error().code == ec::disk_full)
+      continue; // a dead generation further on needs no room
+    if (!done && done.error().code == ec::overloaded)
       return false; // nothing is lost by waiting
     if (!done)
       return poison(done.error());
-    if (*done) // when space is scarce, this may suffice: that shows once the files are gone
-      return !is_scarce && std::ranges::any_of(sealed_, is_due);
+    if (!*done)
+      continue;
+    if (pressure_ == disk_pressure::none)
+      return std::ranges::any_of(sealed_, is_due);
+    // One generation less may suffice to keep the other history: that shows once its files are
+    // gone.
+    return pressure_ == disk_pressure::full || sealed_.size() >= before;
   }
-  return false;
+  return pressure_ == disk_pressure::none ? result<bool>{false} : seal_if_dead();
+}
+
+/// A generation with fewer live bytes is emptied.
+std::uint64_t store_impl::rewrite_limit(std::uint64_t generation_bytes) const {
+  constexpr std::uint64_t percent_on_full_disk = 90;
+  auto limit = (generation_bytes * options_.empty_below_percent + 99) / 100;
+  if (pressure_ == disk_pressure::full)
+    limit =
+        std::max(limit, std::min(generation_bytes * percent_on_full_disk / 100,
+                                 generation_bytes - std::min(generation_bytes, gain_bytes_min)));
+  return limit;
+}
+
+/// Refused publishing never brings the active generation to its size, and only a sealed one can go.
+result<bool> store_impl::seal_if_dead() {
+  const auto bytes = active_room();
+  if (std::exchange(is_active_judged_, true) || bytes < gain_bytes_min)
+    return false;
+  std::uint64_t live = 0;
+  for (const auto* index : indexes())
+    for (const auto* entries : {&index->active.moved(), &index->active.fresh()})
+      for (const auto& e : *entries)
+        live += index->is_dead(e) ? 0 : e.bytes;
+  if (live > 0 && live >= rewrite_limit(bytes))
+    return false;
+  if (!check_room(active_entries_ * sizeof(table_entry) / 2, write_class::state)) {
+    is_active_judged_ = false;
+    return false;
+  }
+  if (auto sealed = poisoned_by(seal()); !sealed)
+    return sealed.error();
+  return true;
 }
 
 /// Spares are the first to go when room is short: before history, an alarm or a refusal.
@@ -112,46 +179,31 @@ std::uint64_t store_impl::first_of_history() const {
   return first;
 }
 
-/// If the disk does not answer, the next write deals with that.
-bool store_impl::is_low(std::uint64_t least) const {
-  const auto free = disk_free();
-  return free && *free < least;
-}
-
-/// Removes some of an ended copy's dead letters, which no generation's destruction would remove.
-result<void> store_impl::tidy_letters() {
-  const auto ended = *letters_of_ended_.begin();
-  const auto some = state_->remove_letters(ended);
-  if (!some && some.error().code != ec::damaged)
-    return some.error();
-  if (!some)
-    log("left alone: " + some.error().detail);
-  if (!some || !*some)
-    letters_of_ended_.erase(ended);
-  return {};
-}
-
 /// An unreadable generation stays until its partitions have other copies.
 /// @returns whether the work was enough for one step; the generation may be gone then
-result<bool> store_impl::tidy_one(sealed_generation& generation) {
-  auto done = drop_or_keep(generation);
+result<bool> store_impl::tidy_one(sealed_generation& generation, std::uint64_t live_limit) {
+  auto done = drop_or_keep(generation, live_limit);
   if (done || done.error().code != ec::damaged)
     return done;
   log("left alone: " + done.error().detail);
   generation.check = false;
+  generation.live_when_kept = std::numeric_limits<std::uint64_t>::max();
   return true;
 }
 
-result<bool> store_impl::drop_or_keep(sealed_generation& generation) {
-  auto found = judge(generation);
+result<bool> store_impl::drop_or_keep(sealed_generation& generation, std::uint64_t live_limit) {
+  auto found = judge(generation, live_limit);
   if (!found)
     return found.error();
   if (found->keep) {
     generation.check = false;
     generation.needed_when_kept = found->needed;
+    generation.live_when_kept = found->live_bytes;
     return found->read_pages;
   }
+  generation.check = true;
   if (found->live_bytes > 0) {
+    generation.is_emptying = true;
     if (auto moved = move_live(generation, found->live); !moved)
       return moved.error();
     return true;
@@ -161,7 +213,8 @@ result<bool> store_impl::drop_or_keep(sealed_generation& generation) {
   return true;
 }
 
-result<store_impl::verdict> store_impl::judge(const sealed_generation& generation) const {
+result<store_impl::verdict> store_impl::judge(const sealed_generation& generation,
+                                              std::uint64_t live_limit) const {
   verdict found;
   const auto number = generation.where->number();
   for (const auto& id : generation.partitions) {
@@ -171,22 +224,28 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
         pages.back().entries.last > index.checkpointed->index) {
       found.keep = true; // an entry that is not known to be committed keeps its generation
       found.needed = 0;  // nothing was counted
+      found.live_bytes = std::numeric_limits<std::uint64_t>::max();
       return found;
     }
     for (const auto& summary : pages)
       found.needed += count_needed(index, summary.offsets);
   }
-  found.keep = generation.needed_when_kept > 0 && found.needed >= generation.needed_when_kept;
+  if (generation.needed_when_kept > 0 && found.needed >= generation.needed_when_kept &&
+      generation.live_when_kept >= live_limit && !generation.is_emptying) {
+    found.keep = true;
+    found.live_bytes = generation.live_when_kept;
+    return found;
+  }
   for (const auto& id : generation.partitions) {
     const auto& index = index_of(id);
     const auto& part = index.sealed.at(number);
     for (const auto& summary : part.pages) {
-      if (found.keep)
+      if (found.keep || (generation.is_emptying && found.live_bytes >= step_bytes_max))
         return found;
       if (auto judged = judge_page(index, part, summary, found); !judged)
         return judged.error();
-      found.keep = found.live_bytes > 0 &&
-                   found.live_bytes * 100 >= generation.room() * options_.empty_below_percent;
+      found.keep =
+          !generation.is_emptying && found.live_bytes > 0 && found.live_bytes >= live_limit;
     }
   }
   return found;
@@ -224,7 +283,10 @@ result<void> store_impl::judge_page(const partition_index& index, const sealed_p
 
 result<void> store_impl::move_live(const sealed_generation& from,
                                    std::span<const std::pair<partition_id, table_entry>> live) {
-  if (auto room = check_room(2 * step_bytes_max); !room)
+  std::uint64_t bytes = 0;
+  for (const auto& [id, e] : live)
+    bytes += e.bytes;
+  if (auto room = check_room(bytes / 2, write_class::control); !room) // they are written once
     return room;
   std::vector<entry> moved;
   for (const auto& [id, e] : live) {
@@ -233,8 +295,8 @@ result<void> store_impl::move_live(const sealed_generation& from,
       return content.error();
     moved.push_back(std::move(*content));
   }
-  if (auto room = prepare_commit(moved); !room)
-    return room;
+  if (auto sealed = poisoned_by(seal_if_due()); !sealed)
+    return sealed;
   const auto places = commit({std::nullopt, moved});
   if (!places)
     return places.error();

@@ -31,7 +31,7 @@ result<void> store_impl::truncate(partition_id partition, log_index keep,
     WAYBILL_ASSERT(e.partition == partition);
   check_chain(replacement, {{partition, place->end}});
   const auto bytes = frame_bytes({std::nullopt, replacement}) + journal_block_bytes; // and the cut
-  if (auto room = check_room(bytes); !room)
+  if (auto room = check_room(bytes, replacement); !room)
     return room;
 
   std::vector<std::uint64_t> reached; // sealed generations, the newest first

@@ -41,7 +41,8 @@ struct following {
   replica_name who;
   caf::strong_actor_ptr follower; ///< a `replica_follower_actor`
   log_position last;
-  log_position committed; ///< known to be
+  log_position committed;              ///< known to be
+  std::uint64_t held_on_full_disk = 0; ///< as in `replica_stand`
 };
 
 /// REPLICA FOLLOWER: keeps this node's copy of a partition equal to its leader's log.

@@ -70,6 +70,8 @@ using storage_writer_actor = caf::typed_actor<
     caf::replies_to<atom::checkpoint, partition_id, checkpoint_ptr>::with<done>,
     // From a leader: dead letters come and go, in log order.
     caf::reacts_to<atom::letters, letter_changes>,
+    // From a leader or a follower that starts from the checkpoint: so do the dead letters.
+    caf::reacts_to<atom::letters, partition_id>,
     // From the partition supervisor: begin an empty copy, unless there is one. Answers its name.
     caf::replies_to<atom::copy, partition_id>::with<copy_id>,
     caf::replies_to<atom::end_copy, partition_id>::with<done>,

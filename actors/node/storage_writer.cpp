@@ -1,14 +1,14 @@
 // Gathers entries, records, promises and checkpoints into synced writes, and watches the disk.
 #include "actors/node/storage_writer.hpp"
 
-#include "actors/limit_gauge.hpp"
+#include "actors/node/disk_monitor.hpp"
+#include "actors/node/filling_writer.hpp"
 #include "actors/node/lost_survey.hpp"
 #include "config/lent_thread.hpp"
-#include "storage/checkpoint_codec.hpp"
 #include "storage/model/assert.hpp"
-#include "storage/model/entries_codec.hpp"
 
-#include <random>
+#include <algorithm>
+#include <span>
 
 namespace waybill {
 
@@ -16,8 +16,6 @@ namespace {
 
 using std::chrono::seconds;
 constexpr auto tidy_interval = seconds{1};
-/// Free space must rise so far above its minimum before publishing goes on: no flapping.
-constexpr std::uint64_t roomy_percent = 110;
 
 std::uint64_t bytes_of(const entries& many) {
   std::uint64_t sum = 0;
@@ -31,16 +29,12 @@ bool concerns_one_log(ec code) {
   return code == ec::disk_full || code == ec::damaged || code == ec::overloaded;
 }
 
-copy_id draw_copy_id() {
-  std::random_device source;
-  return copy_id{(std::uint64_t{source()} << 32) | source()};
-}
-
 } // namespace
 
 struct storage_writer_state {
   static inline const char* name = "storage-writer";
 
+  enum class write_size : std::uint8_t { group_commit, one_append };
   struct append_waiting {
     partition_id partition;
     entries what;
@@ -69,15 +63,14 @@ struct storage_writer_state {
   std::vector<checkpoint_waiting> checkpoints;
   write_set gathered; ///< records and promises; entries stay in `appends` until they are written
   bool flush_armed = false;
-  std::optional<limit_gauge> space;
-  std::uint64_t free = 0; ///< bytes on the disk, when it was last seen
+  std::optional<disk_monitor> disk;
+  std::optional<filling_writer> fillings;
   std::optional<failure> broken;
 
   void start(context_ptr n) {
     node = std::move(n);
-    space.emplace(alarms_of(*self), "storage.disk-free-min", "",
-                  near_limit{node->bounds.storage.disk_free_min, near_limit::bites::below});
-    watch_disk();
+    disk.emplace(*self, *node);
+    fillings.emplace(*node);
     self->delayed_send(self, tidy_interval, atom::tidy_v);
   }
 
@@ -153,39 +146,10 @@ struct storage_writer_state {
     flush();
     if (broken)
       return to_error(*broken);
-    if (piece.leading != promised_of(partition))
-      return to_error({ec::not_leader, "another epoch of this partition was promised"});
-    const auto written = write_piece(partition, piece);
-    if (written)
-      return done{};
-    if (written.error().code == ec::storage_failed)
-      fail(written.error());
-    return to_error(written.error());
-  }
-
-  result<void> write_piece(partition_id partition, const install_piece& piece) {
-    auto& data = *node->data;
-    switch (piece.what) {
-    case install_piece::kind::begin: {
-      auto up_to = decode_checkpoint(piece.bytes.view());
-      auto dropped = decode_dropped(piece.dropped.view());
-      if (!up_to || !dropped)
-        return up_to ? dropped.error() : up_to.error();
-      node->cache.forget(partition);
-      return data.begin_filling(partition, draw_copy_id(), *std::move(up_to), *std::move(dropped));
-    }
-    case install_piece::kind::entries: {
-      const auto live = decode_entries(piece.bytes.view(), piece.count);
-      return live ? data.fill(partition, *live) : live.error();
-    }
-    case install_piece::kind::letters: {
-      const auto letters = decode_letters(piece.bytes.view());
-      return letters ? data.fill_letters(partition, *letters) : letters.error();
-    }
-    case install_piece::kind::finish:
-      break;
-    }
-    return data.finish_filling(partition);
+    auto answer = self->make_response_promise<done>();
+    if (const auto fine = fillings->write(partition, piece, answer, now_of(*self).steady); !fine)
+      fail(fine.error());
+    return answer;
   }
 
   caf::result<recovered_ptr> promise(partition_id partition, epoch next) {
@@ -217,9 +181,25 @@ struct storage_writer_state {
     return answer;
   }
 
+  /// A waiting checkpoint goes first: the store keeps only the letters of written ones.
+  void flush_checkpoint_of(partition_id partition) {
+    if (std::ranges::find(checkpoints, partition, &checkpoint_waiting::partition) !=
+        checkpoints.end())
+      flush();
+  }
+
+  /// @pre all changes are of one partition
   void letters(const letter_changes& changes) {
+    if (changes.empty())
+      return;
+    flush_checkpoint_of(std::visit([](const auto& each) { return each.partition; }, changes[0]));
     if (const auto written = node->data->write_dead_letters(changes); !written)
       fail(written.error());
+  }
+
+  void rewind_letters(partition_id partition) {
+    flush_checkpoint_of(partition);
+    node->data->rewind_dead_letters(partition);
   }
 
   caf::result<copy_id> begin_copy(partition_id partition) {
@@ -228,6 +208,7 @@ struct storage_writer_state {
       return to_error(*broken);
     if (const auto there = node->data->current(partition))
       return there->copy;
+    fillings->abandon(partition);
     const auto copy = draw_copy_id();
     if (const auto half = node->data->abandon_filling(partition);
         !half && half.error().code != ec::unknown_partition) {
@@ -273,7 +254,7 @@ struct storage_writer_state {
     write_gathered();
     std::size_t next = 0;
     while (!broken && next < appends.size())
-      next = write_appends(next);
+      next = write_appends(next, write_size::group_commit);
     if (!broken)
       appends.clear();
     answer_records();
@@ -309,14 +290,16 @@ struct storage_writer_state {
     return written;
   }
 
-  /// @returns the first append that is not written yet
-  std::size_t write_appends(std::size_t first) {
+  /// @returns the first append that is not answered yet
+  std::size_t write_appends(std::size_t first, write_size most) {
     WAYBILL_ASSERT(gathered.promises.empty()); // a promise is on the disk before its entries
     write_set together;
     std::uint64_t bytes = 0;
     auto end = first;
-    while (end < appends.size() && (end == first || bytes + appends[end].bytes <=
-                                                        node->bounds.storage.group_commit_bytes)) {
+    while (
+        end < appends.size() &&
+        (end == first || (most == write_size::group_commit &&
+                          bytes + appends[end].bytes <= node->bounds.storage.group_commit_bytes))) {
       const auto& [partition, content, size, answer] = appends[end++];
       if (refused.contains(partition))
         continue;
@@ -328,6 +311,15 @@ struct storage_writer_state {
       fail(written.error());
       return end;
     }
+    if (!written && end - first > 1) { // acknowledgements may find room where messages do not
+      while (!broken && first < end)
+        first = write_appends(first, write_size::one_append);
+      return end;
+    }
+    if (written)
+      disk->written(bytes);
+    else
+      disk->refused(written.error());
     std::optional<lent_thread> here;
     if (end == appends.size() && self->mailbox().empty()) // else the next write comes first
       here.emplace(bytes);
@@ -375,69 +367,44 @@ struct storage_writer_state {
       refuse_checkpoints();
     if (broken || checkpoints.empty())
       return;
-    std::vector<std::pair<partition_id, checkpoint>> all;
-    for (const auto& each : checkpoints)
-      all.emplace_back(each.partition, *each.what);
-    const auto written = node->data->write_checkpoints(all);
-    if (!written && written.error().code != ec::disk_full)
-      return fail(written.error());
-    for (auto& each : checkpoints)
-      if (written)
-        each.answer.deliver(done{});
-      else
-        each.answer.deliver(to_error(written.error()));
+    if (!write_together(checkpoints)) // one that finds no room must not hold the others back
+      for (std::size_t i = 0; i < checkpoints.size() && !broken; ++i)
+        write_together({&checkpoints[i], 1});
     checkpoints.clear();
   }
 
-  /// A full disk stops publishing in good time; acknowledging and reading go on.
-  void watch_disk() {
-    const auto now = node->data->disk_free();
-    if (!now)
-      return;
-    free = *now;
-    const auto least = node->bounds.storage.disk_free_min;
-    space->look(free);
-    if (!node->disk_full && free < least) {
-      node->disk_full = true;
-      tell_disk(true, "free space on the data directory's disk (" + std::to_string(free) +
-                          " bytes) is below storage.disk-free-min (" + std::to_string(least) +
-                          " bytes): publishing is refused until there is more");
-    } else if (node->disk_full && free >= least / 100 * roomy_percent) {
-      node->disk_full = false;
-      tell_disk(false, "there is free space again: publishing goes on");
-    }
-  }
-
-  /// Clears the alarm, because the leader that raised it sees only growth.
-  void watch_pending() {
-    const auto pending = node->pending_bytes.load();
-    const near_limit most{node->bounds.storage.pending_bytes_max};
-    if (node->pending_near && most.is_roomy(pending) && node->pending_near.exchange(false))
-      raise_alarm(*self, {"limit-near", "storage.pending-bytes-max", alarm_level::warning,
-                          "no more than " + std::to_string(pending) +
-                              " bytes wait for the node's disk again",
-                          false});
-  }
-
-  void tell_disk(bool raised, std::string detail) {
-    raise_alarm(*self, {"disk-full", "storage.disk-free-min", alarm_level::critical,
-                        std::move(detail), raised});
+  /// @returns whether they are answered: several that find no room are not
+  bool write_together(std::span<checkpoint_waiting> some) {
+    std::vector<std::pair<partition_id, checkpoint>> all;
+    for (const auto& each : some)
+      all.emplace_back(each.partition, *each.what);
+    const auto written = node->data->write_checkpoints(all);
+    if (!written && written.error().code != ec::disk_full)
+      fail(written.error());
+    else if (!written && some.size() > 1)
+      return false;
+    else
+      for (auto& each : some)
+        if (written)
+          each.answer.deliver(done{});
+        else
+          each.answer.deliver(to_error(written.error()));
+    return true;
   }
 
   void tidy() {
     flush();
     if (broken)
       return;
-    watch_disk();
-    watch_pending();
-    node->figures->tell(disk_figures{node->data->counters(), free, node->pending_bytes});
+    disk->tick();
     const auto more = node->data->tidy();
     if (!more && more.error().code != ec::disk_full)
       return fail(more.error());
     if (more && *more)
-      self->send(self, atom::tidy_v); // behind the producers' writes
-    else
-      self->delayed_send(self, tidy_interval, atom::tidy_v);
+      return self->send(self, atom::tidy_v); // behind the producers' writes
+    if (const auto fine = fillings->retry(now_of(*self).steady); !fine)
+      return fail(fine.error());
+    self->delayed_send(self, tidy_interval, atom::tidy_v);
   }
 
   /// Fails all waiting callers: none may believe that its data is on the disk.
@@ -454,7 +421,8 @@ struct storage_writer_state {
     for (auto& each : records)
       each.deliver(error);
     for (auto& each : checkpoints)
-      each.answer.deliver(error);
+      if (each.answer.pending())
+        each.answer.deliver(error);
     raise_alarm(*self, {"storage-failed", node->node, alarm_level::critical,
                         "the store failed and the node stops: " + why.detail, true});
     self->quit(error);
@@ -483,6 +451,7 @@ storage_writer(storage_writer_actor::stateful_pointer<storage_writer_state> self
         return self->state.checkpoint_later(id, what);
       },
       [self](atom::letters, const letter_changes& changes) { self->state.letters(changes); },
+      [self](atom::letters, partition_id id) { self->state.rewind_letters(id); },
       [self](atom::copy, partition_id id) { return self->state.begin_copy(id); },
       [self](atom::end_copy, partition_id id) { return self->state.end_copy(id); },
       [self](atom::lost, const lost_tail& what) { self->state.list_lost(what); },

@@ -149,6 +149,7 @@ public:
       : self_{self}, node_{node}, partition_{partition}, writer_{std::move(writer)}, gate_{*self} {}
 
   [[nodiscard]] const store& data() const override { return *node_.data; }
+  [[nodiscard]] bool is_full() const override { return node_.disk_full; }
 
   void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) override {
     const auto reader = find_role<storage_reader_actor>(self_->system(), role::storage_reader);
@@ -191,6 +192,8 @@ public:
   void write_letters(letter_changes letters) override {
     self_->send(writer_, atom::letters_v, std::move(letters));
   }
+
+  void rewind_letters() override { self_->send(writer_, atom::letters_v, partition_); }
 
   void list_lost(lost_tail tail) override { self_->send(writer_, atom::lost_v, std::move(tail)); }
 

@@ -110,6 +110,13 @@ struct copy_carrier_state {
       return self->quit(to_error(piece.error()));
     if (piece->empty())
       return send({install_piece::kind::finish, args.leading, 0});
+    // Before the cluster is finalized, the previous release may have left such a gap on this disk.
+    for (const auto& each : *piece)
+      if (const auto* lost = std::get_if<dead_letter_removed>(&each);
+          lost && args.node->is_finalized())
+        return self->quit(to_error(
+            {ec::damaged, "dead letter " + std::to_string(lost->offset.value) + " of group \"" +
+                              lost->group + "\" is missing on node " + args.node->node}));
     letters_sent += piece->size();
     send({install_piece::kind::letters, args.leading, static_cast<std::uint32_t>(piece->size()),
           shared_bytes{encode_letters(*piece)}});

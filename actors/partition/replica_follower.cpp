@@ -113,7 +113,7 @@ private:
           return answer(stand.error());
         leader_ = caf::actor_cast<partition_leader_actor>(leader);
         answer(following{stand->who, caf::actor_cast<caf::strong_actor_ptr>(self_), stand->last,
-                         stand->committed});
+                         stand->committed, stand->held_on_full_disk});
       };
       rules_.follow({call.leading, call.forced}, promised, now_of(*self_));
     });

@@ -8,6 +8,7 @@
 #include <leveldb/status.h>
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -125,9 +126,21 @@ void segment_pool::keep_spares() {
   keeps_spares_ = true;
 }
 
+/// A blank that was made while there was more room goes too.
 bool segment_pool::give_up_spares() {
+  std::optional<blank_segment> oversized;
+  if (prepared_.valid() &&
+      prepared_.wait_for(std::chrono::seconds{0}) == std::future_status::ready) {
+    auto made = prepared_.get();
+    if (made && made->bytes > options_.room() / 4 + 2 * journal_block_bytes)
+      oversized = *std::move(made);
+    else
+      prepared_ = worker_.ask([made] { return made; });
+  }
   const std::lock_guard lock{mutex_};
   keeps_spares_ = false;
+  if (oversized)
+    spares_.push_back(*std::move(oversized));
   if (spares_.empty())
     return false;
   worker_.run([this, gone = std::exchange(spares_, {})] {

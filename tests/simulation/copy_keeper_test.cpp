@@ -65,6 +65,8 @@ struct lone_copy final : disk_host, record_host, copy_host {
   void replicate(follower_write, host_answer<log_index>) override { FAIL(); }
   void write_checkpoint(checkpoint, host_answer<void>) override { FAIL(); }
   void write_letters(letter_changes) override { FAIL(); }
+  void rewind_letters() override { FAIL(); }
+  [[nodiscard]] bool is_full() const override { return false; }
   void list_lost(lost_tail) override { FAIL(); }
   void begin_copy(host_answer<copy_id> then) override { copy_begun = then; }
   void end_copy(host_answer<void>) override { FAIL(); }

@@ -25,7 +25,7 @@ public:
   std::function<std::unique_ptr<model_store>(std::uint64_t)> make_disk; ///< none: a modelled one
   std::unique_ptr<node> process;                                        ///< none: it does not run
   process_id id;        ///< of the process that runs, or ran last
-  bool is_full = false; ///< the disk is, below the minimum of free space
+  bool is_full = false; ///< something else leaves less than the minimum of free space
   milliseconds slow_until{}, paused_until{}, clock_ahead{};
   milliseconds seen_gone_until{}, seen_alive_until{}; ///< the coordinator's list is wrong about it
 
@@ -37,6 +37,8 @@ public:
   [[nodiscard]] bool is_awake() const;
   /// Whether the coordinator's list names this process of the node.
   [[nodiscard]] bool is_listed(process_id which) const;
+  /// Free space is below the minimum: something else has taken it, or the node's own data have.
+  [[nodiscard]] bool is_disk_full() const { return is_full || disk->is_short_of_room(); }
   /// Something is not on the disk yet.
   [[nodiscard]] bool is_writing() const { return !waiting_.empty(); }
   void start();

@@ -65,7 +65,7 @@ public:
   [[nodiscard]] bool knows(consumer_id who) const { return sessions_.contains(who); }
 
 private:
-  [[nodiscard]] bool is_disk_full() const override { return at_.is_full; }
+  [[nodiscard]] bool is_disk_full() const override { return at_.is_disk_full(); }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return 0; }
   [[nodiscard]] std::uint64_t draw() override { return scene_.time.draw_number(); }
 

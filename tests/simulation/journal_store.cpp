@@ -220,6 +220,10 @@ result<void> journal_store::truncate(partition_id partition, log_index keep,
 result<void> journal_store::write_dead_letters(std::span<const letter_change> changes) {
   return both(real_->write_dead_letters(changes), model_store::write_dead_letters(changes));
 }
+void journal_store::rewind_dead_letters(partition_id partition) {
+  real_->rewind_dead_letters(partition);
+  model_store::rewind_dead_letters(partition);
+}
 result<void>
 journal_store::write_checkpoints(std::span<const std::pair<partition_id, checkpoint>> checkpoints) {
   const auto modelled = model_store::write_checkpoints(checkpoints);

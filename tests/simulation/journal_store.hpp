@@ -36,6 +36,7 @@ public:
   [[nodiscard]] result<void> truncate(partition_id partition, log_index keep,
                                       std::span<const entry> replacement) override;
   [[nodiscard]] result<void> write_dead_letters(std::span<const letter_change> changes) override;
+  void rewind_dead_letters(partition_id partition) override;
   [[nodiscard]] result<void>
   write_checkpoints(std::span<const std::pair<partition_id, checkpoint>> checkpoints) override;
   [[nodiscard]] result<void> begin_filling(partition_id partition, copy_id copy, checkpoint up_to,

@@ -1,6 +1,7 @@
 #include "model_store.hpp"
 
 #include "storage/model/assert.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 
@@ -12,6 +13,16 @@ class no_pin final : public store_pin {};
 
 const failure full{ec::disk_full, "there is no room on the disk"};
 const failure unknown{ec::unknown_partition, "there is no such copy here"};
+
+/// Whether it carries messages or dead letters.
+bool takes_room(const entry& e) {
+  if (e.kind != entry_kind::delivery)
+    return e.message_count > 0;
+  const auto record = decode_delivery_record(e.body.view());
+  return !record || std::ranges::any_of(record->groups, [](const group_changes& each) {
+    return !each.dead.empty();
+  });
+}
 
 } // namespace
 
@@ -80,10 +91,30 @@ void model_store::append(copy& to, std::span<const entry> entries) {
   }
 }
 
-bool model_store::lacks_room() { return was_left_out_ = was_left_out_ || is_full; }
+std::uint64_t model_store::used_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [id, each] : copies_) {
+    for (const auto& [index, e] : each.log)
+      bytes += entry_header_bytes + e.body.size();
+    for (const auto* const some : {&each.held, &each.hidden})
+      for (const auto& [name, letter] : *some)
+        bytes += letter.message.size();
+  }
+  return bytes;
+}
+
+bool model_store::is_short_of_room() const {
+  return small_bytes > 0 && used_bytes() >= small_bytes;
+}
+
+bool model_store::lacks_room(std::span<const entry> entries) {
+  const bool is_in_reserve = small_bytes > 0 && used_bytes() >= 2 * small_bytes &&
+                             std::ranges::any_of(entries, takes_room);
+  return was_left_out_ = was_left_out_ || is_full || is_in_reserve;
+}
 
 result<void> model_store::write(const write_set& what) {
-  if (!what.entries.empty() && lacks_room())
+  if (!what.entries.empty() && lacks_room(what.entries))
     return full;
   was_left_out_ = was_left_out_ && what.promises.empty();
   for (const auto& [key, value] : what.records) {
@@ -110,7 +141,7 @@ result<void> model_store::truncate(partition_id partition, log_index keep,
                                    std::span<const entry> replacement) {
   if (!find(partition))
     return unknown;
-  if (lacks_room())
+  if (lacks_room(replacement))
     return full;
   auto& of = copies_.at(partition);
   WAYBILL_ASSERT(!of.newest || keep >= of.newest->state.at.index);
@@ -120,17 +151,41 @@ result<void> model_store::truncate(partition_id partition, log_index keep,
   return {};
 }
 
+bool model_store::copy::is_checkpointed(const letters::key_type& letter) const {
+  return newest && std::ranges::any_of(newest->state.groups, [&](const group_snapshot& each) {
+           return each.group == letter.first && each.dead_letters.contains(letter.second);
+         });
+}
+
 result<void> model_store::write_dead_letters(std::span<const letter_change> changes) {
   for (const auto& each : changes)
     if (const auto* const put = std::get_if<dead_letter_put>(&each)) {
-      if (const auto found = copies_.find(put->partition); found != copies_.end())
+      if (const auto found = copies_.find(put->partition); found != copies_.end()) {
+        found->second.hidden.erase({put->group, put->letter.offset});
         found->second.held[{put->group, put->letter.offset}] = put->letter;
+      }
     } else {
       const auto& removed = std::get<dead_letter_removed>(each);
-      if (const auto found = copies_.find(removed.partition); found != copies_.end())
-        found->second.held.erase({removed.group, removed.offset});
+      const auto found = copies_.find(removed.partition);
+      if (found == copies_.end())
+        continue;
+      auto& of = found->second;
+      if (auto gone = of.held.extract({removed.group, removed.offset});
+          gone && of.is_checkpointed(gone.key()))
+        of.hidden.insert(std::move(gone));
     }
   return {};
+}
+
+void model_store::rewind_dead_letters(partition_id partition) {
+  const auto found = copies_.find(partition);
+  if (found == copies_.end())
+    return;
+  auto& of = found->second;
+  of.hidden.merge(of.held);
+  for (auto each = of.hidden.begin(); each != of.hidden.end();)
+    if (const auto letter = each++; of.is_checkpointed(letter->first))
+      of.held.insert(of.hidden.extract(letter));
 }
 
 result<void>
@@ -145,10 +200,17 @@ model_store::write_checkpoints(std::span<const std::pair<partition_id, checkpoin
     WAYBILL_ASSERT(what.state.at.index <= of.view(id, {}).last.index);
     of.newest = what;
     of.bad_checkpoint = false;
+    std::erase_if(of.hidden, [&of](const auto& each) { return !of.is_checkpointed(each.first); });
   }
-  for (auto& [id, each] : copies_)
-    each.synced = each.held;
+  sync_letters();
   return {};
+}
+
+void model_store::sync_letters() {
+  for (auto& [id, each] : copies_) {
+    each.synced = each.held;
+    each.synced.insert(each.hidden.begin(), each.hidden.end());
+  }
 }
 
 result<bool> model_store::tidy() { return false; }
@@ -351,7 +413,8 @@ result<std::vector<letter_change>> model_store::checkpoint_letters(partition_id 
     for (const auto& [offset, died] : group.dead_letters) {
       if (number++ < from)
         continue;
-      if (const auto letter = of->held.find({group.group, offset}); letter != of->held.end())
+      const auto& stored = of->hidden.contains({group.group, offset}) ? of->hidden : of->held;
+      if (const auto letter = stored.find({group.group, offset}); letter != stored.end())
         found.emplace_back(dead_letter_put{partition, group.group, letter->second});
       else
         found.emplace_back(dead_letter_removed{partition, group.group, offset});

@@ -30,11 +30,17 @@ public:
   void found_damaged(partition_id partition, const failure& why);
   /// What nobody has found yet was never damaged.
   void mend(partition_id partition);
+  /// The letters that wait in memory reach the disk, as with another partition's checkpoint.
+  void sync_letters();
   /// Of a truncation that power ended: the old tail goes from the top down.
   void truncate_in_part(partition_id partition, log_index keep, std::uint64_t steps);
   /// There is no room for entries and checkpoints. After an entry that found none nothing more is
   /// taken until somebody promises anew, as the storage writer sees to: it would leave a hole.
   bool is_full = false;
+  /// A small disk: with so many bytes of entries and dead letters it is short of room. With twice
+  /// as many it takes no more messages or dead letters. 0: the disk is large.
+  std::uint64_t small_bytes = 0;
+  [[nodiscard]] bool is_short_of_room() const;
   /// Drops what may be dropped below this index: where generations end is chance.
   virtual void drop_below(partition_id partition, log_index index);
 
@@ -62,6 +68,7 @@ public:
   [[nodiscard]] result<void> truncate(partition_id partition, log_index keep,
                                       std::span<const entry> replacement) override;
   [[nodiscard]] result<void> write_dead_letters(std::span<const letter_change> changes) override;
+  void rewind_dead_letters(partition_id partition) override;
   [[nodiscard]] result<void>
   write_checkpoints(std::span<const std::pair<partition_id, checkpoint>> checkpoints) override;
   [[nodiscard]] result<bool> tidy() override;
@@ -107,11 +114,14 @@ private:
     std::map<log_index, entry> log{}; ///< what was not dropped
     std::optional<checkpoint> newest{};
     dropped_books gone{};
-    letters held{}, synced{};
+    letters held{};   ///< that readers see
+    letters hidden{}; ///< stored, but removed or rewound since the checkpoint
+    letters synced{};
     std::set<log_index> bad{};
     log_index cut_from{}; ///< where the log ended before it was cut short
     bool bad_checkpoint = false, has_bad_letter = false;
     std::optional<failure> damage{}; ///< as the last start found it
+    [[nodiscard]] bool is_checkpointed(const letters::key_type& letter) const;
     [[nodiscard]] recovered_partition view(partition_id id, epoch promised) const;
   };
   struct filling {
@@ -126,7 +136,8 @@ private:
   static void drop(copy& from, log_index index);
   [[nodiscard]] static std::optional<std::string> fault_of(const filling& f);
   void forget(partition_id partition);
-  [[nodiscard]] bool lacks_room();
+  [[nodiscard]] std::uint64_t used_bytes() const;
+  [[nodiscard]] bool lacks_room(std::span<const entry> entries);
 
   std::map<partition_id, copy> copies_;
   std::map<partition_id, epoch> promised_; ///< whichever copy lives there

@@ -24,6 +24,7 @@ void model_store::lose_power() {
   was_left_out_ = false;
   for (auto& [id, each] : copies_) {
     each.held = each.synced;
+    each.hidden.clear();
     if (!each.bad.empty())
       each.damage = failure{ec::damaged, "entry " + std::to_string(each.bad.begin()->value) +
                                              " is not what was written"};
@@ -206,6 +207,7 @@ log_index model_store::had(partition_id partition, copy_id name) const {
 
 void model_store::follows_on(const model_store& old) {
   had_ = old.had_;
+  small_bytes = old.small_bytes;
   for (const auto& [id, each] : old.copies_)
     had_[each.name] = old.had(id, each.name);
 }

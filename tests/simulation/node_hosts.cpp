@@ -158,6 +158,15 @@ void node_disk::write_letters(letter_changes letters) {
             [](const result<void>&) {});
 }
 
+void node_disk::rewind_letters() {
+  at_.write(
+      [partition = scene_.partition](model_store& disk) {
+        disk.rewind_dead_letters(partition);
+        return result<void>{};
+      },
+      [](const result<void>&) {});
+}
+
 void node_disk::read_letters(const std::string& group, std::vector<message_offset> offsets,
                              answer_to<letter_list> then) {
   const auto read = [this, group, offsets, then](const result<void>&) {

@@ -55,12 +55,14 @@ public:
   node_disk(scene& s, host& at, const lifetime& asker) : scene_{s}, at_{at}, asker_{asker} {}
 
   [[nodiscard]] const store& data() const override { return *at_.disk; }
+  [[nodiscard]] bool is_full() const override { return at_.is_disk_full(); }
   void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) override;
   void promise(epoch leading, host_answer<recovered_partition> then) override;
   void append(entries what, host_answer<log_index> then) override;
   void replicate(follower_write write, host_answer<log_index> then) override;
   void write_checkpoint(checkpoint made, host_answer<void> then) override;
   void write_letters(letter_changes letters) override;
+  void rewind_letters() override;
   void list_lost(lost_tail tail) override;
   void begin_copy(host_answer<copy_id> then) override;
   void end_copy(host_answer<void> then) override;

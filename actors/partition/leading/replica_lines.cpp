@@ -64,7 +64,7 @@ void replica_lines::call(const std::string& node, follow_wish wish,
           return answer(failure{ec::unreachable, "the follower's node cannot be reached"});
         to.follower = caf::actor_cast<replica_follower_actor>(how->follower);
         scope_.self->monitor(to.follower);
-        answer(replica_stand{how->who, how->last, how->committed});
+        answer(replica_stand{how->who, how->last, how->committed, how->held_on_full_disk});
       });
 }
 

@@ -15,11 +15,20 @@ constexpr std::array kinds{
                "Something of the node is beyond four fifths of its limit (a least amount: below "
                "five quarters), until it is below seven tenths again.",
                "Make room, or raise the limit in the configuration, before it is reached."},
-    alarm_kind{"disk-full",
-               "Less than storage.disk-free-min is free: publishing is refused until there is "
-               "more.",
-               "Free space on the disk of node.data-dir, or let groups settle what they hold "
-               "(`waybill topic list` shows which topics hold most)."},
+    alarm_kind{
+        "disk-full",
+        "Less than storage.disk-free-min is free, or the store has found no room: publishing "
+        "is refused, and no dead letters are made, until there is more.",
+        "Let groups acknowledge what they hold, or use `waybill topic purge`, `waybill dlq "
+        "purge` or `waybill topic delete`: the space comes back within a minute, except for "
+        "what a topic's --keep holds (`waybill topic list` shows which topics hold most). Or "
+        "free other space on the disk of node.data-dir."},
+    alarm_kind{
+        "data-in-memory",
+        "The data directory lies on tmpfs or ramfs, where a sync keeps nothing: a restart of "
+        "the machine loses confirmed messages.",
+        "Nothing, for a trial or a test. Otherwise stop the node, and move node.data-dir to "
+        "a disk."},
     alarm_kind{"memory-full",
                "Messages that wait for their receipts fill their share of memory.bytes-max: "
                "publishers are held back, until none has been for three seconds.",

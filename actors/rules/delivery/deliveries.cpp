@@ -224,7 +224,7 @@ bool deliveries::is_closing() const { return impl_->is_closing; }
 
 bool deliveries::may_propose() const { return impl_->seeks_appended == 0; }
 
-std::optional<proposal> deliveries::propose(const moment& told, double random) {
+std::optional<proposal> deliveries::propose(const moment& told, double random, burials letters) {
   const auto now = impl_->timely(told);
   if (!may_propose())
     return std::nullopt;
@@ -234,9 +234,16 @@ std::optional<proposal> deliveries::propose(const moment& told, double random) {
       each.leading.begin(each.state, impl_->gathered, now, spread{random});
     }
     each.leading.prepare(each.state, impl_->gathered, now);
+    if (letters == burials::proposed)
+      each.leading.bury_waiting(each.state, impl_->gathered, now);
   }
   impl_->begun = true;
-  return impl_->gathered.next();
+  auto next = impl_->gathered.next();
+  if (next && letters == burials::postponed)
+    for (auto& changes : next->record.groups)
+      if (auto* const member = impl_->find(changes.group))
+        member->leading.postpone_burials(member->state, changes);
+  return next;
 }
 
 std::vector<delivery_order> deliveries::deliver(const moment& told, const message_lookup& look,

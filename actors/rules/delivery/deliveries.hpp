@@ -24,6 +24,10 @@
 
 namespace waybill {
 
+/// A dead letter takes its message's size twice on the disk. So on a full disk the message waits
+/// instead, and is delivered to nobody; only its failed attempt is recorded.
+enum class burials : std::uint8_t { proposed, postponed };
+
 class deliveries {
 public:
   /// No consumer holds anything. A delivery that `state` records as begun counts as failed
@@ -101,7 +105,8 @@ public:
   /// The oldest changes that must be committed, in a record of bounded size; none: there are none,
   /// or it may not propose. The first call takes over from earlier leaders, and nothing is
   /// delivered before it. @pre the entries of earlier epochs are applied
-  [[nodiscard]] std::optional<proposal> propose(const moment& now, double random);
+  [[nodiscard]] std::optional<proposal> propose(const moment& now, double random,
+                                                burials letters = burials::proposed);
   /// At most `most` messages that may go out now, by group and then by offset. A consumer that
   /// holds nothing gets one message whatever its size. A redelivery comes out only after its
   /// `attempt_started` is committed.

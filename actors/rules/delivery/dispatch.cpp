@@ -334,7 +334,7 @@ void dispatch::place(const group& g, message_offset offset, const moment& now) {
   const auto one = just(offset);
   if (g.settled().contains(offset))
     return;
-  if (overdue_.contains(offset)) {
+  if (overdue_.contains(offset) || given_up_.contains(offset)) {
     expired_.add(one);
     return;
   }
@@ -393,6 +393,7 @@ void dispatch::settled(offset_range range) {
     return;
   expiring_.remove(range);
   overdue_.remove(range);
+  given_up_.remove(range);
   seen_.remove(range);
   solitary_.remove(range);
   if (ordered_)

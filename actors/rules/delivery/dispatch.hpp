@@ -96,7 +96,7 @@ public:
   void tick(const group& g, gathering& out, const moment& now, spread random);
   [[nodiscard]] std::optional<milliseconds> next_tick() const;
 
-  /// Expired messages that one `prepare` buries.
+  /// Messages that one `bury_waiting` buries.
   static constexpr std::size_t bury_most = 16;
 
   // ---- what was committed; `g` has it already
@@ -117,8 +117,12 @@ public:
   void pause() noexcept { ++pauses_; }
   void resume() noexcept { pauses_ -= pauses_ > 0 ? 1 : 0; }
   /// Begins the next attempt of what is due, as far as consumers have room; and gives up on what
-  /// has expired, or has failed more often than a changed policy allows.
+  /// has failed more often than a changed policy allows.
   void prepare(const group& g, gathering& out, const moment& now);
+  /// Gives up on some of the messages that have expired, or whose burial was postponed.
+  void bury_waiting(const group& g, gathering& out, const moment& now);
+  /// Takes the dead letters out of a proposal, and leaves their failed attempts in it.
+  void postpone_burials(const group& g, group_changes& proposed);
   /// Appends at most `most` orders, ascending. Messages that were not found go to `wanted`.
   void deliver(const group& g, message_offset next, const moment& now, const message_lookup& look,
                std::size_t most, std::vector<delivery_order>& orders,
@@ -221,7 +225,6 @@ private:
   void end_leases(const group& g, gathering& out, const moment& now, spread& random);
   void watch_expiry(message_offset offset, const message_times& times, const moment& now);
   void expire(const group& g, message_offset offset);
-  void bury_expired(const group& g, gathering& out, const moment& now);
   void unreserve(consumer_id who);
   void falls_silent(consumer_id who, consumer& c, const moment& now);
   void hear(consumer_id who);
@@ -307,6 +310,7 @@ private:
   schedule expiring_;    ///< unsettled messages that will expire, wherever they are
   offset_set overdue_;   ///< unsettled messages that would have expired, but are out
   offset_set expired_;   ///< to be buried
+  offset_set given_up_;  ///< have failed for good, but their burial was postponed
   bool ordered_ = false; ///< as the policy says, as soon as nothing is out the other way
   key_order keys_;
   offset_set promoted_; ///< their turn has come, and they have no other place yet

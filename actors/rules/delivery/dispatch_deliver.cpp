@@ -40,7 +40,6 @@ void dispatch::prepare(const group& g, gathering& out, const moment& now) {
       give_up(g, out, offset, state, now);
     }
   }
-  bury_expired(g, out, now);
   if (is_switching(g))
     return;
   begin_suspects(g, out, now);

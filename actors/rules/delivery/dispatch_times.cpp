@@ -3,6 +3,7 @@
 #include "actors/rules/delivery/dispatch.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace waybill {
 // ---- time ---------------------------------------------------------------------------------------
@@ -52,14 +53,38 @@ void dispatch::expire(const group& g, message_offset offset) {
 }
 
 /// A few each time: acknowledgements of others go between.
-void dispatch::bury_expired(const group& g, gathering& out, const moment& now) {
+void dispatch::bury_waiting(const group& g, gathering& out, const moment& now) {
   for (std::size_t buried = 0; buried < bury_most && !expired_.empty(); ++buried) {
     const auto offset = expired_.first();
     expired_.remove(just(offset));
     const auto found = g.attempts().find(offset);
     auto state = found == g.attempts().end() ? attempts_state{} : found->second;
-    state.why = failed_because::expired;
+    if (!given_up_.contains(offset))
+      state.why = failed_because::expired;
     give_up(g, out, offset, state, now);
+  }
+}
+
+void dispatch::postpone_burials(const group& g, group_changes& proposed) {
+  for (auto& letter : std::exchange(proposed.dead, {})) {
+    const auto one = just(letter.offset);
+    if (!settling_.contains(letter.offset))
+      continue; // something else has settled it meanwhile
+    if (letter.why != failed_because::expired)
+      given_up_.add(one);
+    const auto known = g.attempts().find(letter.offset);
+    if (letter.attempts > (known == g.attempts().end() ? 0 : known->second.failed)) {
+      proposed.failed.push_back({.offset = letter.offset,
+                                 .attempt = letter.attempts,
+                                 .why = letter.why,
+                                 .reason = std::move(letter.reason),
+                                 .consumer = std::move(letter.consumer),
+                                 .first_delivered = letter.first_delivered,
+                                 .not_before = letter.died});
+      continue; // `failed` places it once that is committed
+    }
+    settling_.remove(one);
+    expired_.add(one);
   }
 }
 

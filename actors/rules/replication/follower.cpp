@@ -5,6 +5,7 @@
 #include "storage/model/assert.hpp"
 #include "storage/model/entries_codec.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace waybill {
@@ -44,15 +45,29 @@ void follower::promised(const follow_wish& wish, const result<recovered_partitio
     answer(*found->damage);
     return host_.end(*found->damage);
   }
-  if (!state_)
+  if (!state_) {
     state_.emplace(bounds_, found->checkpointed.value_or(partition_snapshot{}), time_.steady());
+    disk_.rewind_letters(); // they may stem from entries that this log lacks
+    must_make_room_ = disk_.is_full();
+  }
   forced_ = wish.forced;
   log_.begin(wish.leading, found->last, state_->at());
-  answer(replica_stand{terms_.self, log_.end(), state_->at()});
+  answer(replica_stand{terms_.self, log_.end(), state_->at(), held_on_full_disk(*found)});
+}
+
+std::uint64_t follower::held_on_full_disk(const recovered_partition& found) const {
+  if (!disk_.is_full())
+    return 0;
+  const auto newest = disk_.data().newest_checkpoint(terms_.partition);
+  if (!newest || !*newest)
+    return found.next_offset.value;
+  const auto covered = std::min((*newest)->state.next_offset, found.next_offset);
+  return held_by(**newest) + (found.next_offset.value - covered.value);
 }
 
 void follower::answer(const replication& to, replica_answer::kind kind, const log_position& at) {
-  host_.answer({kind, terms_.self, to.leading, to.stream, at, state_->at(), log_.promised()});
+  host_.answer({kind, terms_.self, to.leading, to.stream, at, state_->at(), log_.promised(),
+                disk_.is_full()});
 }
 
 void follower::replicate(const replication& message, const moment& now) {
@@ -66,10 +81,24 @@ void follower::replicate(const replication& message, const moment& now) {
       log_.judge({message.leading, message.previous, message.committed, *came}, reader());
   if (verdict.unreadable)
     host_.end(*verdict.unreadable);
-  else if (verdict.accepted)
-    take(message, *std::move(came), verdict);
-  else
+  else if (!verdict.accepted)
     answer(message, verdict.answer, verdict.at);
+  else if (is_making_room(message))
+    answer(message, replica_answer::kind::earlier, log_.end()); // the leader sends it again
+  else
+    take(message, *std::move(came), verdict);
+}
+
+/// An entry that finds no room ends the follower. So one that begins on a full disk first writes a
+/// checkpoint of what its log has: nothing in its generations can be dropped without one.
+/// @pre the log has `message.previous`
+bool follower::is_making_room(const replication& message) {
+  if (!must_make_room_)
+    return false;
+  log_.commit(std::min(message.committed, message.previous.index));
+  apply();
+  must_make_room_ = must_make_room_ && (is_reading_ || is_checkpointing_);
+  return must_make_room_;
 }
 
 /// Entries that the log has already are answered like new ones: only after a sync has covered them.
@@ -174,25 +203,33 @@ void follower::read_to_apply() {
 }
 
 void follower::checkpoint_if_due() {
-  const auto due = state_->next_checkpoint();
+  const auto due =
+      disk_.is_full() ? state_->next_checkpoint_on_full_disk() : state_->next_checkpoint();
   if (is_checkpointing_ || !due)
     return;
   // The answer to a promise may say that applied entries have found no room on the disk.
-  if (promising_ > 0 || *due > time_.steady())
+  if (promising_ > 0 || (*due > time_.steady() && !must_make_room_))
     return wake_later();
   is_checkpointing_ = true;
-  disk_.write_checkpoint(state_->make_checkpoint(time_.steady()),
-                         time_.on_answer([this](const result<void>& written) {
-                           is_checkpointing_ = false;
-                           // On a full disk the old checkpoint stands.
-                           if (!written && written.error().code != ec::disk_full)
-                             host_.end(written.error());
-                         }));
+  disk_.write_checkpoint(
+      state_->make_checkpoint(time_.steady()),
+      time_.on_answer([this](const result<void>& written) { checkpointed(written); }));
+}
+
+void follower::checkpointed(const result<void>& written) {
+  is_checkpointing_ = must_make_room_ = false;
+  if (!written && written.error().code != ec::disk_full)
+    return host_.end(written.error());
+  if (!written) // the old checkpoint remains
+    state_->checkpoint_refused();
+  if (state_->next_checkpoint())
+    wake_later();
 }
 
 void follower::wake_later() {
   if (!std::exchange(is_woken_, true))
-    host_.wake_after(bounds_.partitions.checkpoint_interval);
+    host_.wake_after(
+        std::min(bounds_.partitions.checkpoint_interval, replicated_state::full_disk_interval));
 }
 
 void follower::tick(const moment& now) {

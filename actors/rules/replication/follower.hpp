@@ -75,6 +75,8 @@ private:
 
   void promised(const follow_wish& wish, const result<recovered_partition>& found,
                 const answer_to<replica_stand>& answer);
+  [[nodiscard]] std::uint64_t held_on_full_disk(const recovered_partition& found) const;
+  [[nodiscard]] bool is_making_room(const replication& message);
   [[nodiscard]] entry_reader reader() const;
   void answer(const replication& to, replica_answer::kind kind, const log_position& at);
   void take(const replication& message, entries came, const follower_log::verdict& verdict);
@@ -84,6 +86,7 @@ private:
   void apply(const entry& e);
   void read_to_apply();
   void checkpoint_if_due();
+  void checkpointed(const result<void>& written);
   void wake_later();
 
   follower_terms terms_;
@@ -98,6 +101,7 @@ private:
   epoch forced_;              ///< the newest epoch whose leader a person made
   std::size_t promising_ = 0; ///< epochs on their way to the disk: no message is taken meanwhile
   bool is_reading_ = false, is_checkpointing_ = false, is_woken_ = false, is_replaced_ = false;
+  bool must_make_room_ = false; ///< it began on a full disk, and has written no checkpoint yet
   log_index awaited_;
   std::uint64_t awaited_as_ = 0; ///< 0: nothing is awaited
 };

@@ -113,7 +113,10 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
   f.name = answer->who;
   f.follows = true;
   commits.lost(f.name, answer->last.index);
-  match(f, answer->last, answer->committed);
+  if (gains_room_by_checkpoint(*answer))
+    install(f);
+  else
+    match(f, answer->last, answer->committed);
   if (moved)
     leader_.commit();
   if (!leader_.recovery_.counts_answer(f))
@@ -245,8 +248,21 @@ void follower_streams::send(follower_place& f, const log_position& after,
                               std::move(piece.bytes)});
 }
 
-/// The entries that the follower lacks were dropped. It gets the newest checkpoint, and follows
-/// again after that.
+/// The acknowledgements that would free a replica's full disk may lie behind messages for which it
+/// has no room. The checkpoint takes it past both. A member never qualifies: its log has all that
+/// is committed.
+bool follower_streams::gains_room_by_checkpoint(const replica_stand& replica) const {
+  if (replica.held_on_full_disk == 0)
+    return false;
+  const auto newest = leader_.disk_.data().newest_checkpoint(leader_.terms().partition);
+  return newest && *newest && (*newest)->state.at.index > replica.last.index &&
+         (*newest)->state.at.written >= replica.last.written &&
+         leader_.in_sync_.record().forced <= replica.last.written &&
+         held_by(**newest) <= replica.held_on_full_disk / 2;
+}
+
+/// The follower gets the newest checkpoint in place of the entries that it lacks, and follows again
+/// after that.
 void follower_streams::install(follower_place& f) {
   f.stream.lose();
   if (leader_.host_.send_checkpoint(f.node))
@@ -272,6 +288,9 @@ void follower_streams::answered(const replica_answer& answer) {
     return;
   auto& f = found->second;
   heard_at_ = leader_.time().steady();
+  f.is_disk_full = answer.is_disk_full;
+  if (f.is_disk_full)
+    leader_.look_at(heard_at_ + leader_.pace().try_again);
   if (answer.what != replica_answer::kind::stored)
     return match(f, answer.at, answer.committed);
   if (!f.stream.answered(answer.at, heard_at_))
@@ -290,7 +309,9 @@ void follower_streams::look() {
   const auto& last = leader_.log().last();
   for (auto& [node, f] : places_) {
     // A follower applies what is committed, and so can lead at once.
-    if (f.follows && f.stream.must_hear(last, leader_.commits().committed()))
+    // Only an answer tells that its disk has room again.
+    if (f.follows && (f.stream.must_hear(last, leader_.commits().committed()) ||
+                      (f.is_disk_full && f.stream.is_even_with(last))))
       send(f, last, {});
     if (!f.stream.is_begun() && !f.is_filled)
       lose(f); // the next call finds where its log stands
@@ -347,6 +368,16 @@ std::vector<replica_name> follower_streams::following() const {
     if (f.follows)
       names.push_back(f.name);
   return names;
+}
+
+const follower_place* follower_streams::needed_with_full_disk() const {
+  const auto& members = leader_.commits().recorded();
+  auto with_room = members.size();
+  for (const auto& [node, f] : places_)
+    if (f.is_disk_full && f.follows && contains(members, f.name) &&
+        --with_room < leader_.terms().min_in_sync)
+      return &f;
+  return nullptr;
 }
 
 bool follower_streams::can_commit() const {

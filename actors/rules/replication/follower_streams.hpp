@@ -32,9 +32,10 @@ struct follower_place {
   bool is_let_go = false;  ///< it shall have no replica, and is no member any more
   bool is_called = false;  ///< its answer to a call is awaited
   bool follows = false;
-  bool is_read_for = false; ///< what it lacks is being read
-  bool is_filled = false;   ///< a checkpoint is on its way to it
-  bool begin_anew = false;  ///< the next call lets its copy go
+  bool is_read_for = false;  ///< what it lacks is being read
+  bool is_filled = false;    ///< a checkpoint is on its way to it
+  bool begin_anew = false;   ///< the next call lets its copy go
+  bool is_disk_full = false; ///< as its last answer said
 
   /// How long it has owed an answer, or has not followed.
   [[nodiscard]] milliseconds silent_for(milliseconds now) const {
@@ -70,6 +71,9 @@ public:
   [[nodiscard]] std::vector<replica_name> following() const;
   /// Whether every replica that the commit index waits for follows.
   [[nodiscard]] bool can_commit() const;
+  /// A member whose disk is full, if the other members are too few to commit without it. Null:
+  /// there is none. Such a member must keep room for the acknowledgements that free its disk.
+  [[nodiscard]] const follower_place* needed_with_full_disk() const;
   /// Whether each follower has owed an answer for the session's time-out.
   [[nodiscard]] bool is_cut_off() const;
   /// When any follower has last answered.
@@ -91,6 +95,7 @@ private:
   void replicate(follower_place& f);
   void read_for(follower_place& f, const log_position& after);
   void send(follower_place& f, const log_position& after, std::span<const entry> entries);
+  [[nodiscard]] bool gains_room_by_checkpoint(const replica_stand& replica) const;
   void install(follower_place& f);
   void lose(follower_place& f);
   void ask_for_signs();

@@ -46,6 +46,8 @@ class disk_host {
 public:
   /// For short reads that may block.
   [[nodiscard]] virtual const store& data() const = 0;
+  /// Free space is below `storage.disk-free-min`.
+  [[nodiscard]] virtual bool is_full() const = 0;
   /// Reads from an index on, about `bytes_max` at the most.
   virtual void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) = 0;
 
@@ -58,6 +60,8 @@ public:
   virtual void replicate(follower_write write, host_answer<log_index> then) = 0;
   virtual void write_checkpoint(checkpoint made, host_answer<void> then) = 0;
   virtual void write_letters(letter_changes letters) = 0;
+  /// Puts the dead letters back to those of the written checkpoint.
+  virtual void rewind_letters() = 0;
   /// Lists, for people, the messages that the next write or `end_copy` gives up.
   virtual void list_lost(lost_tail tail) = 0;
 
@@ -126,6 +130,8 @@ struct replica_stand {
   replica_name who;
   log_position last;
   log_position committed; ///< as far as the replica knows
+  /// The messages and dead letters that the replica keeps, if its disk is full; else 0.
+  std::uint64_t held_on_full_disk = 0;
 };
 
 /// Gets the answer to a call that another node, a client or a person has made.

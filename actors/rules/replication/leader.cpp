@@ -54,6 +54,8 @@ void leader::begin(const recovered_partition& found) {
                         applied->at.index <= found.last.index;
   log_.emplace(terms_.partition, leading(), found);
   state_.emplace(bounds_, is_newer ? *applied : checkpointed, time_.steady());
+  if (!is_newer) // the letters may stem from entries that this log lacks
+    disk_.rewind_letters();
   leases_.emplace(state_->groups(), state_->last_stamp());
   if (const auto there = position_at(terms_.committed.index); there && *there != terms_.committed)
     return step_down({ec::damaged, "entry " + std::to_string(terms_.committed.index.value) +
@@ -201,11 +203,13 @@ std::vector<epoch_begin> leader::epochs_of_log() const {
 }
 
 void leader::end_turn() {
-  if (const auto due = state_->next_checkpoint(); due && !is_checkpointing_ && is_leading()) {
+  const auto due =
+      disk_.is_full() ? state_->next_checkpoint_on_full_disk() : state_->next_checkpoint();
+  if (due && !is_checkpointing_ && is_leading()) {
     if (*due <= time_.steady())
       checkpoint();
-    else
-      wake_at(*due);
+    else // the disk may run full meanwhile
+      wake_at(std::min(*due, time_.steady() + replicated_state::full_disk_interval));
   }
   stop_if_idle();
 }
@@ -218,9 +222,10 @@ void leader::checkpoint() {
                            is_checkpointing_ = false;
                            // On a full disk the old checkpoint stands, and nothing is dropped.
                            if (!written && written.error().code != ec::disk_full)
-                             step_down(written.error());
-                           else
-                             turn_();
+                             return step_down(written.error());
+                           if (!written && is_leading())
+                             state_->checkpoint_refused();
+                           turn_();
                          }));
 }
 

@@ -6,6 +6,8 @@
 #include "storage/model/records_codec.hpp"
 #include "storage/model/request_names.hpp"
 
+#include <algorithm>
+
 namespace waybill {
 
 namespace {
@@ -59,6 +61,15 @@ letter_changes letters_removed(partition_id partition, const std::string& group,
 }
 
 } // namespace
+
+std::uint64_t held_by(const checkpoint& of) {
+  std::uint64_t held = 0;
+  for (const auto& range : of.needed)
+    held += range.end.value - range.first.value;
+  for (const auto& group : of.state.groups)
+    held += group.dead_letters.size();
+  return held;
+}
 
 replicated_state::replicated_state(const limits& bounds, const partition_snapshot& from,
                                    milliseconds now)
@@ -246,6 +257,11 @@ std::optional<milliseconds> replicated_state::next_checkpoint() const {
   const auto intervals =
       static_cast<milliseconds::rep>(1 + requests_.count() / keys_of_an_interval);
   return checkpointed_at_ + bounds_.checkpoint_interval * intervals;
+}
+
+std::optional<milliseconds> replicated_state::next_checkpoint_on_full_disk() const {
+  const auto due = next_checkpoint();
+  return due ? std::optional{std::min(*due, checkpointed_at_ + full_disk_interval)} : std::nullopt;
 }
 
 checkpoint replicated_state::make_checkpoint(milliseconds now) {

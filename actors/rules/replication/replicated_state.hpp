@@ -47,9 +47,13 @@ struct applied_entry {
   std::uint64_t unread = 0;
 };
 
+/// The messages and dead letters that a replica keeps by this checkpoint.
+[[nodiscard]] std::uint64_t held_by(const checkpoint& of);
+
 class replicated_state {
 public:
   static constexpr std::size_t epochs_max = 1'000; ///< that are remembered, the newest
+  static constexpr milliseconds full_disk_interval{10'000};
 
   replicated_state(const limits& bounds, const partition_snapshot& from, milliseconds now);
 
@@ -81,8 +85,13 @@ public:
   [[nodiscard]] partition_snapshot snapshot() const;
   /// When a checkpoint is due, perhaps long since; none: the last one says it all.
   [[nodiscard]] std::optional<milliseconds> next_checkpoint() const;
+  /// Likewise on a full disk, where only a checkpoint frees what was settled: never later than
+  /// `full_disk_interval` after the last one.
+  [[nodiscard]] std::optional<milliseconds> next_checkpoint_on_full_disk() const;
   /// With which offsets some group may still need.
   [[nodiscard]] checkpoint make_checkpoint(milliseconds now);
+  /// The checkpoint that was made last found no room, so another one is due after the interval.
+  void checkpoint_refused() noexcept { ++bytes_since_checkpoint_; }
 
 private:
   void note_epoch(const entry& e);

@@ -100,6 +100,7 @@ struct replica_answer {
   log_position at;
   log_position committed;
   epoch promised;
+  bool is_disk_full = false; ///< on the follower's node
 };
 
 /// What a follower does with a `replicate` message.

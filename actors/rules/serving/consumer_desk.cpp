@@ -293,9 +293,12 @@ void consumer_desk::propose() {
   if (const auto until = rides_.held_until(context_.time().steady);
       until && context_.lead().is_leading() && takes_.empty())
     return context_.lead().wake_at(*until);
+  const auto letters = context_.is_disk_full() ? burials::postponed : burials::proposed;
+  if (letters == burials::postponed) // no event tells that there is room again
+    context_.lead().wake_at(context_.time().steady + context_.lead().pace().try_again);
   while (proposals_waiting_ < proposals_max && leases.may_propose()) {
     if (!filling_)
-      filling_ = leases.propose(context_.time(), context_.draw());
+      filling_ = leases.propose(context_.time(), context_.draw(), letters);
     if (!filling_)
       return rides_.left();
     if (!fill_letters())

@@ -13,10 +13,20 @@ double desk_context::draw() const {
   return static_cast<double>(node_.draw() % (steps + 1)) / steps;
 }
 
+bool desk_context::is_disk_full() const {
+  return node_.is_disk_full() || leader_.followers().needed_with_full_disk() != nullptr;
+}
+
 std::optional<failure> desk_context::no_room() const {
   if (node_.is_disk_full())
     return failure{ec::disk_full, "the node's disk is nearly full (storage.disk-free-min): make "
                                   "room; then the same batch is taken"};
+  if (const auto* const replica = leader_.followers().needed_with_full_disk())
+    return failure{ec::disk_full, "the disk of node " + replica->node +
+                                      " is nearly full (storage.disk-free-min), and " +
+                                      leader_.subject() +
+                                      " needs its replica there: make room; then the same batch "
+                                      "is taken"};
   if (leader_.log().uncommitted() >= bounds_.partitions.waiting_max)
     return failure{ec::overloaded, leader_.subject() +
                                        " has as many requests waiting as partitions.waiting-max "

@@ -26,7 +26,8 @@ public:
   /// @pre the leader has begun, for these two
   [[nodiscard]] const groups_state& groups() const { return leader_.state().groups(); }
   [[nodiscard]] deliveries& leases() const { return leader_.leases(); }
-  [[nodiscard]] bool is_disk_full() const { return node_.is_disk_full(); }
+  /// This node's disk is full, or that of a replica without which nothing is committed.
+  [[nodiscard]] bool is_disk_full() const;
   /// 0 .. 1, for jitter.
   [[nodiscard]] double draw() const;
   /// A call has changed something that clients may have to hear of.

@@ -34,8 +34,7 @@ void retention_watch::look_at_retention() {
   if (is_due)
     looked_at_ = now.steady;
   lead.wake_at(*looked_at_ + interval);
-  // On a full disk this entry could be the one that finds no room, and nobody has asked for it.
-  if (!is_due || context_.is_disk_full())
+  if (!is_due) // a full disk is no obstacle: this entry makes room
     return;
   const auto seen = lead.state().keeper().look(settings_, context_.groups().kept_from(), now.wall);
   context_.tell(&partition_observer::endangered, seen.endangered_below);

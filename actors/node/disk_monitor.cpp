@@ -1,0 +1,88 @@
+// Looks at the disk's free space, and tells what has changed.
+#include "actors/node/disk_monitor.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::uint64_t unseen_bytes_max = 1u << 20;
+
+/// Publishing must stop before the store's own reserve is reached, however low the setting is.
+std::uint64_t free_bytes_min_of(const node_context& node) {
+  return std::max(node.bounds.storage.disk_free_min, node.data->reserved_bytes() / 4 * 5);
+}
+
+} // namespace
+
+disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
+    : self_{self}, node_{node}, space_{alarms_of(self), "storage.disk-free-min", "",
+                                       near_limit{node.bounds.storage.disk_free_min,
+                                                  near_limit::bites::below}},
+      watch_{free_bytes_min_of(node)} {
+  look();
+  if (node_.data->is_in_memory())
+    raise_alarm(self_, {"data-in-memory", node_.node, alarm_level::notice,
+                        "the data directory " + node_.label.data_dir +
+                            " lies in memory (tmpfs or ramfs): a restart of the machine loses all "
+                            "that this node has confirmed",
+                        true});
+}
+
+void disk_monitor::tick() {
+  look();
+  watch_pending();
+  node_.figures->tell(disk_figures{node_.data->counters(), free_bytes_, node_.pending_bytes});
+}
+
+void disk_monitor::written(std::uint64_t bytes) {
+  unseen_bytes_ += bytes;
+  if (unseen_bytes_ >= unseen_bytes_max)
+    look();
+}
+
+void disk_monitor::refused(const failure& why) {
+  watch_.refused(now_of(self_).steady);
+  announce("the store has refused a write (" + why.detail + ")");
+}
+
+void disk_monitor::look() {
+  unseen_bytes_ = 0;
+  const auto free = node_.data->disk_free();
+  if (!free)
+    return;
+  free_bytes_ = *free;
+  space_.look(free_bytes_);
+  watch_.look(free_bytes_, now_of(self_).steady);
+  if (watch_.is_full() == node_.disk_full)
+    return;
+  const bool is_configured = watch_.minimum() == node_.bounds.storage.disk_free_min;
+  announce("free space on the data directory's disk (" + std::to_string(free_bytes_) +
+           " bytes) is below " +
+           (is_configured ? "storage.disk-free-min" : "what the store needs for itself") + " (" +
+           std::to_string(watch_.minimum()) + " bytes)");
+}
+
+void disk_monitor::announce(const std::string& cause) {
+  const bool is_full = watch_.is_full();
+  if (node_.disk_full.exchange(is_full) == is_full)
+    return;
+  raise_alarm(self_, {"disk-full", "storage.disk-free-min", alarm_level::critical,
+                      is_full ? cause + ": publishing is refused until there is more"
+                              : "there is free space again: publishing goes on",
+                      is_full});
+}
+
+/// Clears the alarm, because the leader that raised it sees only growth.
+void disk_monitor::watch_pending() {
+  const auto pending = node_.pending_bytes.load();
+  const near_limit most{node_.bounds.storage.pending_bytes_max};
+  if (node_.pending_near && most.is_roomy(pending) && node_.pending_near.exchange(false))
+    raise_alarm(
+        self_, {"limit-near", "storage.pending-bytes-max", alarm_level::warning,
+                "no more than " + std::to_string(pending) + " bytes wait for the node's disk again",
+                false});
+}
+
+} // namespace waybill

@@ -1,0 +1,39 @@
+// The storage writer's watch over the disk: it keeps `node_context::disk_full`, and raises and
+// clears the alarms about room. Belongs to the writer's thread.
+#pragma once
+
+#include "actors/context.hpp"
+#include "actors/limit_gauge.hpp"
+#include "actors/rules/alarms/disk_watch.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace waybill {
+
+class disk_monitor {
+public:
+  /// Looks at the disk at once. `self` and `node` outlive this.
+  disk_monitor(caf::local_actor& self, node_context& node);
+
+  /// Once a second; also publishes the store's metrics.
+  void tick();
+  /// Looks again after many bytes: a second of dead letters can be more than the disk has left.
+  void written(std::uint64_t bytes);
+  /// The store has answered `disk_full`.
+  void refused(const failure& why);
+
+private:
+  void look();
+  void watch_pending();
+  void announce(const std::string& cause);
+
+  caf::local_actor& self_;
+  node_context& node_;
+  limit_gauge space_;
+  disk_watch watch_;
+  std::uint64_t free_bytes_ = 0;   ///< at the last look
+  std::uint64_t unseen_bytes_ = 0; ///< written since
+};
+
+} // namespace waybill
