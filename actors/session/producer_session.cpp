@@ -1,6 +1,7 @@
 // The producer session: opening, checking batches, interceptors, leaders that end, and closing.
 #include "actors/session/producer_session.hpp"
 
+#include "actors/access/reserved_producers.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/serving/opening_wait.hpp"
 #include "actors/topic_leaders.hpp"
@@ -234,7 +235,7 @@ struct producer_session_state {
 
   [[nodiscard]] std::optional<failure> refusal(std::uint32_t partition,
                                                const shared_bytes& batch) const {
-    const auto& limits = args.node->bounds.net;
+    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
     if (ending)
       return failure{ec::stopping, "the node is stopping; repeat elsewhere or later"};
     if (partition >= places.size())
@@ -263,7 +264,7 @@ struct producer_session_state {
   /// A compressed batch must meet the same limits as a plain one. The decompressed copy is dropped
   /// when this returns.
   [[nodiscard]] result<checked_batch> check(std::string_view batch) const {
-    const auto& limits = args.node->bounds.net;
+    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
     const batch_limits bounds{limits.batch_messages_max, limits.message_bytes_max};
     if (!is_compressed(batch))
       return check_batch(batch, bounds);
@@ -449,13 +450,11 @@ struct producer_session_state {
     case verdict::change:
       break;
     }
-    const auto& limits = args.node->bounds.net;
+    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
     auto changed = with_headers(what.plain.view(), answer.changed);
     if (!changed)
       return not_allowed(changed.error());
-    if (const auto fits =
-            check_batch(*changed, {limits.batch_messages_max, limits.message_bytes_max});
-        !fits)
+    if (const auto fits = check(*changed); !fits)
       return not_allowed(fits.error());
     if (changed->size() > limits.batch_bytes_max)
       return not_allowed({ec::batch_too_large, "more than net.batch-bytes-max allows"});

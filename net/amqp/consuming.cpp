@@ -149,7 +149,12 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
         from->terms().with_place ? std::optional{from->place_of(which, stored)} : std::nullopt;
     const opened_message message{stored, from->terms().queue->topic, which.what.attempt,
                                  place ? &*place : nullptr};
-    const content what{message.properties, message.body};
+    content what{message.properties, message.body};
+    std::optional<std::string> shorter;
+    if (!what.fits(client.frame_max))
+      shorter = without_own_headers(what.properties, properties_bytes_max(client.frame_max));
+    if (shorter)
+      what.properties = *shorter;
     fits = what.fits(client.frame_max);
     if (!fits) { // another consumer may have a larger frame-max
       from->settle(which, settle_kind::nack, oversized_reason);

@@ -3,11 +3,17 @@
 
 #include "actors/rules/amqp/field_table.hpp"
 
+#include <algorithm>
+#include <array>
+#include <charconv>
+
 namespace waybill::amqp {
 
 namespace {
 
 constexpr std::string_view deaths_header = "x-death";
+/// Beyond it the older entries lose their routing keys, which `CC` can make long.
+constexpr std::size_t deaths_bytes_usual = 64u << 10;
 
 struct death {
   std::string_view queue, reason;
@@ -53,6 +59,9 @@ std::vector<std::string> deaths_with(const death& what) {
     return true;
   });
   all.insert(all.begin(), std::move(entry));
+  for (std::size_t bytes = 0; auto& each : all)
+    if ((bytes += each.size()) > deaths_bytes_usual)
+      each = without_field(each, "routing-keys");
   return all;
 }
 
@@ -99,14 +108,64 @@ envelope dead_lettered(const dead_letter& letter, const message_view& stored,
   return made;
 }
 
-bool is_cycle(std::string_view headers, std::string_view queue) {
-  for (const auto& each : deaths_in(headers)) {
+std::size_t deaths_of_round(const dead_letter& letter, const message_view& stored,
+                            const queue_record& from) {
+  std::size_t before = 0;
+  for (const auto& [name, value] : stored.headers)
+    if (name == round_header)
+      std::from_chars(value.data(), value.data() + value.size(), before);
+  if (before == 0)
+    return 1;
+  const opened_message message{stored, from.topic, 1};
+  auto all = deaths_in(properties::read(message.properties)->headers());
+  all.resize(std::min(before, all.size()));
+  std::erase_if(all, [&](const std::string& each) { // this death takes the place of its like
+    return find_text(each, "queue") == from.name &&
+           find_text(each, "reason") == reason_of(letter, from.terms);
+  });
+  return all.size() + 1;
+}
+
+bool is_cycle(std::string_view headers, std::string_view queue, std::size_t of_round) {
+  auto all = deaths_in(headers);
+  all.resize(std::min(of_round, all.size()));
+  for (const auto& each : all) {
     if (find_text(each, "reason") == "rejected")
       return false;
     if (find_text(each, "queue") == queue)
       return true;
   }
   return false;
+}
+
+std::optional<std::string> without_own_headers(std::string_view given, std::size_t bytes_max) {
+  constexpr std::array<std::string_view, 10> expendable{
+      "x-last-death-exchange", "x-last-death-queue",
+      "x-last-death-reason",   "x-first-death-exchange",
+      "x-first-death-queue",   "x-first-death-reason",
+      deaths_header,           "x-delivery-count",
+      "waybill-log",           "waybill-place"};
+  auto rest = properties::read(given);
+  if (!rest)
+    return std::nullopt;
+  std::string headers{rest->headers()};
+  const auto with = [&rest](std::string_view table) {
+    (*rest)[property::headers] = table.empty() ? std::nullopt : std::optional{table};
+    return rest->write();
+  };
+  for (const auto name : expendable) {
+    auto deaths = name == deaths_header ? deaths_in(headers) : std::vector<std::string>{};
+    headers = without_field(headers, name);
+    while (deaths.size() > 1) { // the newest may still fit
+      deaths.resize(deaths.size() / 2);
+      if (auto made = with(table_builder{headers}.array(name, 'F', deaths).bytes());
+          made.size() <= bytes_max)
+        return made;
+    }
+    if (auto made = with(headers); made.size() <= bytes_max)
+      return made;
+  }
+  return std::nullopt;
 }
 
 } // namespace waybill::amqp

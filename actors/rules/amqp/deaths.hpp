@@ -16,8 +16,22 @@ inline constexpr std::string_view rejected_reason = "rejected by an AMQP client"
 [[nodiscard]] envelope dead_lettered(const dead_letter& letter, const message_view& stored,
                                      const queue_record& from);
 
-/// Whether the message has died in that queue, and no client has rejected it since. It would then
-/// go round for ever. @param headers a table
-[[nodiscard]] bool is_cycle(std::string_view headers, std::string_view queue);
+/// A header of the stored message, beside its properties: how many entries of `x-death` are of
+/// deaths since a client last published it. A client's publish has none, and so begins a new round.
+inline constexpr std::string_view round_header = "waybill-deaths";
+/// The value of `round_header` for what `dead_lettered` makes.
+[[nodiscard]] std::size_t deaths_of_round(const dead_letter& letter, const message_view& stored,
+                                          const queue_record& from);
+
+/// Whether the message has died in that queue, and no client has rejected or published it since. It
+/// would then go round for ever. @param headers a table @param of_round the newest deaths that
+/// count
+[[nodiscard]] bool is_cycle(std::string_view headers, std::string_view queue,
+                            std::size_t of_round = SIZE_MAX);
+
+/// A header frame cannot be cut. So the headers that nodes add give way, the least needed first,
+/// until the properties have no more than that many bytes. @returns none: even that is too much
+[[nodiscard]] std::optional<std::string> without_own_headers(std::string_view given,
+                                                             std::size_t bytes_max);
 
 } // namespace waybill::amqp

@@ -83,6 +83,10 @@ std::optional<announced_content> peek_content_header(std::string_view input) {
   return in.good() ? std::optional{announced_content{header_bytes, body_bytes}} : std::nullopt;
 }
 
+std::size_t properties_bytes_max(std::size_t frame_max) {
+  return frame_max - frame_overhead - header_overhead;
+}
+
 bool content::fits(std::size_t frame_max) const {
   return frame_overhead + header_overhead + properties.size() <= frame_max;
 }

@@ -76,6 +76,8 @@ struct content {
   /// A header frame cannot be cut.
   [[nodiscard]] bool fits(std::size_t frame_max) const;
 };
+/// What a header frame has room for. @pre `frame_max` >= `frame_max_least`
+[[nodiscard]] std::size_t properties_bytes_max(std::size_t frame_max);
 /// The header frame, and as many body frames as it takes. @pre `frame_max` > `frame_overhead`
 void write_content(std::string& out, channel_number channel, const content& what,
                    std::size_t frame_max);

@@ -100,3 +100,40 @@ TEST_CASE("a way back is a cycle only if no client has rejected the message on i
   CHECK_FALSE(is_cycle(headers_of(expired), "c"));
   CHECK_FALSE(is_cycle(headers_of(dies(expired, "c", failed_because::nack)), "a"));
 }
+
+TEST_CASE("a client's publish begins a new round, whatever x-death it has kept") {
+  dead_letter letter;
+  letter.why = failed_because::expired;
+  const auto round_after = [&letter](const envelope& message, const char* before,
+                                     const char* queue) {
+    auto stored = message.stored();
+    if (before)
+      stored.headers.emplace_back(round_header, before);
+    return deaths_of_round(letter, stored, {.name = queue});
+  };
+  const auto retried = dies(dies(an_order("shop"), "a", letter.why), "b", letter.why);
+  const auto again = dies(retried, "a", letter.why);
+  CHECK(round_after(retried, nullptr, "a") == 1);
+  CHECK_FALSE(is_cycle(headers_of(again), "b", 1));
+  CHECK(round_after(again, "1", "b") == 2);
+  CHECK(is_cycle(headers_of(dies(again, "b", letter.why)), "a", 2));
+  CHECK(round_after(retried, "2", "a") == 2);
+}
+
+TEST_CASE("the node's own headers give way to a frame's size, and the client's never do") {
+  const auto own = table_builder{}.text("large", std::string(4'000, 'x')).bytes();
+  const auto sent = an_order("shop", own);
+  const auto dead = dies(dies(sent, "a", failed_because::nack), "b", failed_because::nack);
+  bool has_kept_one_death = false;
+  for (auto room = dead.properties.size(); room >= sent.properties.size(); --room) {
+    const auto shorter = without_own_headers(dead.properties, room);
+    REQUIRE((shorter && shorter->size() <= room));
+    const auto headers = properties::read(*shorter)->headers();
+    REQUIRE(headers.starts_with(own));
+    if (const auto deaths = find_field(headers, "x-death");
+        deaths && items_of(deaths->value).size() == 1)
+      has_kept_one_death = find_text(items_of(deaths->value).front().value, "queue") == "b";
+  }
+  CHECK(has_kept_one_death);
+  CHECK_FALSE(without_own_headers(dead.properties, 4'000));
+}
