@@ -44,7 +44,7 @@ add_library(waybill_amqp_rules STATIC
   rules/amqp/arguments.cpp rules/amqp/confirm_window.cpp rules/amqp/deaths.cpp rules/amqp/envelope.cpp
   rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
   rules/amqp/names.cpp rules/amqp/properties.cpp rules/amqp/publish_lane.cpp rules/amqp/records.cpp
-  rules/amqp/refusal.cpp rules/amqp/topology.cpp)
+  rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
 set_target_properties(waybill_amqp_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 

@@ -1,6 +1,6 @@
 # The gateway for AMQP 0-9-1, on the server's loop. Two groups: what connections share, and they.
 set(shared_sources bridge.cpp broker.cpp catalog.cpp exchange_desk.cpp letter_forwarder.cpp publisher.cpp
-                   queue_desk.cpp queue_keeper.cpp queue_removal.cpp record_relay.cpp)
+                   queue_desk.cpp queue_keeper.cpp queue_removal.cpp record_relay.cpp catalog_sync.cpp)
 set(connection_sources channel.cpp connection.cpp connection_opening.cpp consuming.cpp declaring_exchanges.cpp
                        declaring_queues.cpp gateway.cpp guest.cpp publishing.cpp served_connection.cpp subscription.cpp
                        admission.cpp)

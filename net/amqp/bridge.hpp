@@ -20,6 +20,8 @@ public:
   /// then does nothing.
   using poster = std::function<void(std::function<void()>)>;
   [[nodiscard]] virtual poster way_in() const = 0;
+  /// Writes a line into the node's log.
+  virtual void log(const std::string& line) const = 0;
 
 protected:
   ~loop() = default;

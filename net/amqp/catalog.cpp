@@ -19,14 +19,28 @@ catalog::catalog(bridge& over, std::function<void(const queue_ptr&)> changed)
                  near_limit{over.node().bounds.amqp.exchanges_max}},
       bindings_{alarms_to_desk(over.system()), "amqp.bindings-max", "",
                 near_limit{over.node().bounds.amqp.bindings_max}},
+      synced_{over.on()}, recovery_alarm_{alarms_to_desk(over.system()), "amqp-routes-lost",
+                                          over.node().node, alarm_level::critical},
       relay_{spawn_record_relay(
           over.system(), [this, post = over.on().way_in()](versioned_list records, news_kind kind) {
             post([this, records = std::move(records), kind] { take(records, kind); });
-          })} {}
+          })} {
+  if (over.node().cluster.is_clustered)
+    open_replica();
+}
 
 catalog::~catalog() { caf::anon_send_exit(relay_, caf::exit_reason::user_shutdown); }
 
-void catalog::tick() { caf::anon_send(relay_, atom::tick_v); }
+void catalog::tick() {
+  caf::anon_send(relay_, atom::tick_v);
+  if (sync_)
+    tick_sync();
+}
+
+failure catalog::out_of_step() {
+  return {ec::unreachable, "this node does not reach the coordinator, or the nodes are writing "
+                           "back the exchanges, queues and bindings that it has lost; repeat"};
+}
 
 entity_id catalog::draw_id() {
   constexpr std::uint64_t not_predeclared = 1ull << 62;
@@ -34,13 +48,23 @@ entity_id catalog::draw_id() {
 }
 
 void catalog::take(const versioned_list& records, news_kind kind) {
+  if (sync_)
+    return take_for_replica(records, kind);
   if (kind == news_kind::everything)
     for (const auto& key : view_.keys())
       view_.take(key, 0, {});
   is_listed_ = true;
   for (const auto& [key, each] : records)
-    if (const auto queue = view_.take(key, each.version, each.value))
-      changed_(queue);
+    apply(key, each.version, each.value);
+  look_at_gauges();
+}
+
+void catalog::apply(const std::string& key, std::uint64_t version, std::string_view text) {
+  if (const auto queue = view_.take(key, version, text))
+    changed_(queue);
+}
+
+void catalog::look_at_gauges() {
   exchanges_.look(view_.exchange_count());
   bindings_.look(view_.binding_count());
 }
@@ -57,7 +81,7 @@ pending<result<versioned_record>> catalog::run(record_errand errand) {
 // ---- Catching up --------------------------------------------------------------------------------
 
 freshness catalog::freshness_at(read_mark when) const {
-  if (succeeded_ > when.value || (is_listed_ && !bridge_.node().cluster.is_clustered))
+  if (succeeded_ > when.value || is_listed_)
     return freshness::fresh;
   return ended_ > when.value ? freshness::doubtful : freshness::unknown;
 }
@@ -66,9 +90,12 @@ task<> catalog::flush_while_wanted() {
   const record_errand errand{.what = record_errand::kind::flush, .patience = flush_patience};
   while (wanted_ > begun_) {
     ++begun_;
+    const auto until = bridge_.on().now() + flush_patience;
     const auto told = co_await run(errand);
+    while (told && !is_in_step() && bridge_.on().now() < until)
+      co_await synced_.next();
     ended_ = begun_;
-    if (told)
+    if (told && is_in_step())
       succeeded_ = begun_;
     flushed_.notify();
   }
@@ -94,22 +121,31 @@ task<freshness> catalog::catch_up(read_mark when) {
 // ---- Reading and writing ------------------------------------------------------------------------
 
 pending<result<versioned_record>> catalog::get(std::string key) {
-  return run({.key = std::move(key), .patience = bridge_.node().bounds.amqp.confirm_timeout});
+  return run({.key = std::move(key), .patience = request_timeout()});
 }
 
-task<result<bool>> catalog::write(std::string key, std::string value) {
-  const record_errand errand{record_errand::kind::put,
-                             key,
-                             {view_.version_of(key), value},
-                             bridge_.node().bounds.amqp.confirm_timeout};
+task<result<bool>> catalog::write(std::string key, std::string value, write_wait wait) {
+  if (!is_in_step()) { // the caller has decided by an old view
+    const auto known = co_await flush(mark());
+    if (known != freshness::fresh)
+      co_return out_of_step();
+    co_return false;
+  }
+  const auto began_in = interruptions_;
+  const record_errand errand{
+      record_errand::kind::put, key, {view_.version_of(key), value}, request_timeout()};
   const auto after = co_await run(errand);
   if (!after)
     co_return after.error();
   const bool is_written = after->value == value;
-  if (is_written && view_.version_of(key) == after->version)
-    co_return true;
-  const auto known = co_await flush(mark());
-  if (known != freshness::fresh)
+  bool is_confirmed = true;
+  if (!is_written || view_.version_of(key) != after->version) {
+    const auto known = co_await flush(mark());
+    is_confirmed = known == freshness::fresh;
+  }
+  if (is_confirmed && sync_ && wait == write_wait::replica)
+    is_confirmed = co_await await_replica(began_in);
+  if (!is_confirmed)
     co_return failure{ec::timed_out, "the coordinator has not confirmed the change; repeat"};
   co_return is_written;
 }

@@ -1,10 +1,14 @@
 // This node's view of the AMQP records, and the way to change them. The coordinator's news alone
 // changes the view, and a write is answered once its news has come. On the loop.
+//
+// In a cluster the node also keeps a replica of the records on its disk, and writes it back if the
+// coordinator loses them. The view stands still until the coordinator can be trusted again.
 #pragma once
 
 #include "actors/limit_gauge.hpp"
 #include "actors/rules/amqp/refusal.hpp"
 #include "actors/rules/amqp/topology.hpp"
+#include "actors/rules/amqp/topology_sync.hpp"
 #include "net/amqp/bridge.hpp"
 #include "net/amqp/record_relay.hpp"
 
@@ -17,7 +21,7 @@ using read_mark = tagged<struct read_mark_tag>;
 enum class freshness : std::uint8_t {
   fresh,
   unknown, ///< a catch-up will tell
-  doubtful ///< the coordinator has not answered
+  doubtful ///< the coordinator has not answered, or has lost records
 };
 
 /// 404 for a queue or an exchange that the view lacks; but only a fresh view may say so.
@@ -26,6 +30,16 @@ enum class freshness : std::uint8_t {
     return {reply::not_found, "no " + what};
   return {reply::connection_forced,
           "this node knows no " + what + ", and cannot ask the coordinator; repeat"};
+}
+
+/// What a write waits for.
+enum class write_wait : std::uint8_t {
+  view,   ///< a step on the way: no client is told of it
+  replica ///< the change outlasts a loss of the coordinator's data
+};
+
+[[nodiscard]] inline wall_time wall_now() {
+  return std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
 }
 
 class catalog {
@@ -45,29 +59,69 @@ public:
   [[nodiscard]] task<freshness> catch_up() { return catch_up(mark()); }
   void tick();
 
+  /// Whether the coordinator's records count: it is known to have lost none of this node's.
+  [[nodiscard]] bool is_in_step() const { return !sync_ || sync_->is_in_step(); }
+  /// Whether the view may lack any route, even of a message for which it has some.
+  [[nodiscard]] bool is_recovering() const { return sync_ && sync_->is_recovering(); }
+  /// Whether a node that has not been heard since this one's start may know further routes.
+  [[nodiscard]] bool is_alone() const { return sync_ && sync_->is_alone(bridge_.on().now()); }
+  /// The answer to what cannot be done while the node is not in step.
+  [[nodiscard]] static failure out_of_step();
+
   /// Any record of the coordinator, as it is now.
   [[nodiscard]] pending<result<versioned_record>> get(std::string key);
   /// Writes over the version that the view has; an empty value removes the record.
   /// @returns false: the record was another by then, and the view has that now
-  [[nodiscard]] task<result<bool>> write(std::string key, std::string value);
+  [[nodiscard]] task<result<bool>> write(std::string key, std::string value,
+                                         write_wait wait = write_wait::replica);
   /// For a new exchange or queue.
   [[nodiscard]] static entity_id draw_id();
 
 private:
   [[nodiscard]] pending<result<versioned_record>> run(record_errand errand);
   void take(const versioned_list& records, news_kind kind);
+  void apply(const std::string& key, std::uint64_t version, std::string_view text);
+  void look_at_gauges();
+  [[nodiscard]] milliseconds request_timeout() const {
+    return bridge_.node().bounds.amqp.confirm_timeout;
+  }
   [[nodiscard]] task<> flush_while_wanted();
   [[nodiscard]] task<freshness> flush(read_mark when);
+
+  // In a cluster: catalog_sync.cpp.
+  void open_replica();
+  void take_for_replica(const versioned_list& records, news_kind kind);
+  void apply_trusted();
+  [[nodiscard]] bool can_store();
+  void tick_sync();
+  void start_sync();
+  [[nodiscard]] task<> sync_while_needed();
+  /// @returns false: the next step needs news, or time
+  [[nodiscard]] task<bool> sync_step();
+  /// @returns false: a record was another by then @pre `changes` outlives the task
+  [[nodiscard]] task<result<bool>> write_all(const record_changes& changes);
+  /// Waits until the replica has stored what the view has now.
+  /// @returns false: not in time, or the session has broken since that count
+  [[nodiscard]] task<bool> await_replica(std::uint64_t interruptions);
+  void report_recovery();
 
   bridge& bridge_;
   const std::function<void(const queue_ptr&)> changed_;
   topology view_;
-  bool is_listed_ = false;
+  bool is_listed_ = false;                                           ///< on a single node
   std::uint64_t wanted_ = 0, begun_ = 0, ended_ = 0, succeeded_ = 0; ///< numbers of catch-ups
   signal flushed_;
   limit_gauge exchanges_, bindings_;
+  std::optional<topology_sync> sync_; ///< a single node's store is its coordinator
+  std::uint64_t interruptions_ = 0;
+  std::uint64_t applied_ = 0, awaited_ = 0, tried_ = 0,
+                stored_ = 0; ///< counts of changes to the view
+  signal synced_;
+  std::optional<pending<bool>> pause_; ///< between two steps; a write that waits ends it
+  standing_alarm recovery_alarm_;
+  std::string recovery_detail_;
   record_relay_actor relay_;
-  task<> flushing_;
+  task<> flushing_, syncing_;
 };
 
 } // namespace waybill::amqp

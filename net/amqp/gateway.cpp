@@ -47,6 +47,7 @@ public:
       });
     };
   }
+  void log(const std::string& line) const override { gate_.options().log(line); }
 
 private:
   void taskFailed(kj::Exception&& e) override {

@@ -33,22 +33,32 @@ struct record_relay_state {
     follow();
     const auto read = [errand](const versioned_record& found) { errand->then(found); };
     const auto failed = [errand](const caf::error& why) { errand->then(to_failure(why)); };
+    if (errand->what == record_errand::kind::store) {
+      const auto writer = find_role<storage_writer_actor>(self->system(), role::storage_writer);
+      if (!writer)
+        return errand->then(failure{ec::stopping, "the store is closed"});
+      return self->request(writer, errand->patience, atom::record_v, errand->lines)
+          .then([read](done) { read({}); }, failed);
+    }
     if (!followed || session == coordinator_session::down)
       return errand->then(failure{ec::unreachable,
                                   "this node does not reach the coordinator, which "
                                   "keeps exchanges and queues; repeat"});
-    switch (errand->what) {
-    case record_errand::kind::get:
+    if (errand->what == record_errand::kind::get)
       return self->request(followed, errand->patience, atom::get_v, errand->key).then(read, failed);
-    case record_errand::kind::put:
+    if (errand->what == record_errand::kind::put)
       return self
           ->request(followed, errand->patience, atom::put_v, errand->key, errand->over.version,
                     errand->over.value)
           .then(read, failed);
-    case record_errand::kind::flush:
-      return self->request(followed, errand->patience, atom::flush_v, std::string{record_prefix})
-          .then([read](done) { read({}); }, failed);
-    }
+    self->request(followed, errand->patience, atom::flush_v, std::string{record_prefix})
+        .then([read](done) { read({}); }, failed);
+  }
+
+  void set_session(coordinator_session now) {
+    session = now;
+    if (now == coordinator_session::down)
+      told({}, news_kind::interrupted);
   }
 };
 
@@ -62,7 +72,7 @@ record_relay(record_relay_actor::stateful_pointer<record_relay_state> self, reco
       [&state](atom::changed, const std::string&, versioned_list& records) {
         state.changed(records);
       },
-      [&state](atom::session, coordinator_session now) { state.session = now; },
+      [&state](atom::session, coordinator_session now) { state.set_session(now); },
       [&state](const errand_ptr& errand) { state.run(errand); },
       [&state](atom::tick) { state.follow(); },
   };

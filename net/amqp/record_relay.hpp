@@ -9,20 +9,24 @@
 
 namespace waybill::amqp {
 
-/// One request to the coordinator.
+/// One request to the coordinator, or to the node's store.
 struct record_errand {
-  enum class kind : std::uint8_t { get, put, flush };
+  enum class kind : std::uint8_t { get, put, flush, store };
   kind what = kind::get;
   std::string key{};
   versioned_record over{}; ///< for `put`: the version to write over, and the value
   milliseconds patience{};
-  /// Called once, on the relay's thread. A flush answers an empty record.
+  record_list lines{}; ///< for `store`
+  /// Called once, on the relay's thread. `flush` and `store` answer an empty record.
   std::function<void(result<versioned_record>)> then{};
 };
 using errand_ptr = std::shared_ptr<const record_errand>;
 
-/// Whether records that the news does not name are gone.
-enum class news_kind : std::uint8_t { changes, everything };
+enum class news_kind : std::uint8_t {
+  changes,
+  everything, ///< records that the news does not name are gone
+  interrupted ///< names none: the coordinator is away, and may come back with other records
+};
 /// Called on the relay's thread.
 using record_news = std::function<void(versioned_list, news_kind)>;
 

@@ -225,10 +225,15 @@ constexpr std::array kinds{
                "counts such messages.",
                event},
     alarm_kind{"amqp-letters-waiting",
-               "A queue has dead letters for which its dead-letter exchange has no way on, until "
-               "none is left.",
-               "Bind a queue to that exchange; `waybill dlq list` shows the letters, and `waybill "
-               "dlq purge` removes them."},
+               "A queue has dead letters that cannot go on to its dead-letter exchange, until none "
+               "is left.",
+               "Remove the cause that the alarm names, or bind a queue to that exchange; `waybill "
+               "dlq list` shows the letters, and `waybill dlq purge` removes them."},
+    alarm_kind{"amqp-routes-lost",
+               "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
+               "refused until the nodes have written them back.",
+               "Start the nodes that the alarm names. Without most of them it takes ten minutes, "
+               "and routes that only they know are missing."},
     alarm_kind{"producer-gave-up",
                "A producer has given up messages after its last try, for a quarter of an hour "
                "after it could tell so.",

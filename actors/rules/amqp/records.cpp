@@ -3,6 +3,8 @@
 
 #include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/sync_marker.hpp"
+#include "storage/model/entry.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,6 +16,8 @@ namespace waybill::amqp {
 namespace {
 
 constexpr std::array<std::string_view, 3> stage_names{"creating", "ready", "deleting"};
+constexpr std::string_view unsharded_prefix = "amqp/bindings/";
+constexpr std::size_t shard_digits = 2;
 
 class line_writer {
 public:
@@ -67,6 +71,8 @@ any_record parse_exchange(const line_reader& in) {
                         in.text("arguments")};
   if (found.id == entity_id{} || read_terms(found))
     return {};
+  found.redeclared = wall_time{milliseconds{in.number("redeclared")}};
+  found.uses = in.number("uses");
   return found;
 }
 
@@ -105,19 +111,48 @@ std::string key_of(const binding_record& what) {
       .u64(what.destination.value)
       .short_text(what.routing_key)
       .bytes(canonical_table(what.arguments));
-  return std::string{record_prefix} + "bindings/" + digest_text(bytes);
+  return std::string{unsharded_prefix} + digest_text(bytes);
+}
+
+std::string sharded_key_of(const binding_record& what) {
+  const auto digest = key_of(what).substr(unsharded_prefix.size());
+  return std::string{sharded_prefix} + digest.substr(0, shard_digits) + "/" + digest;
+}
+
+bool is_binding_key(std::string_view key) {
+  return key.starts_with(unsharded_prefix) || key.starts_with(sharded_prefix);
+}
+
+entity_id binding_id(wall_time now, entity_id noise) {
+  constexpr int noise_bits = 20;
+  return entity_id{static_cast<std::uint64_t>(now.time_since_epoch().count()) << noise_bits |
+                   noise.value % (1u << noise_bits)};
+}
+
+entity_id identity_of(const any_record& what) {
+  constexpr int below_ids = 6; // bits
+  if (const auto* const exchange = std::get_if<exchange_record>(&what))
+    return exchange->id;
+  if (const auto* const queue = std::get_if<queue_record>(&what))
+    return queue->id;
+  const auto* const binding = std::get_if<binding_record>(&what);
+  if (!binding || binding->id != entity_id{})
+    return binding ? binding->id : entity_id{};
+  return entity_id{hash_of(key_of(*binding)).low >> below_ids | 1u};
 }
 
 std::string to_text(const exchange_record& what) {
-  return line_writer{"exchange"}
-      .text("name", what.name)
+  line_writer to{"exchange"};
+  to.text("name", what.name)
       .number("id", what.id.value)
       .text("type", what.type)
       .number("durable", what.durable)
       .number("auto-delete", what.auto_delete)
-      .number("internal", what.internal)
-      .text("arguments", what.arguments)
-      .line();
+      .number("internal", what.internal);
+  if (what.uses > 0)
+    to.number("redeclared", static_cast<std::uint64_t>(what.redeclared.time_since_epoch().count()))
+        .number("uses", what.uses);
+  return to.text("arguments", what.arguments).line();
 }
 
 std::string to_text(const queue_record& what) {
@@ -138,12 +173,43 @@ std::string to_text(const queue_record& what) {
 }
 
 std::string to_text(const binding_record& what) {
-  return line_writer{"binding"}
-      .number("source", what.source.value)
+  line_writer to{"binding"};
+  to.number("source", what.source.value)
       .number("destination", what.destination.value)
-      .text("key", what.routing_key)
-      .text("arguments", what.arguments)
+      .text("key", what.routing_key);
+  if (what.id != entity_id{})
+    to.number("id", what.id.value);
+  return to.text("arguments", what.arguments).line();
+}
+
+std::string to_text(const sync_marker& what) {
+  std::string covers;
+  for (const auto& [node, number] : what.covers)
+    covers += std::to_string(number.value) + ":" + node + ",";
+  return line_writer{"marker"}
+      .number("number", what.number.value)
+      .number("started", what.started.value)
+      .number("asked", what.asked.value)
+      .number("answered", what.answered.value)
+      .number("settled", what.settled.value)
+      .number("restored", what.restored.value)
+      .text("covers", covers)
       .line();
+}
+
+sync_marker parse_marker(std::string_view text) {
+  const line_reader in{text};
+  sync_marker found{{in.number("number")},   {in.number("started")}, {in.number("asked")},
+                    {in.number("answered")}, {in.number("settled")}, {in.number("restored")}};
+  const auto covers = in.text("covers");
+  std::string_view rest = covers;
+  for (auto end = rest.find(','); end != std::string_view::npos; end = rest.find(',')) {
+    if (const auto colon = rest.find(':'); colon < end)
+      std::from_chars(rest.data(), rest.data() + colon,
+                      found.covers[std::string{rest.substr(colon + 1, end - colon - 1)}].value);
+    rest.remove_prefix(end + 1);
+  }
+  return found;
 }
 
 any_record parse_record(std::string_view text) {
@@ -158,7 +224,7 @@ any_record parse_record(std::string_view text) {
   if (kind != "binding")
     return {};
   return binding_record{entity_id{in.number("source")}, entity_id{in.number("destination")},
-                        in.text("key"), in.text("arguments")};
+                        in.text("key"), in.text("arguments"), entity_id{in.number("id")}};
 }
 
 } // namespace waybill::amqp

@@ -17,6 +17,10 @@ namespace waybill::amqp {
 using std::chrono::milliseconds;
 
 inline constexpr std::string_view record_prefix = "amqp/";
+/// ZooKeeper lists a node's children only as a whole, and each change has every node list them. So
+/// only a few bindings lie below `amqp/bindings/`; further ones are spread over 256 parents here.
+inline constexpr std::string_view sharded_prefix = "amqp/shards/";
+inline constexpr std::size_t unsharded_bindings_max = 256;
 using entity_id = tagged<struct entity_tag>;
 
 enum class exchange_type : std::uint8_t { direct, fanout, topic, headers };
@@ -32,6 +36,10 @@ struct exchange_record {
   // What follows from type and arguments; `read_terms` fills it in.
   exchange_type routes = exchange_type::direct;
   std::optional<std::string> alternate{};
+
+  // Kept for `auto_delete` alone.
+  wall_time redeclared{}; ///< by a client that has yet to bind; 0: none has
+  std::uint64_t uses = 0; ///< makes each write differ, so that a removal notices it
 };
 using exchange_ptr = std::shared_ptr<const exchange_record>;
 
@@ -78,12 +86,17 @@ struct binding_record {
   entity_id source, destination;
   std::string routing_key{};
   std::string arguments{}; ///< a table
+  entity_id id{};          ///< higher for a later binding; 0: the previous release has made it
 };
 
 [[nodiscard]] std::string exchange_key(std::string_view name);
 [[nodiscard]] std::string queue_key(std::string_view name);
-/// Equal bindings have one key.
+/// Equal bindings have the same two keys, and may lie under either or both.
 [[nodiscard]] std::string key_of(const binding_record& what);
+[[nodiscard]] std::string sharded_key_of(const binding_record& what);
+[[nodiscard]] bool is_binding_key(std::string_view key);
+/// @param noise random
+[[nodiscard]] entity_id binding_id(wall_time now, entity_id noise);
 
 [[nodiscard]] std::string to_text(const exchange_record& what);
 [[nodiscard]] std::string to_text(const queue_record& what);
@@ -92,5 +105,7 @@ struct binding_record {
 /// `monostate`: the text is no record that this version knows.
 using any_record = std::variant<std::monostate, exchange_record, queue_record, binding_record>;
 [[nodiscard]] any_record parse_record(std::string_view text);
+/// The record's id; for a binding without one, a hash below all ids. 0: it is no record.
+[[nodiscard]] entity_id identity_of(const any_record& what);
 
 } // namespace waybill::amqp
