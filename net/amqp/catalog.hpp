@@ -63,6 +63,10 @@ public:
   [[nodiscard]] bool is_in_step() const { return !sync_ || sync_->is_in_step(); }
   /// Whether the view may lack any route, even of a message for which it has some.
   [[nodiscard]] bool is_recovering() const { return sync_ && sync_->is_recovering(); }
+  /// How long clients have been able to declare again, since the start or the last recovery.
+  [[nodiscard]] milliseconds recovered_for() const {
+    return sync_ ? bridge_.on().now() - recovering_at_ : milliseconds::max();
+  }
   /// Whether a node that has not been heard since this one's start may know further routes.
   [[nodiscard]] bool is_alone() const { return sync_ && sync_->is_alone(bridge_.on().now()); }
   /// The answer to what cannot be done while the node is not in step.
@@ -120,6 +124,7 @@ private:
   std::optional<pending<bool>> pause_; ///< between two steps; a write that waits ends it
   standing_alarm recovery_alarm_;
   std::string recovery_detail_;
+  milliseconds recovering_at_{}; ///< when it was last seen so
   record_relay_actor relay_;
   task<> flushing_, syncing_;
 };

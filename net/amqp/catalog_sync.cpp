@@ -63,6 +63,8 @@ bool catalog::can_store() {
 }
 
 void catalog::tick_sync() {
+  if (sync_->is_recovering())
+    recovering_at_ = bridge_.on().now();
   if (sync_->has_work(wall_now()) || sync_->has_new_covers() || stored_ < awaited_ || can_store())
     start_sync();
   synced_.notify(); // those who wait look at their deadlines

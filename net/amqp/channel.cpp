@@ -238,8 +238,9 @@ task<> channel::cancel(basic_cancel what) {
   co_await drain();
   consuming_.flush();
   const auto queue = consuming_.cancel(what.tag);
+  const auto left_at = scope_.all.on().now();
   co_await drain();
-  co_await declaring_.consumer_left(queue);
+  co_await declaring_.consumer_left(queue, left_at);
   if (!what.no_wait)
     scope_.write(id::basic_cancel_ok).short_text(what.tag);
 }
@@ -299,9 +300,10 @@ task<verdict> channel::serve_plain(method_id which) {
 task<> channel::wind_up(leaving how) {
   publishing_.drop_gathered();
   const auto consumed = consuming_.close(how);
+  const auto left_at = scope_.all.on().now();
   co_await drain();
   for (const auto& each : consumed)
-    co_await declaring_.consumer_left(each);
+    co_await declaring_.consumer_left(each, left_at);
 }
 
 task<> channel::close_for_fault() {

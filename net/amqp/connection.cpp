@@ -337,8 +337,8 @@ task<> connection::delete_exclusive_queues() {
     const auto queue = client_.all.view().find_queue(name);
     result<close_verdict> removed = close_verdict::closed;
     if (queue && queue->owner == client_.owner)
-      removed = co_await client_.all.queues.remove(queue, anyway);
-    if (removed)
+      removed = co_await client_.all.queues.retire(queue, anyway, removal_cause::no_owner);
+    if (removed && *removed == close_verdict::closed)
       client_.exclusive_queues.erase(name);
   }
   client_.wake();

@@ -29,10 +29,12 @@ public:
   [[nodiscard]] task<found_queue> find(std::string_view name, need::kind to);
   /// Makes the queue behind `amq.rabbitmq.reply-to`.
   [[nodiscard]] task<found_queue> make_reply_queue(basic_consume what);
-  /// Deletes an auto-delete queue that has no consumer left.
-  [[nodiscard]] task<> consumer_left(queue_ptr queue);
+  /// Deletes an auto-delete queue that has no consumer left, unless it was declared again since.
+  [[nodiscard]] task<> consumer_left(queue_ptr queue, milliseconds left_at);
 
 private:
+  /// Any grant on a queue that exists will do. A refusal names the grant that also makes it.
+  [[nodiscard]] task<verdict> permit_declaring(std::string name);
   [[nodiscard]] task<verdict> create(exchange_record wish);
   [[nodiscard]] task<found_queue> create(queue_record wish);
   [[nodiscard]] task<found_queue> find_or_create(queue_record wish);

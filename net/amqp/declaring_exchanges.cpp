@@ -48,7 +48,9 @@ task<verdict> declaring::serve(exchange_declare what) {
   if (why)
     co_return why;
   const auto known = co_await all_.records.catch_up();
-  const auto found = all_.view().find_exchange(what.name);
+  auto found = all_.view().find_exchange(what.name);
+  if (found && !what.passive && known == freshness::fresh && !difference(*found, wish))
+    found = co_await all_.exchanges.redeclare(found);
   if (what.passive && !found)
     why = missing(named("exchange", what.name), known);
   else if (!found)

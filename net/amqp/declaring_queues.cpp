@@ -87,7 +87,25 @@ task<verdict> declaring::join(queue_ptr group) {
   co_return failure_in(told) ? refusal_of(*failure_in(told)) : verdict{};
 }
 
+task<verdict> declaring::permit_declaring(std::string name) {
+  auto enough = need_of(need::kind::manage, name);
+  if (who_.may(need_of(need::kind::know, name)))
+    co_return std::nullopt;
+  co_await all_.records.catch_up();
+  const auto found = co_await all_.queues.find(name);
+  if (found && *found && !(*found)->is_declared())
+    enough = {need::kind::consume, (*found)->topic, (*found)->group};
+  const need least{need::kind::know, enough.topic, enough.group};
+  verdict why;
+  if (found && !who_.may(least))
+    why = co_await who_.permit(enough);
+  co_return who_.may(least) ? verdict{} : why;
+}
+
 task<found_queue> declaring::find_or_create(queue_record wish) {
+  auto refused = co_await permit_declaring(wish.name);
+  if (refused)
+    co_return found_queue{nullptr, refused};
   auto found = co_await find(wish.name, need::kind::know);
   if (found.queue && !found.queue->is_declared()) {
     found.why = objection_to_group(wish);
@@ -148,6 +166,8 @@ task<verdict> declaring::serve(queue_declare what) {
     }
     if (found.why)
       co_return found.why;
+    if (!what.passive)
+      all_.queues.note_declaration(*found.queue);
     const auto counted = co_await all_.queues.count(found.queue, use);
     if (!counted && counted.error().code == ec::unknown_topic && tries < declarations_max)
       continue;
@@ -259,12 +279,14 @@ task<verdict> declaring::serve(queue_delete what) {
   co_return std::nullopt;
 }
 
-task<> declaring::consumer_left(queue_ptr queue) {
-  if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping)
+task<> declaring::consumer_left(queue_ptr queue, milliseconds left_at) {
+  if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping ||
+      all_.queues.is_declared_after(*queue, left_at))
     co_return;
   const close_wish unused{
       .if_empty = false, .if_unused_for = milliseconds{0}, .if_one_group = true};
-  const auto removed = co_await all_.queues.remove(queue, unused); // else its keeper does it
+  // If the queue stays, its keeper deletes it later.
+  const auto removed = co_await all_.queues.retire(queue, unused, removal_cause::no_consumer);
   if (removed && *removed == close_verdict::closed)
     scope_.client.exclusive_queues.erase(queue->name);
 }

@@ -17,17 +17,21 @@ struct letter_forwarder::page {
   const progress reached;
   std::size_t open = 0;
   std::vector<message_offset> gone;
-  std::optional<message_offset> waiting;
+  std::optional<held_up> waiting;
   signal changed;
 
-  void stays(message_offset letter) { waiting = std::min(letter, waiting.value_or(letter)); }
+  void stays(message_offset letter, const std::string& reason) {
+    if (!waiting || letter < waiting->first)
+      waiting = {letter, reason};
+  }
 };
 
 /// One letter on its way to its queues.
 class letter_forwarder::forwarded {
 public:
-  forwarded(envelope what, message_offset letter, std::shared_ptr<page> of)
-      : message{std::move(what)}, letter_{letter}, page_{std::move(of)} {}
+  forwarded(envelope what, std::size_t deaths, message_offset letter, std::shared_ptr<page> of)
+      : message{std::move(what)}, round{std::to_string(deaths)}, letter_{letter}, page_{std::move(
+                                                                                      of)} {}
 
   void expect(std::size_t queues) {
     open_ = queues;
@@ -37,28 +41,29 @@ public:
     (*page_->reached)[letter_].insert(topic);
     one_less();
   }
-  void failed() {
-    has_failed_ = true;
+  void failed(const std::string& topic, const failure& why) {
+    refusal_ = topic + " does not take them: " + why.detail;
     one_less();
   }
   void one_less() {
     if (--open_ > 0)
       return;
-    if (!has_failed_ && page_->reached->erase(letter_) > 0)
+    if (!refusal_ && page_->reached->erase(letter_) > 0)
       page_->gone.push_back(letter_);
     else
-      page_->stays(letter_);
+      page_->stays(letter_, refusal_.value_or("the queues on their way have been deleted"));
     if (--page_->open == 0)
       page_->changed.notify();
   }
 
   const envelope message;
+  const std::string round; ///< the value of `round_header`
 
 private:
   const message_offset letter_;
   const std::shared_ptr<page> page_;
   std::size_t open_ = 0;
-  bool has_failed_ = false;
+  std::optional<std::string> refusal_;
 };
 
 /// One letter on its way to one queue.
@@ -73,7 +78,7 @@ private:
     of_->stored_in(topic_);
   }
   void queue_gone() override { of_->one_less(); }
-  void failed(const failure& /*why*/) override { of_->failed(); }
+  void failed(const failure& why) override { of_->failed(topic_, why); }
 
   const std::shared_ptr<forwarded> of_;
   const std::string topic_;
@@ -84,13 +89,18 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
                             const std::shared_ptr<page>& of) {
   const auto stored = read_message(letter.message);
   const auto exchange = records_.view().find_exchange(*queue.terms.dead_letter_exchange);
-  if (!stored || !exchange)
-    return of->stays(letter.offset);
+  const auto whose = "the exchange '" + escaped(*queue.terms.dead_letter_exchange) + "'";
+  if (!stored)
+    return of->stays(letter.offset, "one of them cannot be read: " + stored.error().detail);
+  if (!exchange)
+    return of->stays(letter.offset, whose + " does not exist");
+  const auto deaths = deaths_of_round(letter, *stored, queue);
   const auto waiter =
-      std::make_shared<forwarded>(dead_lettered(letter, *stored, queue), letter.offset, of);
+      std::make_shared<forwarded>(dead_lettered(letter, *stored, queue), deaths, letter.offset, of);
   const auto given = *properties::read(waiter->message.properties);
   const auto key = waiter->message.routing_key();
-  const auto content = waiter->message.stored();
+  auto content = waiter->message.stored();
+  content.headers.emplace_back(round_header, waiter->round);
   route way;
   std::uint32_t partition = 0;
   if (exchange->name != topics_exchange) {
@@ -99,10 +109,15 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
     way.queues.push_back(topic->as_queue);
     partition = transfer_partition(content.key, 0, topic->partitions);
   }
-  std::erase_if(way.queues,
-                [&given](const queue_ptr& each) { return is_cycle(given.headers(), each->name); });
   if (way.queues.empty())
-    return of->stays(letter.offset);
+    return of->stays(letter.offset,
+                     whose + " leads to no queue for the routing key '" + escaped(key) + "'");
+  std::erase_if(way.queues, [&](const queue_ptr& each) {
+    return is_cycle(given.headers(), each->name, deaths);
+  });
+  if (way.queues.empty())
+    return of->stays(letter.offset,
+                     whose + " leads in a circle, to a queue in which they have died before");
   waiter->expect(way.queues.size());
   const auto delay = way.is_delayed ? delay_of(given) : milliseconds{0};
   for (const auto& each : way.queues)
@@ -125,8 +140,8 @@ task<> letter_forwarder::look_up_topics(queue_ptr queue, letter_list letters) {
       (void)co_await out_.look_up(each); // the letter stays if there is no such topic
 }
 
-task<std::optional<message_offset>> letter_forwarder::forward(queue_ptr queue, message_offset from,
-                                                              progress reached) {
+task<std::optional<letter_forwarder::held_up>>
+letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached) {
   const auto& exchange = queue->terms.dead_letter_exchange;
   if (!exchange && expired_ == expired_letters::kept)
     co_return std::nullopt;
@@ -139,8 +154,10 @@ task<std::optional<message_offset>> letter_forwarder::forward(queue_ptr queue, m
     auto known = freshness::fresh;
     if (listed && listed->more && exchange)
       known = co_await records_.catch_up();
-    if (!listed || known != freshness::fresh)
-      work->stays(from);
+    if (!listed)
+      work->stays(from, "they cannot be listed: " + failure_in(told)->detail);
+    if (known != freshness::fresh)
+      work->stays(from, "this node cannot ask the coordinator for their routes");
     if (!listed || known != freshness::fresh || !listed->more)
       co_return work->waiting;
     if (exchange == topics_exchange)
@@ -156,8 +173,8 @@ task<std::optional<message_offset>> letter_forwarder::forward(queue_ptr queue, m
       const admin_call removal = redrive_call{queue->topic, queue->group, 0,
                                               std::exchange(work->gone, {}), letters_action::purge};
       const auto removed = co_await bridge_.persist(removal);
-      if (failure_in(removed))
-        work->stays(from);
+      if (const auto* const why = failure_in(removed))
+        work->stays(from, "they have gone on, but cannot be removed: " + why->detail);
     }
     from = listed->next;
   }

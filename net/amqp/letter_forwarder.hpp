@@ -20,10 +20,14 @@ public:
   /// The topics that have a letter already, so that a further try passes over them.
   using progress = std::shared_ptr<std::map<message_offset, std::set<std::string>>>;
 
-  /// Works through the letters from that offset on.
-  /// @returns the first letter that should go on and could not; none: there is none
-  [[nodiscard]] task<std::optional<message_offset>> forward(queue_ptr queue, message_offset from,
-                                                            progress reached);
+  /// The first letter that should go on and could not.
+  struct held_up {
+    message_offset first;
+    std::string reason; ///< for people
+  };
+  /// Works through the letters from that offset on. @returns none: all have gone on
+  [[nodiscard]] task<std::optional<held_up>> forward(queue_ptr queue, message_offset from,
+                                                     progress reached);
 
 private:
   struct page;

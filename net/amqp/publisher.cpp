@@ -145,10 +145,18 @@ private:
                                   .named = naming::chosen};
     while (!lane_.is_open() && !lane_.is_idle()) {
       bool has_gone = false;
-      if (std::exchange(lacks_topic_, false))
+      const bool lacked_topic = std::exchange(lacks_topic_, false);
+      if (lacked_topic)
         has_gone = co_await owner_.queues_.is_gone(queue_);
       if (has_gone) {
         owner_.abandon(queue_, lane_.take_all());
+        co_return;
+      }
+      result<void> is_there;
+      if (lacked_topic)
+        is_there = co_await owner_.queues_.check_not_lost(queue_);
+      if (!is_there && is_there.error().code == ec::partition_offline) {
+        lane_.expire(milliseconds::max(), is_there.error());
         co_return;
       }
       if (pause_.count() > 0)

@@ -32,6 +32,9 @@ public:
       finish();
   }
 
+  /// Before `expect`: the message goes nowhere, and its publisher is told so.
+  void refuse(const failure& why) { why_ = why; }
+
   envelope message;
   std::optional<amqp::properties> given; ///< points into `message`; none before the header
   std::uint64_t body_bytes = 0, weight = 0;
@@ -81,7 +84,10 @@ private:
   }
 
   void found_no_queue(channel_scope& scope) {
-    if (is_mandatory_) {
+    if (is_doubtful && (confirms_ || scope.is_transactional)) {
+      why_ = {ec::unreachable, "this node knows no queue for it, and cannot ask the coordinator "
+                               "or the other nodes"};
+    } else if (is_mandatory_) {
       tally_.returned();
       scope.write(id::basic_return)
           .u16(static_cast<std::uint16_t>(reply::no_route))
@@ -90,8 +96,6 @@ private:
           .short_text(message.routing_key());
       write_content(scope.client.out(), scope.number, {message.properties, message.body},
                     scope.client.frame_max);
-    } else if (is_doubtful && (confirms_ || scope.is_transactional)) {
-      why_ = {ec::unreachable, "this node knows no queue for it, and cannot ask the coordinator"};
     } else {
       scope.all.count_unroutable(message.exchange());
     }
@@ -224,6 +228,16 @@ publishing::way publishing::way_from(const exchange_record& exchange) {
   return found;
 }
 
+/// After a loss of the coordinator's data, only a message for one named queue or topic is sure to
+/// reach all that it should.
+bool publishing::may_lack_routes(const exchange_record& exchange, const way& to) const {
+  if (!scope_.all.records.is_recovering() || exchange.name == topics_exchange)
+    return false;
+  const auto keys = routing_keys(current_->message.routing_key(), current_->given->headers());
+  return !exchange.name.empty() || keys.size() > 1 || to.queues.empty() ||
+         !to.queues.front()->is_declared();
+}
+
 bool publishing::send_at_once(frame_place place) {
   if (scope_.client.declarations.has_open_before(place.declarations))
     return false;
@@ -231,6 +245,8 @@ bool publishing::send_at_once(frame_place place) {
   if (!exchange || exchange->internal || !is_permitted())
     return false;
   auto to = way_from(*exchange);
+  if (may_lack_routes(*exchange, to))
+    return false;
   const auto known = scope_.all.records.freshness_at(place.read);
   if (to.queues.empty() &&
       (known == freshness::unknown || exchange->name.empty() || exchange->name == topics_exchange))
@@ -251,8 +267,15 @@ task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
                             ", or choose another name"};
     const admin_call call = find_leaders_call{topic_of(key)};
     const auto told = co_await scope_.all.sessions.ask(call);
+    result<void> is_known;
     if (!failure_in(told))
-      (void)co_await scope_.all.out.look_up(topic_of(key));
+      is_known = co_await scope_.all.out.look_up(topic_of(key));
+    else if (failure_in(told)->code == ec::unknown_topic)
+      is_known = co_await scope_.all.queues.check_not_lost(topic_of(key));
+    else
+      is_known = *failure_in(told);
+    if (!is_known && retry_can_help(is_known.error().code) && way_from(*exchange).queues.empty())
+      current_->refuse(is_known.error());
     co_return std::nullopt;
   }
   result<void> found = failure{ec::unknown_topic, {}};
@@ -290,6 +313,10 @@ task<verdict> publishing::send(frame_place place) {
   auto to = way_from(*exchange);
   if (to.queues.empty() && name == topics_exchange)
     co_return refusal{reply::not_found, "no " + named("topic", current_->message.routing_key())};
+  if (may_lack_routes(*exchange, to)) {
+    current_->refuse(catalog::out_of_step());
+    to.queues.clear();
+  }
   ship(std::move(to), known);
   co_return std::nullopt;
 }
@@ -300,7 +327,7 @@ void publishing::ship(way to, freshness known) {
   auto& client = scope_.client;
   const auto what = std::move(current_);
   if (to.queues.empty()) {
-    what->is_doubtful = known == freshness::doubtful;
+    what->is_doubtful = known == freshness::doubtful || scope_.all.records.is_alone();
   } else if (const auto headers = what->given->headers(); find_field(headers, "BCC")) {
     const auto open_headers = without_field(headers, "BCC");
     (*what->given)[property::headers] = open_headers;

@@ -52,6 +52,7 @@ private:
   [[nodiscard]] std::vector<need> needs() const;
   [[nodiscard]] bool is_permitted();
   [[nodiscard]] way way_from(const exchange_record& exchange);
+  [[nodiscard]] bool may_lack_routes(const exchange_record& exchange, const way& to) const;
   [[nodiscard]] task<verdict> look_up_topic(exchange_ptr exchange);
   void ship(way to, freshness known);
   void start(const std::shared_ptr<publication>& what, const way& to, std::uint64_t transaction);

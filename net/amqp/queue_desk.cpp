@@ -34,10 +34,10 @@ task<queue_desk::life> queue_desk::life_of(queue_owner who) {
     co_return who.process == here.process&& connections_.contains(who.connection) ? life::alive
                                                                                   : life::dead;
   const auto found = co_await records_.get(node_key(who.node));
-  if (found && found->version == 0)
-    co_return life::absent;
-  if (!found)
+  if (!found || !records_.is_in_step()) // a backup names processes that have long ended
     co_return life::alive;
+  if (found->version == 0)
+    co_return life::absent;
   const auto record = parse_node_record(found->value);
   co_return record && record->process != who.process ? life::dead : life::alive;
 }
@@ -63,7 +63,12 @@ task<result<queue_ptr>> queue_desk::find(std::string name) {
         owner = co_await life_of(*queue->owner);
       if (owner == life::alive)
         co_return queue;
-      went_on = co_await destroy(queue);
+      const close_wish anyway{.if_empty = false};
+      const auto removed = co_await retire(queue, anyway, removal_cause::no_owner);
+      if (!removed)
+        co_return removed.error();
+      if (*removed != close_verdict::closed)
+        co_return queue;
     }
     if (!went_on)
       co_return went_on.error();
@@ -154,7 +159,15 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
     }
     if (!there && there.error().code != ec::unknown_topic)
       co_return there.error();
-    const auto written = co_await records_.write(queue_key(wish.name), to_text(wish));
+    result<void> is_free;
+    if (!there)
+      is_free = co_await check_not_lost(wish.topic);
+    if (!is_free)
+      co_return is_free.error();
+    if (records_.view().find_queue(wish.name))
+      continue;
+    const auto written =
+        co_await records_.write(queue_key(wish.name), to_text(wish), write_wait::view);
     if (!written)
       co_return written.error();
   }
@@ -168,7 +181,8 @@ task<result<void>> queue_desk::finish(queue_ptr queue, topic_maker maker) {
   co_return co_await destroy(queue);
 }
 
-/// The number of replicas is a wish, as in RabbitMQ: a smaller cluster gives what it can.
+/// The number of replicas is a wish, as in RabbitMQ: a smaller cluster gives what it can. A wish
+/// for one gets the cluster's default, since one replica does not survive the loss of its node.
 task<result<topic_id>> queue_desk::make_topic(queue_ptr queue, topic_maker maker) {
   if (!maker)
     maker = std::bind_front(&bridge::ask, &bridge_);
@@ -226,7 +240,8 @@ task<result<void>> queue_desk::note_consumer(queue_ptr queue) {
        now = current(*queue)) {
     auto next = *now;
     next.was_consumed = true;
-    const auto written = co_await records_.write(queue_key(next.name), to_text(next));
+    const auto written =
+        co_await records_.write(queue_key(next.name), to_text(next), write_wait::view);
     if (!written)
       co_return written.error();
   }
@@ -244,6 +259,11 @@ task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
     const bool has_gone = co_await is_gone(queue);
     if (has_gone)
       co_return failure{ec::unknown_topic, "no " + named("queue", queue->name)};
+    result<void> is_there;
+    if (!lacks_group)
+      is_there = co_await check_not_lost(queue);
+    if (!is_there && is_there.error().code == ec::partition_offline)
+      co_return is_there.error();
     if (bridge_.on().now() >= until)
       co_return failure{ec::timed_out, named("queue", queue->name) + " cannot be reached; repeat"};
     if (lacks_group) // somebody has deleted the group alone

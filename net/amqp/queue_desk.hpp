@@ -8,6 +8,9 @@
 
 namespace waybill::amqp {
 
+/// Why the node deletes a queue that no client has asked it to delete.
+enum class removal_cause : std::uint8_t { unused, no_consumer, no_owner };
+
 class queue_desk {
 public:
   /// Asks for a topic in a client's name, so that its limits and the access log apply.
@@ -28,7 +31,7 @@ public:
   [[nodiscard]] task<life> life_of(queue_owner who);
 
   /// A ready queue, or `TOPIC/GROUP` of a topic that is no queue's; null: there is none. A record
-  /// in the middle of its steps is finished first, and a queue without its owner is deleted.
+  /// in the middle of its steps is finished first, and a queue without its owner is retired.
   /// @pre the view has caught up
   [[nodiscard]] task<result<queue_ptr>> find(std::string name);
   /// @returns the ready queue of that name, which another client may have made meanwhile
@@ -45,9 +48,23 @@ public:
   [[nodiscard]] task<result<group_count>> count(queue_ptr queue, count_wish wish);
   /// Deletes a declared queue if the wish holds. Its leader decides that.
   [[nodiscard]] task<result<close_verdict>> remove(queue_ptr queue, close_wish wish);
+  /// As `remove`, by the node's own decision, and with a line in its log.
+  /// @returns `not_empty`: the queue stays, for it still owes messages to its dead-letter exchange
+  [[nodiscard]] task<result<close_verdict>> retire(queue_ptr queue, close_wish wish,
+                                                   removal_cause cause);
+  /// A client of this node declares the queue. That outweighs a consumer that left before.
+  void note_declaration(const queue_record& queue);
+  [[nodiscard]] bool is_declared_after(const queue_record& queue, milliseconds when) const;
+
   /// After a leader has said that there is no such topic: whether the coordinator agrees. This node
-  /// may only be behind. A record without its topic is removed.
+  /// may only be behind. A record whose topic was deleted is removed.
   [[nodiscard]] task<bool> is_gone(queue_ptr queue);
+  /// Whether a topic that no leader knows is really not there.
+  /// @errors `partition_offline`: the coordinator has lost it, and it waits for `cluster adopt`;
+  /// others: the coordinator cannot be asked
+  [[nodiscard]] task<result<void>> check_not_lost(queue_ptr queue);
+  /// The same for any topic of that name of which this node has a replica.
+  [[nodiscard]] task<result<void>> check_not_lost(std::string topic);
 
 private:
   /// Null: the name is free, or another queue's by now.
@@ -59,6 +76,9 @@ private:
   [[nodiscard]] task<result<void>> destroy(queue_ptr queue);
   [[nodiscard]] task<result<void>> forget(queue_ptr queue);
   [[nodiscard]] task<result<bool>> has_topic(queue_ptr queue);
+  [[nodiscard]] task<result<void>> check_deleted(std::string topic, topic_id id);
+  /// Topics of that name of which the node had a replica at its start, and still has.
+  [[nodiscard]] std::vector<topic_id> stored_topics(const std::string& name);
   [[nodiscard]] task<> await_letters(queue_ptr queue);
   [[nodiscard]] admin_call policy_call(const queue_record& queue) const;
 
@@ -67,6 +87,9 @@ private:
   exchange_desk& exchanges_;
   std::set<std::uint64_t> connections_;
   std::uint64_t last_connection_ = 0;
+  std::map<entity_id, milliseconds> declared_at_; ///< of auto-delete queues, lately
+  milliseconds pruned_at_{};
+  std::optional<std::multimap<std::string, partition_id>> stored_; ///< read when first needed
 };
 
 } // namespace waybill::amqp

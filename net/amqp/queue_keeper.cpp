@@ -97,6 +97,17 @@ task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of
       co_return std::nullopt;
     queue = *found;
   }
+  auto again = co_await look_as_leader(queue, of);
+  auto owner = queue_desk::life::alive;
+  if (is_owned_here && queue->owner)
+    owner = co_await queues_.life_of(*queue->owner);
+  // The queue stays for its dead letters, and only this node knows that its connection has ended.
+  if (owner == queue_desk::life::dead)
+    again = earlier<milliseconds>(again, again_soon);
+  co_return again;
+}
+
+task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, charge& of) {
   const admin_call call = find_leaders_call{queue->topic};
   const auto told = co_await bridge_.ask(call);
   const auto* const topic = std::get_if<topic_ptr>(&told);
@@ -108,6 +119,8 @@ task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of
   if (!place.leader || place.leader.node() != bridge_.system().node())
     co_return std::nullopt;
   const auto for_letters = co_await look_at_letters(queue, of);
+  if (for_letters && queue->terms.dead_letter_exchange)
+    co_return for_letters; // the queue stays while they wait
   const auto for_use = co_await look_at_use(queue);
   co_return earlier(for_letters, for_use);
 }
@@ -116,23 +129,28 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
   auto from = std::exchange(of.new_letters, std::nullopt);
   if (bridge_.on().now() >= of.retries_at)
     from = earlier(from, std::exchange(of.waiting_letters, std::nullopt));
+  auto reason = of.reason;
   if (from) {
     const auto left = co_await letters_.forward(queue, *from, of.reached);
-    if (left && !of.waiting_letters)
+    if (left && !of.waiting_letters) {
       of.retries_at = bridge_.on().now() + letters_again;
-    of.waiting_letters = earlier(of.waiting_letters, left);
+      reason = left->reason;
+    }
+    if (left)
+      of.waiting_letters = earlier<message_offset>(of.waiting_letters, left->first);
   }
-  const auto& exchange = queue->terms.dead_letter_exchange;
   if (!of.waiting_letters && of.alarm) {
     of.alarm->take_back("the dead letters of " + queue->topic + " have gone on");
     of.alarm.reset();
   }
-  if (of.waiting_letters && exchange && !of.alarm)
-    of.alarm
-        .emplace(alarms_to_desk(bridge_.system()), "amqp-letters-waiting", queue->topic,
-                 alarm_level::notice)
-        .raise("dead letters of " + queue->topic + " stay where they are: the exchange '" +
-               escaped(*exchange) + "' leads to no queue that takes them, or in a circle");
+  if (of.waiting_letters && queue->terms.dead_letter_exchange &&
+      (!of.alarm || reason != of.reason)) {
+    if (!of.alarm)
+      of.alarm.emplace(alarms_to_desk(bridge_.system()), "amqp-letters-waiting", queue->topic,
+                       alarm_level::notice);
+    of.alarm->raise("dead letters of " + queue->topic + " stay where they are: " + reason);
+  }
+  of.reason = reason;
   if (!of.waiting_letters) {
     of.reached->clear();
     co_return std::nullopt;
@@ -156,13 +174,18 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
     const auto counted = co_await queues_.count(queue, looking);
     if (!counted)
       co_return again_soon;
-    if (counted->unused_for < *span)
-      co_return earlier<milliseconds>(for_owner, *span - counted->unused_for);
+    // Clients that were refused during a recovery could not use the queue.
+    const auto unused_for = std::min(counted->unused_for, records_.recovered_for());
+    if (unused_for < *span)
+      co_return earlier<milliseconds>(for_owner, *span - unused_for);
     wish.if_unused_for = span;
     wish.if_one_group = true;
   }
-  const auto removed = co_await queues_.remove(queue, wish);
-  co_return removed&&* removed == close_verdict::in_use ? std::max(*span, again_soon) : again_soon;
+  const auto cause =
+      owner == queue_desk::life::dead ? removal_cause::no_owner : removal_cause::unused;
+  const auto removed = co_await queues_.retire(queue, wish, cause);
+  const bool is_in_use = span && removed && *removed == close_verdict::in_use;
+  co_return is_in_use ? std::max(*span, again_soon) : again_soon;
 }
 
 } // namespace waybill::amqp

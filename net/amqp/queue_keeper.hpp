@@ -27,6 +27,7 @@ private:
     std::optional<message_offset> waiting_letters; ///< likewise; they are tried now and then
     milliseconds retries_at{};
     std::optional<standing_alarm> alarm;
+    std::string reason; ///< why the first letter waits, as the alarm says
     letter_forwarder::progress reached =
         std::make_shared<letter_forwarder::progress::element_type>();
     task<> looking;
@@ -37,6 +38,7 @@ private:
   [[nodiscard]] task<> look_while_due(std::string name, charge& of);
   /// Each answers the time until the next look; none: no look is needed.
   [[nodiscard]] task<std::optional<milliseconds>> look(queue_ptr queue, charge& of);
+  [[nodiscard]] task<std::optional<milliseconds>> look_as_leader(queue_ptr queue, charge& of);
   [[nodiscard]] task<std::optional<milliseconds>> look_at_letters(queue_ptr queue, charge& of);
   [[nodiscard]] task<std::optional<milliseconds>> look_at_use(queue_ptr queue);
 

@@ -3,6 +3,7 @@
 #include "net/amqp/queue_desk.hpp"
 
 #include "actors/coordination/cluster_records.hpp"
+#include "actors/coordination/known_topics.hpp"
 
 namespace waybill::amqp {
 
@@ -12,7 +13,78 @@ constexpr milliseconds removal_pause{5};
 /// Dead letters that do not become fewer for so long have no way on.
 constexpr milliseconds letters_patience{1'000};
 
+std::string_view cause_text(removal_cause cause) {
+  switch (cause) {
+  case removal_cause::unused:
+    return "nobody has used it for its x-expires, or since a failover";
+  case removal_cause::no_consumer:
+    return "it is auto-delete, and its last consumer has left";
+  case removal_cause::no_owner:
+    break;
+  }
+  return "it is exclusive, and its connection has ended";
+}
+
+unbinding unbinding_for(const queue_record& queue) {
+  return queue.auto_delete || queue.owner || queue.terms.expires ? unbinding::cleanup
+                                                                 : unbinding::requested;
+}
+
 } // namespace
+
+// ---- Deleted, or lost by the coordinator --------------------------------------------------------
+
+std::vector<topic_id> queue_desk::stored_topics(const std::string& name) {
+  const auto& data = *bridge_.node().data;
+  if (!stored_) {
+    stored_.emplace();
+    for (const auto& [id, known] : known_topics(data))
+      if (const auto first = data.recovered().lower_bound({id, 0});
+          first != data.recovered().end() && first->first.topic == id && !known.record.deleted)
+        stored_->emplace(known.name, first->first);
+  }
+  std::vector<topic_id> found;
+  for (auto [each, end] = stored_->equal_range(name); each != end; ++each)
+    if (data.current(each->second))
+      found.push_back(each->second.topic);
+  return found;
+}
+
+/// A deletion leaves its own record before the topic's goes, so they are read in the other order.
+task<result<void>> queue_desk::check_deleted(std::string topic, topic_id id) {
+  const auto found = co_await records_.get(topic_key(topic));
+  if (!found)
+    co_return found.error();
+  if (const auto record = parse_topic_record(found->value); record && record->id == id)
+    co_return result<void>{};
+  const auto deleted = co_await records_.get(deleted_key(id));
+  if (!deleted)
+    co_return deleted.error();
+  const auto known = find_known_topic(*bridge_.node().data, id);
+  if (deleted->version != 0 || (known && known->record.deleted))
+    co_return result<void>{};
+  co_return failure{ec::partition_offline,
+                    "the coordinator has lost the topic " + topic +
+                        ": `waybill cluster adopt` brings it back; repeat then"};
+}
+
+task<result<void>> queue_desk::check_not_lost(std::string topic) {
+  const auto stored = stored_topics(topic);
+  for (const auto id : stored) {
+    auto checked = co_await check_deleted(topic, id);
+    if (!checked)
+      co_return checked;
+  }
+  co_return result<void>{};
+}
+
+/// A single node keeps no record of a deletion, but has every topic in its own store.
+task<result<void>> queue_desk::check_not_lost(queue_ptr queue) {
+  if (bridge_.node().cluster.is_clustered && queue->is_declared() &&
+      queue->topic_number != topic_id())
+    co_return co_await check_deleted(queue->topic, queue->topic_number);
+  co_return co_await check_not_lost(queue->topic);
+}
 
 /// Asks the coordinator, which knows before any node does.
 task<result<bool>> queue_desk::has_topic(queue_ptr queue) {
@@ -36,6 +108,9 @@ task<bool> queue_desk::is_gone(queue_ptr queue) {
     co_return true;
   const auto exists = co_await has_topic(queue);
   if (exists && !*exists) {
+    const auto was_deleted = co_await check_not_lost(queue);
+    if (!was_deleted)
+      co_return false;
     (void)co_await forget(queue);
     co_return true;
   }
@@ -48,6 +123,8 @@ task<bool> queue_desk::is_gone(queue_ptr queue) {
     (void)co_await destroy(queue);
   co_return true;
 }
+
+// ---- Deleting -----------------------------------------------------------------------------------
 
 /// A client that rejects a message and deletes the queue expects the message at its dead-letter
 /// exchange. The leader's node is sending it there, or is removing what has expired.
@@ -70,7 +147,7 @@ task<> queue_desk::await_letters(queue_ptr queue) {
 task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish) {
   if (queue->terms.dead_letter_exchange || wish.if_no_letters)
     co_await await_letters(queue);
-  if (wish.if_empty || wish.if_unused_for) {
+  if (wish.if_empty || wish.if_unused_for || wish.if_no_letters) {
     const admin_call call = close_partition_call{queue->topic, 0, wish, queue->topic_number};
     const auto told = co_await ask(queue, call);
     const auto* const why = failure_in(told);
@@ -85,12 +162,51 @@ task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish)
   co_return close_verdict::closed;
 }
 
+/// A rejection or an expiry that is not committed yet delays the closing for a moment.
+task<result<close_verdict>> queue_desk::retire(queue_ptr queue, close_wish wish,
+                                               removal_cause cause) {
+  wish.if_no_letters = queue->terms.dead_letter_exchange.has_value();
+  const auto before = current(*queue);
+  const auto until = bridge_.on().now() + letters_patience;
+  auto removed = co_await remove(queue, wish);
+  while (removed && *removed == close_verdict::not_empty && bridge_.on().now() < until) {
+    co_await bridge_.sleep(removal_pause);
+    removed = co_await remove(queue, wish);
+  }
+  if (!removed)
+    co_return removed;
+  if (*removed == close_verdict::closed && before && before->stage == queue_stage::ready)
+    bridge_.on().log("the queue '" + escaped(queue->name) +
+                     "' is deleted: " + std::string{cause_text(cause)});
+  // Nobody can read the queue any more, so it gets no further messages.
+  if (*removed == close_verdict::not_empty && cause == removal_cause::no_owner)
+    (void)co_await exchanges_.unbind_all(queue->id, unbinding::cleanup);
+  co_return removed;
+}
+
+void queue_desk::note_declaration(const queue_record& queue) {
+  if (!queue.auto_delete)
+    return;
+  const auto now = bridge_.on().now();
+  if (now - pruned_at_ >= bridge_.node().bounds.amqp.confirm_timeout) {
+    std::erase_if(declared_at_, [this](const auto& each) { return each.second < pruned_at_; });
+    pruned_at_ = now;
+  }
+  declared_at_[queue.id] = now;
+}
+
+bool queue_desk::is_declared_after(const queue_record& queue, milliseconds when) const {
+  const auto found = declared_at_.find(queue.id);
+  return found != declared_at_.end() && found->second > when;
+}
+
 task<result<void>> queue_desk::destroy(queue_ptr queue) {
   auto now = current(*queue);
   for (; now && now->stage != queue_stage::deleting; now = current(*queue)) {
     auto next = *now;
     next.stage = queue_stage::deleting;
-    const auto written = co_await records_.write(queue_key(next.name), to_text(next));
+    const auto written =
+        co_await records_.write(queue_key(next.name), to_text(next), write_wait::view);
     if (!written)
       co_return written.error();
   }
@@ -105,8 +221,12 @@ task<result<void>> queue_desk::destroy(queue_ptr queue) {
     if (why->code != ec::unknown_topic)
       co_return *why;
     const auto exists = co_await has_topic(now);
-    if (exists && !*exists)
+    if (exists && !*exists) {
+      auto was_deleted = co_await check_not_lost(now->topic); // an adoption would bring it back
+      if (!was_deleted)
+        co_return was_deleted;
       break;
+    }
     if (bridge_.on().now() >= until)
       co_return failure{ec::timed_out, named("queue", now->name) + " is not deleted yet; repeat"};
     co_await bridge_.sleep(removal_pause);
@@ -116,7 +236,7 @@ task<result<void>> queue_desk::destroy(queue_ptr queue) {
 
 /// Removes the queue's bindings and its record, and leaves any topic alone.
 task<result<void>> queue_desk::forget(queue_ptr queue) {
-  auto unbound = co_await exchanges_.unbind_all(queue->id);
+  auto unbound = co_await exchanges_.unbind_all(queue->id, unbinding_for(*queue));
   if (!unbound)
     co_return unbound;
   const std::string nothing;

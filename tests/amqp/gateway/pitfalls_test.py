@@ -132,6 +132,73 @@ def only_the_node_says_where_a_message_stood(node: AmqpNode, connection: Any) ->
     must("a redrive keeps the place", next(deliveries)[1].headers == second.headers)
 
 
+def dead_letters_to(queue: str, **more: Any) -> dict[str, Any]:
+    return {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue} | {
+        "x-" + name.replace("_", "-"): value for name, value in more.items()}
+
+
+def no_queue_goes_with_letters_that_it_owes(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("owes-expiring", arguments=dead_letters_to("creditor", message_ttl=1, expires=500))
+    channel.basic_publish("", "owes-expiring", "expiring")
+    with connect(node.address) as leaving:
+        other = confirming(leaving)
+        other.queue_declare("owes-exclusive", exclusive=True, arguments=dead_letters_to("creditor"))
+        other.queue_declare("owes-auto", auto_delete=True, arguments=dead_letters_to("creditor"))
+        for kind in "exclusive", "auto":
+            other.basic_publish("", "owes-" + kind, kind)
+            other.basic_reject(next(other.consume("owes-" + kind))[0].delivery_tag, requeue=False)
+            other.cancel()
+    until("the alarm names the cause", lambda: "no queue for the routing key 'creditor'" in node.waybill.try_call("alarms")[1])
+    channel.queue_declare("creditor")
+    until("all letters have come", lambda: ready_in(channel, "creditor") == 3)
+    must("each once", sorted(bodies_of(channel, "creditor")) == ["auto", "exclusive", "expiring"])
+    for kind in "expiring", "exclusive":
+        until("the queue goes then, with a line in the log",
+              lambda: f"the queue 'owes-{kind}' is deleted" in pathlib.Path(node.log.name).read_text())
+
+
+def the_largest_messages_survive_their_deaths(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("large-failed")
+    channel.queue_declare("large", arguments=dead_letters_to("large-failed"))
+    for body, header in (b"x" * (2**20 - 100), ""), (b"", "h" * 130_950):
+        channel.basic_publish("", "large", body, pika.BasicProperties(headers={"own": header}))
+        channel.basic_reject(next_message(channel, "large")[0].delivery_tag, requeue=False)
+        _, properties, arrived = next_message(channel, "large-failed", True)
+        must("it arrives whole", arrived == body and properties.headers["own"] == header)
+
+
+def a_retry_may_keep_its_headers(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("retried")
+    channel.queue_declare("delay-0", arguments=dead_letters_to("retried", message_ttl=1))
+    channel.queue_declare("delay-1", arguments=dead_letters_to("delay-0", message_ttl=1))
+    properties = pika.BasicProperties()
+    for _ in range(3):
+        channel.basic_publish("", "delay-1", "x", properties)
+        properties = next_message(channel, "retried", True)[1]
+    must("x-death counts on", [each["count"] for each in properties.headers["x-death"]] == [3, 3], properties)
+    channel.queue_declare("circle-0", arguments=dead_letters_to("circle-1", message_ttl=1))
+    channel.queue_declare("circle-1", arguments=dead_letters_to("circle-0", message_ttl=1))
+    channel.basic_publish("", "circle-0", "x", properties)
+    until("a real circle still ends", lambda: "leads in a circle" in node.waybill.try_call("alarms")[1])
+
+
+def cleanup_spares_an_exchange_that_was_declared_again(node: AmqpNode, connection: Any) -> None:
+    channel = connection.channel()
+    with connect(node.address) as earlier:
+        old = earlier.channel()
+        old.exchange_declare("news", "fanout", auto_delete=True)
+        old.queue_bind(old.queue_declare("", exclusive=True).method.queue, "news")
+        channel.exchange_declare("news", "fanout", auto_delete=True)
+    channel.queue_declare("reader", auto_delete=True)
+    channel.queue_bind("reader", "news")
+    channel.queue_delete("reader")
+    with refused(connection, 404, "no exchange") as other:
+        other.exchange_declare("news", passive=True)
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
@@ -139,7 +206,9 @@ def main() -> None:
         for scene in (a_group_is_not_taken_for_a_queue, no_queue_goes_with_what_others_need,
                       a_letter_reaches_each_queue_once_while_one_refuses, a_small_frame_max_buries_nothing,
                       routing_has_bounded_work, a_client_that_never_reads_leaves_its_messages_to_others,
-                      a_responder_may_look_for_its_asker, only_the_node_says_where_a_message_stood):
+                      a_responder_may_look_for_its_asker, only_the_node_says_where_a_message_stood,
+                      no_queue_goes_with_letters_that_it_owes, the_largest_messages_survive_their_deaths,
+                      a_retry_may_keep_its_headers, cleanup_spares_an_exchange_that_was_declared_again):
             with connect(node.address) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))

@@ -53,6 +53,8 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
     for attempt in attempts:
         with refused(shop, 403, "waybill user set shop --") as channel:
             attempt(channel)
+    with refused(shop, 403, "waybill user set shop --manage other") as channel:
+        channel.queue_declare("other")
     with refused(shop, 406, "authenticated user was 'shop'") as channel:
         channel.basic_publish("shop.events", "", "x", pika.BasicProperties(user_id="bank"))
     for own in lambda c: c.queue_declare("", exclusive=True), lambda c: c.basic_consume("amq.rabbitmq.reply-to", print, True):

@@ -1,0 +1,116 @@
+#!/usr/bin/python3
+"""Exchanges, queues and bindings of three nodes, after ZooKeeper has come back from a backup, and empty.
+
+Example: tests/amqp/gateway/recovery_test.py --bin build/release/apps
+"""
+import concurrent.futures
+import pathlib
+import shutil
+import sys
+import tempfile
+from typing import Any, Callable
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from clients import bodies_of, confirming, connect, exists, refused, until  # noqa: E402
+from local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from programs import must, parse_bin, say  # noqa: E402
+
+SHARDED = 270  # bindings: more than lie below one parent
+
+
+def succeeds(address: str, work: Callable[[Any], Any]) -> bool:
+    """@returns false after a nack or a 320"""
+    try:
+        with connect(address) as connection:
+            work(confirming(connection))
+    except (pika.exceptions.NackError, pika.exceptions.AMQPConnectionError):
+        return False
+    return True
+
+
+def act_on_nodes(cluster: LocalCluster, what: str, nodes: str) -> None:
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda node: cluster.act(what, node), nodes))
+
+
+def check_routes(address: str, body: str) -> None:
+    until("a message is confirmed", lambda: succeeds(address, lambda c: c.basic_publish("events", "k", body)))
+    with connect(address) as connection:
+        channel = confirming(connection)
+        for queue in "early", "late":
+            must(f"{queue} has the message", body in bodies_of(channel, queue))
+        must("the removed binding is not back", bodies_of(channel, "unbound") == [])
+        channel.basic_publish("events", str(SHARDED - 1), "last", mandatory=True)
+        must("the last of many bindings holds", bodies_of(channel, "late") == ["last"])
+        must("the deleted queue is not back", not exists(connection, "deleted"))
+        with refused(connection, 404, "no exchange") as other:
+            other.exchange_declare("deleted", passive=True)
+
+
+def running_nodes_restore_what_a_backup_lacks(cluster: LocalCluster, addresses: dict[str, str], data: pathlib.Path) -> None:
+    backup = data.with_name("backup")
+    with connect(addresses["1"]) as connection:
+        channel = connection.channel()
+        for name in "events", "deleted":
+            channel.exchange_declare(name, "direct")
+        for name in "early", "unbound", "deleted":
+            channel.queue_declare(name)
+            channel.queue_bind(name, "events", "k")
+        cluster.await_in_sync()
+        shutil.copytree(data, backup)
+        channel.queue_declare("late")
+        for key in "k", *map(str, range(SHARDED)):
+            channel.queue_bind("late", "events", key)
+        channel.queue_unbind("unbound", "events", "k")
+        channel.queue_delete("deleted")
+        channel.exchange_delete("deleted")
+    cluster.act("kill", ZOOKEEPER)
+    shutil.rmtree(data)
+    backup.rename(data)
+    cluster.act("start", ZOOKEEPER)
+    for address in addresses.values():
+        until("the node is in step", lambda: succeeds(address, lambda c: c.queue_bind("early", "events", "k")))
+        check_routes(address, "after the backup")
+
+
+def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, addresses: dict[str, str],
+                                                        data: pathlib.Path) -> None:
+    with connect(addresses["1"]) as connection:
+        confirming(connection).basic_publish("", "early", "kept")
+        connection.channel().queue_bind("unbound", "events", "k")
+    cluster.await_in_sync()
+    cluster.act("stop", "3")
+    with connect(addresses["1"]) as connection:
+        connection.channel().queue_unbind("unbound", "events", "k")
+    act_on_nodes(cluster, "kill", "12")
+    cluster.act("kill", ZOOKEEPER)
+    shutil.rmtree(data)
+    cluster.act("start", ZOOKEEPER)
+    cluster.act("start", "3")
+    must("one node alone confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
+    until("an alarm says so", lambda: "amqp-routes-lost" in cluster.try_call("alarms")[1])
+    act_on_nodes(cluster, "start", "12")
+    for address in addresses.values():
+        until("the exchanges are back", lambda: succeeds(address, lambda c: c.exchange_declare("events", passive=True)))
+        must("a publish is refused", not succeeds(address, lambda c: c.basic_publish("", "early", "x")))
+        must("a declaration is refused", not succeeds(address, lambda c: c.queue_declare("early")))
+    cluster.call("cluster", "adopt", "--yes")
+    cluster.await_in_sync()
+    with connect(addresses["3"]) as connection:
+        must("the queue has its message", bodies_of(connection.channel(), "early") == ["kept"])
+    check_routes(addresses["3"], "after the adoption")
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
+        addresses = cluster.amqp_addresses()
+        for scene in running_nodes_restore_what_a_backup_lacks, stopped_nodes_restore_all_and_wait_for_the_adoption:
+            scene(cluster, addresses, cluster.directory / ZOOKEEPER / "data" / "version-2")
+            say(scene.__name__.replace("_", " "))
+
+
+if __name__ == "__main__":
+    main()
