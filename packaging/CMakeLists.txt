@@ -84,6 +84,7 @@ foreach(schema net/waybill.capnp storage/format.capnp)
 endforeach()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples DESTINATION ${CMAKE_INSTALL_DOCDIR}
         COMPONENT dev FILES_MATCHING PATTERN *.cpp PATTERN *.hpp PATTERN *.sql PATTERN *.py
+        PATTERN *.md PATTERN *.php PATTERN *.mjs PATTERN *.java PATTERN *.conf
         PATTERN trial EXCLUDE PATTERN __pycache__ EXCLUDE)
 
 # All that is installed, for whoever wants to install without building the tests.

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Compares the table in docs/alarms.md with the table in actors/rules/alarms/alarms.cpp, or writes it.
 
-It also checks that docs/cluster.md says what to do for each alarm.
+The column `urgency` is the page's own: --write keeps it, and gives a new alarm `?`, which must be replaced.
 
-Exit status: 0 the pages agree with the code; 1 they do not; 2 wrong usage.
+Exit status: 0 the page agrees with the code; 1 it does not; 2 wrong usage.
 Example: tests/docs/alarms_page.py --write
 """
 import argparse
@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 SOURCE = "actors/rules/alarms/alarms.cpp"
 PAGE = "docs/alarms.md"
-OPERATING = "docs/cluster.md"
+URGENCIES = ("data", "outage", "risk", "group", "client", "security", "low")
 BEGIN = f"<!-- alarms: tests/docs/alarms_page.py writes what follows, from {SOURCE} -->\n"
 END = "<!-- end of alarms -->\n"
 
@@ -56,11 +56,18 @@ def alarms_in(source: str) -> list[Alarm]:
     return alarms
 
 
-def table_of(alarms: list[Alarm]) -> str:
-    rows = ["| alarm | what is so | what to do |", "|---|---|---|"]
-    for alarm in sorted(alarms):
-        cells = [f"`{alarm.name}`" + (" (event)" if alarm.is_event else ""), alarm.means, alarm.advice]
-        rows.append("| " + " | ".join(cell.replace("|", r"\|") for cell in cells) + " |")
+def urgencies_in(page: str) -> dict[str, str]:
+    rows = re.findall(r"^\| `([\w-]+)`[^|]*\| (\w+) \|", page, re.MULTILINE)
+    return {name: urgency for name, urgency in rows if urgency in URGENCIES}
+
+
+def table_of(alarms: list[Alarm], urgencies: dict[str, str]) -> str:
+    """The most urgent first."""
+    rows = ["| alarm | urgency | meaning | what to do |", "|---|---|---|---|"]
+    for urgency in (*URGENCIES, "?"):
+        for alarm in sorted(each for each in alarms if urgencies.get(each.name, "?") == urgency):
+            cells = [f"`{alarm.name}`" + (" (event)" if alarm.is_event else ""), urgency, alarm.means, alarm.advice]
+            rows.append("| " + " | ".join(cell.replace("|", r"\|") for cell in cells) + " |")
     return "\n".join(rows) + "\n"
 
 
@@ -75,17 +82,16 @@ def page_with(page: str, table: str) -> str:
 def findings(root: Path, *, write: bool) -> list[str]:
     alarms = alarms_in((root / SOURCE).read_text(encoding="utf-8"))
     page = (root / PAGE).read_text(encoding="utf-8")
-    wanted = page_with(page, table_of(alarms))
+    urgencies = urgencies_in(page)
+    wanted = page_with(page, table_of(alarms, urgencies))
     found: list[str] = []
     if write:
         (root / PAGE).write_text(wanted, encoding="utf-8")
     elif page != wanted:
         found += difflib.unified_diff(page.splitlines(), wanted.splitlines(), PAGE, SOURCE, n=0, lineterm="")
         found.append(f"{PAGE} differs from the code: run tests/docs/alarms_page.py --write")
-    operating = (root / OPERATING).read_text(encoding="utf-8")
-    first_cells = " ".join(re.findall(r"^\|([^|]*)\|", operating, re.MULTILINE))
-    return found + [f"{OPERATING}: no row says what to do for the alarm {alarm.name}"
-                    for alarm in alarms if f"`{alarm.name}`" not in first_cells]
+    return found + [f"{PAGE}: give the alarm {alarm.name} an urgency: {', '.join(URGENCIES)}"
+                    for alarm in alarms if alarm.name not in urgencies]
 
 
 def main() -> int:

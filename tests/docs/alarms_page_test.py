@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from alarms_page import BEGIN, END, OPERATING, PAGE, SOURCE, Unreadable, findings  # noqa: E402  (beside this file)
+from alarms_page import BEGIN, END, PAGE, SOURCE, Unreadable, findings  # noqa: E402  (beside this file)
 
 CODE = r'''constexpr std::array kinds{
     alarm_kind{"disk-full", "It is "  // a comment
@@ -21,19 +21,18 @@ class AlarmsPage(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.put(SOURCE, CODE)
-        self.put(PAGE, f"before\n{BEGIN}{END}after\n")
-        self.put(OPERATING, "| `disk-full`, `copy-renewed` | Act. |\n")
+        self.put(PAGE, f"before\n{BEGIN}| `copy-renewed` | risk |\n| `disk-full` | outage |\n| `gone` | low |\n{END}after\n")
         self.assertEqual(findings(self.root, write=True), [])
 
     def put(self, path: str, text: str) -> None:
         (self.root / path).parent.mkdir(parents=True, exist_ok=True)
         (self.root / path).write_text(text, encoding="utf-8")
 
-    def test_the_written_page_has_every_alarm_and_its_own_text(self) -> None:
+    def test_the_written_page_has_every_alarm_by_urgency_and_its_own_text(self) -> None:
         self.assertEqual((self.root / PAGE).read_text(encoding="utf-8"),
-                         f"before\n{BEGIN}\n| alarm | what is so | what to do |\n|---|---|---|\n"
-                         "| `copy-renewed` (event) | Begun anew. | Look. |\n"
-                         f'| `disk-full` | It is "full". | Run `a \\| b`; see http://x. |\n\n{END}after\n')
+                         f"before\n{BEGIN}\n| alarm | urgency | meaning | what to do |\n|---|---|---|---|\n"
+                         '| `disk-full` | outage | It is "full". | Run `a \\| b`; see http://x. |\n'
+                         f"| `copy-renewed` (event) | risk | Begun anew. | Look. |\n\n{END}after\n")
         self.assertEqual(findings(self.root, write=False), [])
 
     def test_changed_words_are_found_and_the_page_is_left_alone(self) -> None:
@@ -41,9 +40,11 @@ class AlarmsPage(unittest.TestCase):
         self.assertIn("--write", findings(self.root, write=False)[-1])
         self.assertNotIn("Wait.", (self.root / PAGE).read_text(encoding="utf-8"))
 
-    def test_an_alarm_without_a_row_for_operators_is_found(self) -> None:
-        self.put(OPERATING, "| `disk-full` | Unlike `copy-renewed`. |\n")
-        self.assertEqual(findings(self.root, write=False), [f"{OPERATING}: no row says what to do for the alarm copy-renewed"])
+    def test_an_alarm_without_an_urgency_is_found_also_after_writing(self) -> None:
+        self.put(SOURCE, CODE.replace("copy-renewed", "new-alarm"))
+        for write in (True, False):
+            [finding] = findings(self.root, write=write)
+            self.assertIn("give the alarm new-alarm an urgency", finding)
 
     def test_a_line_that_cannot_be_read_is_not_passed_over(self) -> None:
         self.put(SOURCE, CODE.replace('"Look."', "same_advice"))

@@ -94,6 +94,7 @@ class Table(unittest.TestCase):
         self.assertIn("| W3-paced-5000/s, p99 ms | 1 | 1.00 | 5.00 | 0.20 |", text)
         self.assertIn("| W5-bytes-written, for each byte of bodies | 1 | 1.00 | 2.00 | 0.50 |", text)
         self.assertIn("| W1-publish-1KiB (the other build) | 1 |", text)
+        self.assertIn("writes 1.00 bytes to the disk", text)
 
     def test_a_noisy_row_is_marked(self):
         self.assertIn("100*", tables_of(row(noise=0.5)))
@@ -109,13 +110,14 @@ class Table(unittest.TestCase):
     def test_the_tables_go_between_two_marks_and_nothing_else_changes(self):
         with tempfile.TemporaryDirectory() as directory:
             rows, page = pathlib.Path(directory, "rows"), pathlib.Path(directory, "page.md")
-            rows.write_text(json.dumps(row()) + "\n")
+            rows.write_text(json.dumps(row()) + "\n" + json.dumps(row(peer="waybill-beside")) + "\n")
             page.write_text(f"before\n{table.BEGIN}\nold\n{table.END}\nafter\n")
             for _ in range(2):
                 subprocess.run([SCRIPT, rows, "--into", page], check=True)
                 text = page.read_text()
                 self.assertTrue(text.startswith("before\n") and text.endswith(table.END + "\nafter\n"), text)
                 self.assertNotIn("old", text)
+                self.assertNotIn("waybill-beside", text)
                 self.assertEqual(text.count("### Throughput"), 1)
             page.write_text("no marks")
             refused = subprocess.run([SCRIPT, rows, "--into", page], capture_output=True, text=True)

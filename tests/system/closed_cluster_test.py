@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three machines from nothing to a closed cluster, by the commands of docs/security.md as they stand there; and then
+"""Three machines from nothing to a closed cluster, by the commands of docs/cluster.md as they stand there; and then
 what may happen to such a cluster.
 
 Example: sudo tests/system/closed_cluster_test.py --bin build/release/apps
@@ -20,7 +20,7 @@ AS_SHOP = "--ca certs/ca.crt --secret-file shop.token"
 
 
 def the_page_is_followed(w: World) -> None:
-    page = (ROOT / "docs" / "security.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs" / "cluster.md").read_text(encoding="utf-8")
     nodes, people, tokens = re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
     w.sh(nodes)
     for line in people.splitlines():
@@ -31,7 +31,7 @@ def the_page_is_followed(w: World) -> None:
     must("the message is there", "two boxes" in w.sh("waybill browse orders"))
     for path in ("/waybill", "/waybill/security/users/anna", "/waybill/topics/orders"):
         must(f"{path} is closed to strangers", zookeeper_stranger.is_closed("10.0.0.7", path))
-    say("docs/security.md: a closed cluster of nodes that are each process 1")
+    say("docs/cluster.md: a closed cluster of nodes that are each process 1")
 
 
 def alarms_of(w: World, number: int) -> str:

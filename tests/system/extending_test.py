@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/extending.md tells the truth: its C++ is examples/own_node.cpp, and that node does what it says.
+"""docs/extending.md tells the truth: its C++ is taken from examples/own_node.cpp, and that node does what it says.
 
 Example: tests/system/extending_test.py --bin build/release/apps
 """
@@ -23,8 +23,8 @@ def blocks(language):
 
 
 def code():
-    """All of the page's C++ as one file."""
-    return "\n".join(blocks("cpp"))
+    """The program that the page builds."""
+    return (ROOT / "examples" / "own_node.cpp").read_text()
 
 
 class OwnNode(programs.Node):
@@ -74,8 +74,9 @@ def try_page(program, binaries, work):
 
 def main():
     binaries = programs.parse_bin(__doc__).resolve()
-    must("the page's C++ is examples/own_node.cpp, piece by piece",
-         code() == (ROOT / "examples" / "own_node.cpp").read_text())
+    must("the page shows C++", blocks("cpp"))
+    for piece in blocks("cpp"):
+        must("each piece of the page's C++ is in examples/own_node.cpp", piece in code(), piece)
     say("docs/extending.md: its code is the example's")
     with tempfile.TemporaryDirectory(prefix="waybill-extending-") as directory:
         try_page(binaries.parent / "examples" / "example_own_node", binaries, pathlib.Path(directory))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The examples of docs/amqp.md as they stand there, on three nodes of which the queue's leader is killed meanwhile.
+"""The examples of docs/amqp.md and examples/amqp, on three nodes of which the queue's leader is killed meanwhile.
 
 Every confirmed order is consumed, and the books balance. It needs Debian's Python, which has the frameworks.
 
@@ -54,11 +54,15 @@ def environment_of(options: argparse.Namespace, work: Path) -> dict[str, str]:
             "npm_config_audit": "false", "npm_config_update_notifier": "false", "npm_config_ignore_scripts": "true"}
 
 
+def examples() -> dict[str, page.Section]:
+    return page.sections() | page.folders("amqp")
+
+
 def play(name: str, broker: Broker, work: Path, environment: dict[str, str]) -> None:
     heading, scene = SCENES[name]
     say(heading)
     begun = time.monotonic()
-    with contextlib.closing(Stage(page.sections()[heading], broker, work / name, environment)) as stage:
+    with contextlib.closing(Stage(examples()[heading], broker, work / name, environment)) as stage:
         try:
             scene(stage)
         except BaseException:
@@ -73,8 +77,8 @@ def play(name: str, broker: Broker, work: Path, environment: dict[str, str]) -> 
 def main() -> None:
     options = parse()
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
-    headings = list(page.sections())
-    must("every example of the page is tested", set(headings) == {each for each, _ in SCENES.values()}, headings)
+    headings = list(examples())
+    must("every example is tested", set(headings) == {each for each, _ in SCENES.values()}, headings)
     work = Path(tempfile.mkdtemp(prefix="waybill-amqp-examples-"))
     environment = environment_of(options, work)
     try:

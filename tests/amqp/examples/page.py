@@ -1,13 +1,15 @@
-"""The files and commands that stand in a section of docs/amqp.md, or of a page of the same form."""
+"""The files and commands that stand in a section of docs/amqp.md or a page like it, or in an example's folder."""
 import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from programs import must
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "amqp.md"
+ROOT = Path(__file__).resolve().parents[3]
+PAGE = ROOT / "docs" / "amqp.md"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
-FILE_NAME = re.compile(r"(?:<\?php )?(?:#|//) (\w+\.\w+)\n")
+FILE_NAME = re.compile(r"(?:#|//) (\w+\.\w+)\n")
+SOURCES = (".conf", ".java", ".mjs", ".php", ".py")
 
 
 @dataclass
@@ -46,4 +48,16 @@ def sections(page: Path = PAGE) -> dict[str, Section]:
                 section.files[name[1]] = text
             else:
                 must(f"each block under \"{heading}\" names its file", False, text)
+    return found
+
+
+def folders(subject: str) -> dict[str, Section]:
+    """The folders of examples/SUBJECT, by the titles of their READMEs, which have the commands."""
+    found = {}
+    for readme in sorted((ROOT / "examples" / subject).glob("*/README.md")):
+        text = readme.read_text(encoding="utf-8")
+        files = {each.name: each.read_text(encoding="utf-8")
+                 for each in readme.parent.iterdir() if each.suffix in SOURCES}
+        commands = [line for language, block in BLOCK.findall(text) if language == "sh" for line in block.splitlines()]
+        found[text.partition("\n")[0].removeprefix("# ")] = Section(files, commands)
     return found

@@ -1,4 +1,4 @@
-"""What is done with each example of docs/amqp.md."""
+"""What is done with each example of docs/amqp.md and examples/amqp."""
 from collections.abc import Callable
 
 from brokers import imitate_topic
@@ -85,11 +85,11 @@ def with_amqplib(stage: Stage) -> None:
     orders_outlive_the_leader(stage, "parcels", "send.mjs", "work.mjs")
 
 
-# By the name on the command line: the heading on the page, and what is done.
+# By the name on the command line: its heading, and what is done.
 SCENES: dict[str, tuple[str, Callable[[Stage], None]]] = {
-    "pika": ("pika", with_pika),
+    "pika": ("Example with pika", with_pika),
     "celery": ("Celery", with_celery),
     "symfony": ("Symfony Messenger", with_symfony),
     "oslo": ("oslo.messaging", with_oslo),
-    "amqplib": ("Node with amqplib", with_amqplib),
+    "amqplib": ("Node.js with amqplib", with_amqplib),
 }

@@ -19,7 +19,7 @@ BEGINNING = """// Written from docs/outbox.md.
 #include <cstdlib>
 
 int main(int, char** words) {
-  waybill::client depot{std::getenv("WAYBILL_SERVERS")};
+  waybill::client client{std::getenv("WAYBILL_SERVERS")};
 """
 
 

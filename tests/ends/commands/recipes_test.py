@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The recipes of docs/outbox.md as they stand there. Each consumer is killed between its commit and its answer.
+"""The recipes of docs/outbox.md and examples/outbox. Each consumer is killed between its commit and its answer.
 
 Every order must take effect once all the same. Last come the commands' own dealings with PostgreSQL, since a server
 is there.
@@ -186,8 +186,8 @@ def main() -> None:
     parser.add_argument("--page-program", type=Path, required=True, help="waybill-ends-page")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
-    sections = page.sections(PAGE)
-    must("every recipe of the page is tested", set(sections) == set(SCENES), list(sections))
+    sections = page.sections(PAGE) | page.folders("outbox")
+    must("every recipe is tested", set(sections) == set(SCENES), list(sections))
     with a_postgresql() as server:
         for heading, act in (*SCENES.items(), ("the commands with PostgreSQL", commands_with_postgresql)):
             section = sections.get(heading, page.Section())
