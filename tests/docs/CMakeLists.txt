@@ -1,4 +1,4 @@
-# The documents against the tree: read in the files themselves. No program is built for it.
+# The manual against the tree. Only the tutorial needs built programs.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 waybill_program_test(docs_references
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${PROJECT_SOURCE_DIR}
@@ -10,3 +10,6 @@ waybill_program_test(docs_alarms_page
   LABELS docs)
 waybill_program_test(docs_alarms_page_self_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/alarms_page_test.py LABELS docs)
+waybill_program_test(docs_tutorial
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS system)
