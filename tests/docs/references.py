@@ -8,6 +8,8 @@ In every Markdown file, outside of blocks of code:
 In every other text file:
   a page of docs/, with the headings or the section that follow it, also over several lines of a comment:
   docs/internals/replication.md ("Leader", "Follower"), or docs/internals/format.md, section 9
+The manual (README.md, CHANGELOG.md, CONTRIBUTING.md and docs/) describes the present. So, except in docs/upgrading.md:
+  a commit hash, the number of an issue unless it links to another project's, and the word "missed"
 
 Exit status: 0 nothing was found; 1 something was; 2 wrong usage.
 Example: tests/docs/references.py
@@ -40,6 +42,18 @@ COMMENT_BREAK = re.compile(r"\n[ \t]*(?://[/!]?<?|#|\*)?")
 CITATION = re.compile(r"(?<![\w/.-])(docs/[\w/-]+\.md)(?:#([\w-]+))?"
                       r"(?:,\s+sections?\s+(\d+(?:(?:,|\s+and|\s+to)\s+\d+)*))?"
                       r'(?:\s+\(((?:"[^"]*"|[^()"])*)\)|,\s+("[A-Z][^"]*"))?')
+
+MANUAL = re.compile(r"(README|CHANGELOG|CONTRIBUTING|docs/(?!upgrading\.md$).*)\.md")
+# Links to other sites, and the table of alarms, which quotes the product.
+QUOTATION = re.compile(r"\[[^\]]*\]\(https?://[^)]*\)|<!-- alarms:.*?<!-- end of alarms -->", re.DOTALL)
+HISTORY = {
+    # Lengths at which git prints one. Hashes of 16 or 32 digits, and parts of ids and receipts, are the product's.
+    "a commit hash": re.compile(r"(?<![\w.@-])(?=[0-9]*[a-f])(?=[a-f]*[0-9])(?:[0-9a-f]{7,12}|[0-9a-f]{40})(?![\w…-]|\.\w)"
+                                r"|\b[Cc]ommit\s+`?[0-9a-f]{7,40}\b"),
+    "an issue number": re.compile(r"\b(?:issues?|tickets?|pull\s+requests?|PRs?)\s+#?\d+|(?<![^\s(])#\d+(?![\w-])",
+                                  re.IGNORECASE),
+    "a verdict on an aim": re.compile(r"\bmissed\b", re.IGNORECASE),
+}
 
 
 def blank(found: re.Match[str]) -> str:
@@ -160,6 +174,13 @@ def wrong_citations(tree: Tree, source: str) -> Iterator[Finding]:
                 yield citation.start(), f'{page} has no heading "{one_line(quoted)}"'
 
 
+def history(text: str) -> Iterator[Finding]:
+    own_text = QUOTATION.sub(blank, text)
+    for what, pattern in HISTORY.items():
+        for found in pattern.finditer(own_text):
+            yield found.start(), f'"{one_line(found[0])}" is {what}, and the manual describes the present'
+
+
 def findings(root: Path) -> list[str]:
     tree = Tree(root)
     lines = []
@@ -167,6 +188,7 @@ def findings(root: Path) -> list[str]:
         if path.endswith(".md"):
             prose = FENCED.sub(blank, text)
             found = [*wrong_links(tree, path, prose), *wrong_paths(tree, prose), *wrong_test_names(tree, prose)]
+            found += history(text) if MANUAL.fullmatch(path) else []
         else:
             found = list(wrong_citations(tree, text)) if "docs/" in text and path != SELF_TEST else []
         for place, words in sorted(found):
@@ -183,7 +205,7 @@ def main() -> int:
     if not (root / "docs").is_dir():
         parser.error(f"{root} has no folder docs")
     found = findings(root)
-    print(*found, f"{len(found)} references lead nowhere", sep="\n")
+    print(*found, f"{len(found)} references are wrong", sep="\n")
     return 1 if found else 0
 
 

@@ -83,6 +83,24 @@ class References(unittest.TestCase):
                     "1: docs/log.md has no section 3", '3: docs/log.md has no heading "Gone"',
                     "4: docs/log.md has no heading #gone")
 
+    def test_history_in_the_manual_is_found(self) -> None:
+        wanted = [("1880a80", "a commit hash"), ("commit 1234567", "a commit hash"), ("0a" * 20, "a commit hash"),
+                  ("issue 35", "an issue number"), ("#35", "an issue number"), ("Missed", "a verdict on an aim")]
+        for page in ("README.md", "CHANGELOG.md", "docs/internals/a.md"):
+            for words, what in wanted:
+                with self.subTest(page=page, words=words):
+                    self.expect(page, f"\nAs of ({words}).\n", f'2: "{words}" is {what}, and the manual describes the present')
+            self.put(page, "")
+
+    def test_history_may_be_told_about_upgrades_and_outside_of_the_manual(self) -> None:
+        for page in ("docs/upgrading.md", "tests/README.md"):
+            self.expect(page, "1880a80 missed issue 35\n")
+
+    def test_what_only_looks_like_history_is_not_found(self) -> None:
+        self.expect("README.md", "[issue 7](https://example.org/7) orders#0 [a](docs/log.md#2-bytes) 8e03978e-40d5 1769860800\n"
+                    "9e3779b97f4a7c15 2.0.5be1c07a 9f3c1a2b… effaced dismissed\n"
+                    "<!-- alarms: -->\nmissed\n<!-- end of alarms -->\n")
+
     def test_builds_and_binary_files_are_passed_over(self) -> None:
         for path in ("build/a.md", "other/CMakeCache.txt", "other/a.md"):
             self.put(path, "[a](gone)")
