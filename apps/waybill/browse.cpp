@@ -149,7 +149,8 @@ private:
   bool flush() {
     if (text_.empty())
       return has_reader_;
-    const auto outcome = write_out(STDOUT_FILENO, text_, stop_signal::descriptor());
+    const auto outcome =
+        write_out(STDOUT_FILENO, for_stdout(std::move(text_)), stop_signal::descriptor());
     text_.clear();
     if (outcome.end == write_end::failed)
       throw output_error{"Standard output cannot be written: " + outcome.reason + "."};
@@ -177,7 +178,8 @@ status show_one(context& c, const browse_settings& s, const message_place& at) {
       object["groups"].push_back({{"group", each.group}, {"now", each.now}});
     print(json_line(object));
   } else {
-    print(s.format == "raw" ? found.body : whole_text(at.topic, found, page.groups));
+    print_bytes(s.format == "raw" ? for_stdout(found.body)
+                                  : visible(whole_text(at.topic, found, page.groups)));
   }
   return status::done;
 }

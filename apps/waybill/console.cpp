@@ -30,13 +30,14 @@ void console::set_style(style how) {
 void console::note(const std::string& text) {
   const std::lock_guard lock{mutex_};
   begin_line();
-  to_stderr(style_ == style::json ? json_line({{"note", text}}) : "waybill: " + text + "\n");
+  to_stderr(
+      visible(style_ == style::json ? json_line({{"note", text}}) : "waybill: " + text + "\n"));
 }
 
 void console::line(const std::string& text) {
   const std::lock_guard lock{mutex_};
   begin_line();
-  to_stderr(text + "\n");
+  to_stderr(visible(text) + "\n");
 }
 
 void console::pass(std::string_view bytes) {

@@ -153,7 +153,7 @@ private:
       return taken;
     auto next = from.next(handed_.empty() ? wait_at_once : milliseconds{0});
     while (next) {
-      taken.text += as_json_ ? json_text(*next) : next->body() + "\n";
+      taken.text += for_stdout(as_json_ ? json_text(*next) : next->body() + "\n");
       taken.ends.push_back(taken.text.size());
       taken.messages.push_back(std::move(*next));
       if (taken.messages.size() >= most || taken.text.size() >= written_bytes_at_once)
@@ -281,7 +281,7 @@ private:
       const auto next = from.next(wait_at_once);
       if (!next)
         continue;
-      text += as_json_ ? json_text(*next) : next->body() + "\n";
+      text += for_stdout(as_json_ ? json_text(*next) : next->body() + "\n");
       ++given_back_;
       heard_ = clock::now();
     }

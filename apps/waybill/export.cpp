@@ -114,7 +114,7 @@ private:
     if (out_) {
       out_->write(text_);
     } else {
-      const auto outcome = write_out(STDOUT_FILENO, text_, stop_signal::descriptor());
+      const auto outcome = write_out(STDOUT_FILENO, for_stdout(text_), stop_signal::descriptor());
       if (outcome.end != write_end::whole)
         trouble_ = "Not all messages could be written out: " + outcome.reason + ".";
     }

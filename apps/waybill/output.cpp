@@ -1,6 +1,8 @@
 // Writes bytes to descriptors and files, and counts how many were taken.
 #include "apps/waybill/output.hpp"
 
+#include "net/admin/invisible.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -47,8 +49,17 @@ write_outcome write_out(int fd, std::string_view bytes, int stop_fd) {
   return outcome;
 }
 
-void print(std::string_view text) {
-  const auto outcome = write_out(STDOUT_FILENO, text, -1);
+std::string for_stdout(std::string bytes) {
+  static const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
+  if (is_terminal)
+    return admin::visible(bytes);
+  return bytes;
+}
+
+void print(std::string_view text) { print_bytes(admin::visible(text)); }
+
+void print_bytes(std::string_view bytes) {
+  const auto outcome = write_out(STDOUT_FILENO, bytes, -1);
   if (outcome.end != write_end::whole)
     throw output_error{"The answer could not be written to standard output: " + outcome.reason +
                        "."};

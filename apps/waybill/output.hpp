@@ -28,8 +28,12 @@ struct write_outcome {
 struct output_error : std::runtime_error {
   using runtime_error::runtime_error;
 };
-/// Writes an answer to standard output. @throws output_error
+/// Writes an answer to standard output, with invisible characters escaped. @throws output_error
 void print(std::string_view text);
+/// Likewise, but exactly these bytes.
+void print_bytes(std::string_view bytes);
+/// Messages for standard output: as they are, unless that is a terminal.
+[[nodiscard]] std::string for_stdout(std::string bytes);
 
 /// A file that is written line by line, each call handed to the system before it returns.
 class output_file {

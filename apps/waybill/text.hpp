@@ -3,6 +3,7 @@
 #pragma once
 
 #include "net/admin/duration.hpp"
+#include "net/admin/invisible.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/when.hpp"
 

@@ -1,6 +1,8 @@
 // Sets up the daemon's log for a terminal, a file or systemd's journal.
 #include "apps/waybilld/daemon_log.hpp"
 
+#include "net/admin/invisible.hpp"
+
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
@@ -56,7 +58,8 @@ void begin_log(const std::string& level) {
   spdlog::set_level(spdlog::level::from_str(level));
 }
 
-void write_log(log_level level, const std::string& line) {
+void write_log(log_level level, const std::string& text) {
+  const auto line = admin::visible(text); // alarms repeat names that clients chose
   switch (level) {
   case log_level::info:
     return spdlog::info("{}", line);

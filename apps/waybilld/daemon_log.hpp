@@ -10,6 +10,6 @@ namespace waybill {
 /// @param level the least severe level that is written, by a name that spdlog knows
 void begin_log(const std::string& level);
 /// Any thread.
-void write_log(log_level level, const std::string& line);
+void write_log(log_level level, const std::string& text);
 
 } // namespace waybill

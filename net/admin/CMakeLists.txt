@@ -1,6 +1,6 @@
 # What the command line and the HTTP API share: operations on a cluster, and their JSON.
 add_library(waybill_admin STATIC
-  duration.cpp letter_id.cpp operation.cpp text.cpp when.cpp
+  duration.cpp invisible.cpp letter_id.cpp operation.cpp text.cpp when.cpp
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
   upgrading.cpp edges.cpp)

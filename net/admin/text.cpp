@@ -2,6 +2,7 @@
 #include "net/admin/text.hpp"
 
 #include "config/nearest.hpp"
+#include "net/admin/invisible.hpp"
 
 #include <algorithm>
 #include <array>
@@ -91,6 +92,7 @@ std::string base64(std::string_view bytes) {
 }
 
 std::string printable(std::string_view bytes, std::size_t characters_max) {
+  const auto whole = bytes;
   std::string out;
   for (std::size_t characters = 0; !bytes.empty(); ++characters) {
     if (characters >= characters_max)
@@ -105,7 +107,11 @@ std::string printable(std::string_view bytes, std::size_t characters_max) {
       out += escape.data();
       bytes.remove_prefix(1);
     } else {
-      out += bytes.substr(0, length);
+      const auto character = bytes.substr(0, length);
+      if (is_invisible(whole, whole.size() - bytes.size()))
+        out += unicode_escape(code_point(character));
+      else
+        out += character;
       bytes.remove_prefix(length);
     }
   }

@@ -33,8 +33,8 @@ inline constexpr std::string_view base64_letters =
 [[nodiscard]] std::string base64(std::string_view bytes);
 /// Takes both alphabets of RFC 4648, with or without padding. None: the text is something else.
 [[nodiscard]] std::optional<std::string> base64_decoded(std::string_view text);
-/// One line of printable text, of at most so many characters. Control bytes and invalid UTF-8
-/// become escapes, so a message cannot make a terminal do what its reader did not ask for.
+/// One line of printable text, of at most so many characters. Invisible characters and invalid
+/// UTF-8 become escapes, so a message cannot make a terminal do what its reader did not ask for.
 [[nodiscard]] std::string printable(std::string_view bytes, std::size_t characters_max);
 /// The name most like `word`; empty: none is similar.
 [[nodiscard]] std::string nearest_name(const std::string& word,

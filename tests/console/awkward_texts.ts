@@ -92,7 +92,8 @@ export const awkwardTexts: Tests = {
     await take(1);
     for (const link of [place, `${depot.origin}/messages/-odd/0/0`, `${place}/dead-letters`]) {
       await open(page, link);
-      await sees(page.getByRole("main"), `@ ${markup} ⟨RLO⟩' \`echo hi\`${link === place ? " holds" : ""}`);
+      const mark = link.includes("/messages/") ? "\\u202e" : "⟨RLO⟩"; // the node escapes the sentences of a trace
+      await sees(page.getByRole("main"), `@ ${markup} ${mark}' \`echo hi\`${link === place ? " holds" : ""}`);
       assert.equal(await page.locator("code", { hasText: /^echo hi$/ }).count(), 0);
       await staysText(page, link === place ? 0 : 1);
     }
