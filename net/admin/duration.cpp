@@ -18,6 +18,12 @@ std::optional<milliseconds> parse_duration(std::string_view text) {
   return std::chrono::floor<milliseconds>(span.value + std::chrono::microseconds{500});
 }
 
-std::string to_string(milliseconds span) { return told_span(span); }
+std::string to_string(milliseconds span) {
+  constexpr std::chrono::days day{1};
+  const auto rest = span % day;
+  if (span < day || (span < 2 * day && rest != milliseconds{0}))
+    return told_span(span);
+  return std::to_string(span / day) + "d" + (rest == milliseconds{0} ? "" : told_span(rest));
+}
 
 } // namespace waybill::admin

@@ -13,7 +13,7 @@ using std::chrono::milliseconds;
 
 /// Nothing when the text is no span, is negative, or is longer than 10,000 days.
 [[nodiscard]] std::optional<milliseconds> parse_duration(std::string_view text);
-/// `500ms`, `30s`, `5m`, `24h`.
+/// `500ms`, `30s`, `5m`, `36h`, `7d`, `2d12h`.
 [[nodiscard]] std::string to_string(milliseconds span);
 
 } // namespace waybill::admin

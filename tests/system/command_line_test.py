@@ -318,7 +318,7 @@ def how_long(cli):
     must("the only group gets again what the topic keeps", back["reopened"] == 300)
     must("and reads it", len(read_all(cli, "rates", "only-one")) == 300)
     told = cli.call("topic", "set", "rates", "--retain-age", "30d", "--retain-bytes", "10GB")
-    must("what is set is told", "720h" in told and "GiB" in told, told)
+    must("what is set is told", "30d" in told and "GiB" in told, told)
     now = cli.objects("topic", "describe", "rates")[0]["retention"]
     must("and what was not given stays", now == {
         "keep_ms": 86_400_000, "age_ms": 30 * 86_400_000, "bytes": 10_000_000_000}, now)

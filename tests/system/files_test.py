@@ -210,7 +210,7 @@ def times(cli: programs.CommandLine) -> None:
         must(f"{text} is understood, and said back",
              status == 0 and "Not delivered before" in told and "Z" in told, told)
     told = cli.call("topic", "create", "short", "--retain-bytes", "1.5 GB", "--retain-age", "1w")
-    must("so is what lets messages go", "168h" in told and "1.4 GiB" in told, told)
+    must("so is what lets messages go", "7d" in told and "1.4 GiB" in told, told)
     say("times: one language, and what was understood is said back")
 
 

@@ -35,6 +35,19 @@ TEST_CASE("what is no span is refused", "[duration]") {
     CHECK_FALSE(parse_duration(text));
 }
 
+TEST_CASE("long spans are written in days", "[duration]") {
+  CHECK(to_string(milliseconds{7 * 24h}) == "7d");
+  CHECK(to_string(milliseconds{36h}) == "36h");
+  CHECK(to_string(milliseconds{60h}) == "2d12h");
+  CHECK(parse_duration(to_string(48h + 1ms)) == 48h + 1ms);
+}
+
+TEST_CASE("invisible characters are escaped, and joiners inside a script are not", "[text]") {
+  CHECK(printable("a\u202Eb\u202C\uFEFF", 99) == "a\\u202eb\\u202c\\ufeff");
+  CHECK(visible("a\u200Db\n\x1b\U000E0041\xff") == "a\\u200db\n\\u001b\\udb40\\udc41\\xff");
+  CHECK(visible("\U0001F469\u200D\U0001F4BB") == "\U0001F469\u200D\U0001F4BB");
+}
+
 TEST_CASE("a span that is written is read as the same", "[duration]") {
   for (const auto span : {0ms, 1ms, 999ms, 1'000ms, 1'001ms, 60'000ms, 3'600'000ms, 90'000ms})
     CHECK(parse_duration(to_string(span)) == span);
