@@ -5,6 +5,7 @@
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/signals.hpp"
 #include "net/client/credentials.hpp"
+#include "net/client/node_directory.hpp"
 #include "net/tls/private_file.hpp"
 
 #include <algorithm>
@@ -39,6 +40,20 @@ bool have_a_server_in_common(const std::string& one, const std::string& other) {
   });
 }
 
+bool is_learned(const std::string& servers, const known_cluster& cluster) {
+  return std::ranges::any_of(cluster.nodes, [&servers](const known_node& each) {
+    return have_a_server_in_common(servers, each.address);
+  });
+}
+
+/// A login of an older release has none.
+known_cluster cluster_in(const json& login) {
+  known_cluster cluster{{}, login.at("user"), login.value("needs_tls", false)};
+  for (const auto& each : login.value("nodes", json::array()))
+    cluster.nodes.push_back({each.at("name"), each.at("address"), each.at("started")});
+  return cluster;
+}
+
 /// Only an address of this machine can be listened at, which is the test.
 bool is_this_machine(const std::string& servers) {
   const auto all = places_of(servers);
@@ -69,8 +84,13 @@ std::optional<kept_login> read_login() {
     throw client_error{text.error()};
   try {
     const auto from = json::parse(*text);
-    return kept_login{from.at("servers"), from.at("user"), from.at("token"), from.at("ca"),
-                      wall_time{milliseconds{from.at("ends").get<std::int64_t>()}}};
+    return kept_login{from.at("servers"),
+                      from.at("user"),
+                      from.at("token"),
+                      from.at("ca"),
+                      wall_time{milliseconds{from.at("ends").get<std::int64_t>()}},
+                      from.value("fingerprint", std::string{}),
+                      cluster_in(from)};
   } catch (const json::exception&) {
     throw client_error{{ec::not_allowed, login_file().string() + " is damaged: remove it"}};
   }
@@ -79,10 +99,16 @@ std::optional<kept_login> read_login() {
 void keep_login(const kept_login& what) {
   std::error_code ignored; // the write reports any fault
   std::filesystem::create_directories(login_file().parent_path(), ignored);
+  auto nodes = json::array();
+  for (const auto& each : what.cluster.nodes)
+    nodes.push_back({{"name", each.name}, {"address", each.address}, {"started", each.started}});
   const auto text = json_line({{"servers", what.servers},
                                {"user", what.user},
                                {"token", what.token},
                                {"ca", what.ca_file},
+                               {"fingerprint", what.fingerprint},
+                               {"nodes", std::move(nodes)},
+                               {"needs_tls", what.cluster.needs_tls},
                                {"ends", what.ends.time_since_epoch().count()}});
   if (const auto written = tls::write_file(login_file(), text, tls::readers::owner); !written)
     throw client_error{written.error()};
@@ -93,20 +119,53 @@ void access::read_environment() {
   given.secret = take_variable("WAYBILL_SECRET");
 }
 
+bool access::read_url(const char* variable) {
+  url_ = take_variable(variable);
+  return !url_.empty();
+}
+
+access access::with(const client_options& other) const {
+  auto changed = *this;
+  auto& to = changed.given;
+  if (!other.user.empty() || !other.secret_file.empty() || !other.certificate_file.empty()) {
+    to = other;
+    to.ca_file = given.ca_file;
+    to.tls = given.tls;
+    changed.cluster_.nodes.clear(); // they were learned for another user
+  }
+  if (!other.ca_file.empty())
+    to.ca_file = other.ca_file;
+  if (other.tls != tls_use::automatic)
+    to.tls = other.tls;
+  return changed;
+}
+
 void access::take_login(std::string& servers) {
   const auto kept = read_login();
-  if (!kept || !(servers.empty() || have_a_server_in_common(servers, kept->servers)) ||
-      !(given.user.empty() || given.user == kept->user))
+  if (!kept || !(given.user.empty() || given.user == kept->user))
     return;
+  if (!servers.empty() && !have_a_server_in_common(servers, kept->servers)) {
+    // Only the cluster says that this address is its own, so the token must travel as safely as it
+    // did at the login.
+    if (!is_learned(servers, kept->cluster) ||
+        (kept->cluster.needs_tls && given.tls == tls_use::never))
+      return;
+    if (kept->cluster.needs_tls)
+      given.tls = tls_use::always;
+  }
   if (kept->ends <= this_moment())
     throw client_error{{ec::not_allowed, "The login of " + kept->user + " at " + kept->servers +
                                              " has ended: `waybill login` again, or `waybill "
                                              "logout`."}};
   given.secret = kept->token;
-  if (given.ca_file.empty())
+  if (given.ca_file.empty() && fingerprint_.empty()) {
     given.ca_file = kept->ca_file;
-  if (servers.empty())
+    fingerprint_ = kept->fingerprint;
+  }
+  if (servers.empty()) {
     servers = kept->servers;
+    cluster_ = kept->cluster;
+  }
 }
 
 void access::settle(std::string& servers) {
@@ -134,11 +193,23 @@ void access::settle(std::string& servers) {
     servers = std::filesystem::is_socket(usual_socket, unknown)
                   ? std::string{"unix:"} + usual_socket
                   : usual_servers;
+  if (servers.starts_with('/'))
+    servers.insert(0, "unix:");
   if (servers.starts_with("unix:/"))
     socket_ = servers;
 }
 
+client access::open_node(const std::string& address, client_options options) const {
+  if (!client_parts::is_dialable(address))
+    throw client_error{{ec::bad_argument, "`" + address + "` is no host with a port"}};
+  auto as = *this;
+  if (cluster_.needs_tls)
+    as.given.tls = tls_use::always;
+  return as.open(address, std::move(options));
+}
+
 client access::open(const std::string& servers, client_options options) const {
+  options.cluster = cluster_;
   options.user = given.user;
   options.secret = given.secret;
   options.secret_file = given.secret_file;

@@ -109,7 +109,7 @@ public:
   }
   /// Waits for a signal. @throws client_error when no node has answered for a call's time-out
   void wait() {
-    auto depot = impatient_client(c_, c_.servers);
+    auto depot = c_.as.open(c_.servers, impatient_options());
     const auto patience = c_.timeout.value_or(client_options{}.call_timeout);
     auto looked = steady_clock::now();
     while (!is_over()) {
@@ -189,7 +189,9 @@ private:
 };
 
 status alarms(context& c, const alarms_settings& s) {
-  const auto nodes = c.connect().list_nodes();
+  client depot = c.connect();
+  const auto nodes = depot.list_nodes();
+  c.as.learn_from(depot);
   alarm_printer to{c, nodes.size() > 1};
   bool any = false, all_answered = true;
   auto told = ask_for_alarms(nodes, c);

@@ -7,9 +7,11 @@
 #include "net/client/core.hpp"
 #include "storage/model/compression.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstdio>
+#include <iterator>
 #include <unistd.h>
 #include <utility>
 
@@ -33,9 +35,11 @@ std::vector<place> places_of(const std::string& servers) {
 void context::expect_node() {
   if (timeout) // the client looks for a node that long, whatever is there
     return;
-  const auto places = places_of(servers);
+  auto places = places_of(servers);
   if (places.empty()) // the client reports what is wrong with the list
     return;
+  for (const auto& node : as.cluster().nodes)
+    std::ranges::copy(places_of(node.address), std::back_inserter(places));
   const auto found = look_for_node(places, patience_with_nobody);
   const auto nothing = "Nothing listens at " + servers;
   if (found == presence::none)
@@ -192,7 +196,7 @@ CLI::Validator name_of_something() {
 bool confirmed_by_user(const std::string& question) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
     throw usage_error{question + " There is no terminal to answer on: say --yes."};
-  std::fprintf(stderr, "%s Type yes to go on: ", question.c_str());
+  std::fprintf(stderr, "%s Type yes to go on: ", visible(question).c_str());
   std::fflush(stderr);
   std::array<char, 64> reply{};
   if (std::fgets(reply.data(), reply.size(), stdin) == nullptr)

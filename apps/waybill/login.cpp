@@ -19,14 +19,26 @@ status log_in(context& c, const std::string& servers) {
   if (!servers.empty())
     c.servers = servers;
   const auto ends = this_moment() + login_lasts;
-  const auto made = c.connect().set_user(
+  client depot = c.connect();
+  const auto cluster = depot.cluster();
+  const auto made = depot.set_user(
       given.user, {.token = token_wish{"login-" + tls::random_text(6), login_lasts}});
   keep_login({c.servers, given.user, made.token,
-              given.ca_file.empty() ? "" : std::filesystem::absolute(given.ca_file).string(),
-              ends});
-  answer(c, {{"user", given.user}, {"servers", c.servers}, {"ends", iso_time(ends)}},
+              given.ca_file.empty() ? "" : std::filesystem::absolute(given.ca_file).string(), ends,
+              c.as.fingerprint(), cluster});
+  std::vector<std::string> addresses;
+  for (const auto& each : cluster.nodes)
+    addresses.push_back(each.address);
+  answer(c,
+         {{"user", given.user},
+          {"servers", c.servers},
+          {"nodes", addresses},
+          {"ends", iso_time(ends)}},
          "Logged in as " + given.user + " until " + iso_time(ends) + ".\nCommands go to " +
-             c.servers + " until `waybill logout`.\n");
+             c.servers + " until `waybill logout`.\n" +
+             (addresses.size() < 2
+                  ? ""
+                  : "If it does not answer, they try " + joined(addresses, ", ") + ".\n"));
   return status::done;
 }
 
@@ -36,6 +48,7 @@ status log_out(context& c) {
   if (kept && kept->ends > this_moment())
     try {
       c.servers = kept->servers;
+      c.as.knows(kept->cluster);
       c.timeout = c.timeout.value_or(milliseconds{5'000});
       c.connect().set_user(kept->user,
                            {.revoke = kept->token.substr(token_id_begins, token_id_letters)});
@@ -62,7 +75,8 @@ void add_login_commands(CLI::App& app, context& c) {
   in->add_option("HOST", *servers, "HOST:PORT, several with commas between");
   in->footer(
       "Asks for the password; in a script it is the first line of standard input. A token is "
-      "kept in ~/.config/waybill, and commands that name no server go there from then on.\n"
+      "kept in ~/.config/waybill, and commands that name no server go there from then on,\n"
+      "or to another node of that cluster while it does not answer.\n"
       "Example: waybill login depot-1:7411 --user anna --ca certs/ca.crt");
   in->callback([servers, &c] { c.run = [servers, &c] { return log_in(c, *servers); }; });
 

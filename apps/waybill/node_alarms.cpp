@@ -5,12 +5,19 @@
 
 namespace waybill::cli {
 
-client impatient_client(const context& c, const std::string& servers) {
+client_options impatient_options() {
   client_options options;
   options.name = "waybill-cli";
   options.call_timeout = options.connect_timeout = alarms_within;
   options.log = [](const std::string&) {}; // a node that does not answer is reported by name
-  return c.as.open(servers, std::move(options));
+  return options;
+}
+
+client impatient_client(const context& c, const std::string& servers) {
+  auto options = impatient_options();
+  options.learns_nodes = false;
+  return servers == c.servers ? c.as.open(servers, std::move(options))
+                              : c.as.open_node(servers, std::move(options));
 }
 
 std::string address_of(const node_info& node, std::size_t nodes, const std::string& servers) {

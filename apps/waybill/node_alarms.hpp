@@ -19,7 +19,9 @@ struct told_alarms {
 /// No node is given longer than this.
 inline constexpr milliseconds alarms_within{3'000};
 
-/// A client that gives up soon, and logs nothing by itself.
+/// For a client that gives up soon, and logs nothing by itself.
+[[nodiscard]] client_options impatient_options();
+/// Such a client of one node. Call `access::learn_from` first.
 [[nodiscard]] client impatient_client(const context& c, const std::string& servers);
 /// The address at which clients reach a node. A single node is at the address where it was asked.
 [[nodiscard]] std::string address_of(const node_info& node, std::size_t nodes,

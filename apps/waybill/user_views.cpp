@@ -121,6 +121,7 @@ std::vector<node_visit> visits_of(context& c, client& depot, const user_info& wh
     add(nodes.empty() ? "?" : nodes.front().name, who);
     return all;
   }
+  c.as.learn_from(depot);
   for (const auto& each : nodes)
     try {
       if (!each.clients.empty())

@@ -5,7 +5,8 @@ add_library(waybill_client STATIC
   consumer.cpp consumer_credit.cpp consumer_subscription.cpp consumer_settling.cpp consumer_ways.cpp
   consume.cpp consumer_idle.cpp consumer_take.cpp waiting.cpp
   client.cpp own_books.cpp replace_file.cpp admin.cpp alarm_teller.cpp alarms.cpp cluster.cpp dead_letters.cpp explain.cpp node_stats.cpp purge.cpp queues.cpp receipts.cpp seek_group.cpp trace.cpp
-  browse.cpp edges.cpp credentials.cpp link_login.cpp users.cpp)
+  browse.cpp edges.cpp credentials.cpp link_login.cpp users.cpp
+  node_directory.cpp node_search.cpp)
 # The kernel's header for TCP, which knows more, and the library's exclude each other.
 set_source_files_properties(traffic.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_target_properties(waybill_client PROPERTIES UNITY_BUILD_BATCH_SIZE 40)

@@ -1,6 +1,7 @@
 // Calls about a cluster: its nodes, the places of partitions, a forced leader.
 #include "net/client/admin_call.hpp"
 #include "net/client/client_impl.hpp"
+#include "net/client/node_search.hpp"
 
 namespace waybill {
 
@@ -118,6 +119,17 @@ std::vector<node_info> client::list_nodes() {
       impl_->core, "list_nodes", [](wire::Session::Client session, bool) {
         return client_parts::asked<nodes>(session.listNodesRequest(), read_nodes);
       });
+}
+
+known_cluster client::cluster() {
+  const auto ask = [core = impl_->core](wire::Session::Client session, bool) {
+    return client_parts::find_nodes(kj::mv(session))
+        .then([core](const std::vector<known_node>& found) {
+          core->known.learn(found);
+          return admin_answer<known_cluster>{core->known.cluster(), false};
+        });
+  };
+  return client_parts::call<known_cluster>(impl_->core, "cluster", ask);
 }
 
 void client::move_partition(const std::string& topic, std::uint32_t partition,

@@ -170,6 +170,7 @@ void consumer::impl::subscribed(wire::SubscribeOutcome::Reader outcome) {
   const auto ok = outcome.getOk();
   subscription_ = ok.getSubscription();
   partitions_ = ok.getPartitions();
+  core_->known.saw_topic(topic_, ok.getTopicId());
   pause_ = pause_first;
   bool is_more = false;
   {

@@ -53,6 +53,10 @@ std::optional<server_address> parse_server(std::string_view text) {
     text.remove_suffix(1);
   if (text.starts_with("unix:/"))
     return server_address{std::string{text}, 0};
+  if (text.starts_with('/')) // no host's name has a slash
+    return server_address{"unix:" + std::string{text}, 0};
+  if (text.find('/') != std::string_view::npos)
+    return std::nullopt;
   auto host = text;
   std::optional<std::uint16_t> port{usual_port};
   const auto colon = text.rfind(':');
@@ -87,7 +91,7 @@ result<std::vector<server_address>> parse_servers(const std::string& text) {
     if (!server)
       return failure{ec::bad_argument, "'" + text +
                                            "' is no list of servers: write HOST or HOST:PORT, "
-                                           "several with commas between"};
+                                           "several with commas between, or unix:/PATH"};
     found.push_back(*server);
     if (comma == std::string_view::npos)
       break;
@@ -100,7 +104,8 @@ result<std::vector<server_address>> parse_servers(const std::string& text) {
 }
 
 core::core(std::vector<server_address> addresses, client_options chosen, const server_url& url)
-    : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url} {
+    : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url},
+      known{options.cluster} {
   if (!signal_.exists())
     throw client_error{{ec::internal, "no event descriptor: the limit of open files is reached"}};
   if (!options.ledger.empty())

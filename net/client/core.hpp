@@ -4,6 +4,7 @@
 
 #include "net/client/client.hpp"
 #include "net/client/credentials.hpp"
+#include "net/client/node_directory.hpp"
 #include "net/client/own_books.hpp"
 #include "net/wake_signal.hpp"
 
@@ -36,7 +37,7 @@ struct server_address {
 inline constexpr std::uint16_t usual_port = 7411;
 
 /// HOST or HOST:PORT, several with commas between; `[…]` around an IPv6 address that has a port.
-/// Or `unix:/PATH`.
+/// Or `unix:/PATH`, or that path alone.
 /// @errors `bad_argument`
 [[nodiscard]] result<std::vector<server_address>> parse_servers(const std::string& text);
 
@@ -69,7 +70,8 @@ public:
 
   const std::vector<server_address> servers;
   const client_options options;
-  credentials shown; ///< loop only
+  credentials shown;    ///< loop only
+  node_directory known; ///< loop only
 
 private:
   friend class lifeline;

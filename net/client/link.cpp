@@ -1,6 +1,7 @@
 // Looking for a server: each of the list in turn, with a pause that doubles after each full round.
 #include "net/client/link.hpp"
 
+#include "net/client/node_search.hpp"
 #include "net/client/wire_values.hpp"
 #include "net/plain_words.hpp"
 
@@ -27,6 +28,8 @@ constexpr milliseconds probe_patience{2'000};
 /// The least stay with a node that cannot help either; doubles after each such node.
 constexpr milliseconds stay_first{500};
 constexpr milliseconds stay_max{30'000};
+constexpr milliseconds learn_nodes_every{30'000};
+
 std::string why_not(const kj::Exception& e) {
   const auto words = plain_words(e.getDescription().cStr());
   return words == plain_words(std::strerror(ECONNREFUSED))
@@ -53,7 +56,10 @@ node_limits sane(wire::Limits::Reader told) {
 
 link::link(core& owner, kj::Network& network, kj::Timer& timer, destination to)
     : core_{owner}, network_{network}, timer_{timer}, tasks_{*this}, to_{std::move(to)},
-      pause_{pause_first} {}
+      pause_{pause_first} {
+  if (!is_to_one_node() && core_.options.learns_nodes && !core_.options.is_in_node)
+    search_ = std::make_unique<node_search>(core_, network_, *this);
+}
 
 link::~link() noexcept = default;
 
@@ -65,6 +71,8 @@ void link::add(const std::shared_ptr<link_user>& user) {
   users_.insert(user);
   if (!is_up()) {
     look();
+    if (search_) // it ends when the link has no users, even in the pause between two attempts
+      search_->begin();
     return;
   }
   tasks_.add(kj::evalLater([this, user, number = session_->number] {
@@ -92,16 +100,50 @@ void link::look() {
   if (looking_ || is_up() || has_ended_ || users_.empty())
     return;
   looking_ = true;
+  if (search_)
+    search_->begin();
+  if (is_to_one_node() && core_.known.cluster().needs_tls)
+    tls_is_wanted_ = true;
   const auto& server = to_.servers[next_server_ % to_.servers.size()];
-  tasks_.add(connect_to(server).then(
-      [] {},
-      [this, &server](kj::Exception&& e) { attempt_failed(server.text() + ": " + why_not(e)); }));
+  attempt_ = connect_to(server).eagerlyEvaluate(
+      [this, &server](kj::Exception&& e) { attempt_failed(server.text() + ": " + why_not(e)); });
 }
 
 void link::came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader ok) {
   parts->session = ok.getSession();
+  parts->user = to_text(ok.getUser());
+  parts->is_in_cluster = !ok.getDevelopment();
   parts->line.emplace(*parts->stream);
   limits_ = sane(ok.getLimits());
+  if (!is_to_one_node())
+    core_.known.connected({.node = parts->node,
+                           .user = parts->user,
+                           .port = to_.servers[next_server_ % to_.servers.size()].port,
+                           .is_tls = parts->stream->secured() != nullptr,
+                           .sends_secret = core_.shown.has_secret()});
+  begin_session(kj::mv(parts));
+}
+
+void link::adopt(link& other) {
+  attempt_ = nullptr;
+  limits_ = other.limits_;
+  auto parts = kj::mv(other.session_);
+  parts->number = ++sessions_;
+  parts->is_learned = true;
+  begin_session(kj::mv(parts));
+}
+
+void link::learn_nodes() {
+  learned_at_ = steady_clock::now();
+  if (!search_ || !session_->is_in_cluster)
+    return;
+  // Without an answer the client keeps what it knows.
+  tasks_.add(find_nodes(session_->session)
+                 .then([this](const std::vector<known_node>& nodes) { core_.known.learn(nodes); },
+                       [](kj::Exception&&) {}));
+}
+
+void link::begin_session(kj::Own<session_parts> parts) {
   session_ = kj::mv(parts);
   was_up_ = true;
   looking_ = false;
@@ -118,6 +160,7 @@ void link::came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader 
       [this, number] { lost(number, "the node closed the connection"); },
       [this, number](kj::Exception&& e) { lost(number, plain_words(e.getDescription().cStr())); }));
   watch(number);
+  learn_nodes();
   tasks_.add(kj::evalLater([this, number] {
     if (is_up() && session_->number == number)
       tell([](link_user& user) { user.session_up(); });
@@ -172,12 +215,15 @@ void link::drop(const std::string& why) {
 
 void link::try_others(const std::string& why) {
   const auto now = steady_clock::now();
-  if (!is_up() || to_.servers.size() == 1 || now < left_at_ + stay_)
+  if (!is_up() || now < left_at_ + stay_)
     return;
   const bool was_of_use = now - left_at_ > 4 * stay_; // else this node was left as soon as allowed
   stay_ = was_of_use ? stay_first : std::min(stay_ * 2, stay_max);
   left_at_ = now;
-  drop(why);
+  if (to_.servers.size() > 1 || session_->is_learned)
+    drop(why);
+  else if (search_)
+    search_->leave_if_possible(why);
 }
 
 void link::lost(std::uint64_t number, const std::string& why) {
@@ -200,6 +246,8 @@ void link::lost(std::uint64_t number, const std::string& why) {
     look();
   }));
   pause_ = std::min(pause_ * 2, pause_max);
+  if (search_)
+    search_->begin();
   tasks_.add(kj::evalLater([this, down] {
     if (!is_up())
       tell([&down](link_user& user) { user.session_down(down); });
@@ -218,6 +266,8 @@ void link::watch(std::uint64_t number) {
   tasks_.add(timer_.afterDelay(to_kj(look_every)).then([this, number] {
     if (!is_up() || session_->number != number)
       return;
+    if (steady_clock::now() - learned_at_ >= learn_nodes_every)
+      learn_nodes();
     look_for_signs();
     watch(number);
   }));

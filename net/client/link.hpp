@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <set>
 #include <string>
 
@@ -58,6 +59,8 @@ struct destination {
   std::function<void()> unused{}; ///< the last user has left
 };
 
+class node_search;
+
 /// Every session has a number, so that a call of one session never counts in the next.
 class link : private kj::TaskSet::ErrorHandler {
 public:
@@ -79,6 +82,8 @@ public:
   [[nodiscard]] wire::Session::Client session() { return session_->session; }
   /// The name of the node that answers. @pre is_up()
   [[nodiscard]] const std::string& node() const { return session_->node; }
+  /// Whom that node takes the client for. @pre is_up()
+  [[nodiscard]] const std::string& user() const { return session_->user; }
   [[nodiscard]] const node_limits& limits() const noexcept { return limits_; }
   /// Bytes of all producers' batches under way on this link. A sender keeps this pointer, and
   /// subtracts its batch when the answer has come or cannot come.
@@ -100,6 +105,8 @@ public:
   void try_others(const std::string& why);
   /// Ends the session as if the connection were lost.
   void drop(const std::string& why);
+  /// Takes over the session of `other`, which must not be used again. @pre only `other` is up
+  void adopt(link& other);
 
 private:
   struct session_parts;
@@ -114,6 +121,8 @@ private:
   void turned_away(const failure& why);
   kj::Promise<void> judge_login(kj::Own<session_parts> parts, wire::LoginOutcome::Reader outcome);
   void came_up(kj::Own<session_parts> parts, wire::LoginOutcome::Ok::Reader ok);
+  void begin_session(kj::Own<session_parts> parts);
+  void learn_nodes();
   void attempt_failed(const std::string& why);
   void refuse(const failure& why);
   void lost(std::uint64_t number, const std::string& why);
@@ -129,7 +138,9 @@ private:
   [[nodiscard]] bool is_to_one_node() const noexcept { return !to_.node.empty(); }
 
   struct session_parts {
-    std::string server, node;
+    std::string server, node, user;
+    bool is_learned = false; ///< at an address that the client was not given
+    bool is_in_cluster = false;
     std::uint64_t number = 0;
     kj::Own<tls::stream> stream;
     kj::Own<capnp::MessageStream> messages;
@@ -165,6 +176,9 @@ private:
   std::string trouble_;
   milliseconds silent_for_{}; ///< counted in looks, so that a pause of this process does not count
   steady_time up_since_{};
+  steady_time learned_at_{};
+  kj::Promise<void> attempt_ = nullptr; ///< at one of `to_.servers`
+  std::unique_ptr<node_search> search_; ///< null: this link stays with its servers
 };
 
 } // namespace waybill::client_parts

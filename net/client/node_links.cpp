@@ -23,8 +23,8 @@ link* node_links::find(const std::string& node, const std::string& address) {
       (bad != avoided_.end() && bad->second > steady_clock::now()))
     return nullptr;
   auto servers = parse_servers(address);
-  if (!servers) {
-    avoid(address, servers.error().detail);
+  if (!servers || !is_dialable(address)) {
+    avoid(address, servers ? "it is no host with a port" : servers.error().detail);
     return nullptr;
   }
   destination to{*std::move(servers), node, [this] {

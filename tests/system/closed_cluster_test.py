@@ -81,6 +81,15 @@ def zookeeper_revives_no_token(w: World) -> None:
     say("ZooKeeper out of a backup: a user that was removed stays so")
 
 
+def a_login_outlives_its_node(w: World) -> None:
+    w.stop(1)
+    must("commands turn to another node", "orders" in w.sh("waybill topic list"))
+    must("another node is trusted, and gets the token", "orders" in w.sh("waybill topic list --server 10.0.0.2"))
+    w.start(1)
+    until("it is back", lambda: w.try_sh("waybill cluster status")[0] == 0)
+    say("a login at one node works at the others")
+
+
 def a_banned_node_is_shut_out(w: World) -> None:
     w.sh("waybill node ban depot-3")
     until("the others refuse it", lambda: all("depot-3 is banned" in alarms_of(w, n) for n in (1, 2)))
@@ -130,6 +139,7 @@ def test(w: World) -> None:
     the_page_is_followed(w)
     a_grant_holds_everywhere_at_once(w)
     a_node_without_zookeeper_goes_by_what_it_knew(w)
+    a_login_outlives_its_node(w)
     a_banned_node_is_shut_out(w)
     the_ca_is_changed(w)
     certificates_that_ended_yesterday_still_link(w)

@@ -151,6 +151,7 @@ std::string findings_text(const findings& found) {
 
 status show(context& c) {
   client depot = c.connect();
+  c.as.learn_from(depot);
   const auto found = look(depot, c);
   answer(c, findings_json(found), findings_text(found));
   return found.is_well() ? status::done : status::failed;

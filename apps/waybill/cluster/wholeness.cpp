@@ -19,6 +19,7 @@ result<void> is_whole(const std::vector<std::string>& servers) {
     client_options options;
     options.name = "waybill-cluster";
     options.connect_timeout = options.call_timeout = answer_within;
+    options.learns_nodes = false;
     options.log = [](const std::string&) {}; // a node that does not answer yet is no news
     try {
       static_cast<void>(client{server, std::move(options)}.list_topics());
