@@ -87,6 +87,7 @@ private:
     client_parts::link* net; ///< null: the way was given up
     std::size_t calls = 0;   ///< batches without an answer
     std::string address{};   ///< of a single node
+    bool is_older = false;   ///< this session's node lacks `openProducerWithin`
   };
   using way_handle = std::shared_ptr<way>;
 
@@ -214,6 +215,10 @@ private:
   void open_lanes(steady_time now);
   [[nodiscard]] bool is_too_late(std::uint32_t partition);
   void ask_to_open(opening what);
+  void open_at_older_node(const std::shared_ptr<const opening>& asked);
+  template <class Request>
+  void send_opening(Request request, const std::shared_ptr<const opening>& asked,
+                    milliseconds timeout);
   [[nodiscard]] bool is_awaited(const opening& asked) const;
   void opened(const opening& asked, wire::OpenProducerOutcome::Reader outcome);
   void open_again(const opening& asked);

@@ -447,7 +447,9 @@ void producer::impl::give_up(lane& l, const batch_handle& b, failure why) {
   // Later batches named this one as `previous`. A new opening tells whether it was taken.
   if (b->was_sent && b->number > l.known)
     reopen(l);
-  if (why.code == ec::timed_out && home_->is_up())
+  const bool lacks_reason =
+      why.code == ec::timed_out || (l.has_no_leader && client_parts::is_searching(why.code));
+  if (lacks_reason && home_->is_up())
     settle_late(b, std::move(why));
   else
     settle_failed(b, why, true);
@@ -460,7 +462,7 @@ void producer::impl::settle_late(const batch_handle& b, failure why) {
   if (std::exchange(is_asking_why_, true))
     return;
   core_->net()->tasks().add(
-      client_parts::ask_who_waits(*home_->net, topic_)
+      client_parts::ask_who_waits(*home_->net, topic_, client_parts::offline_partitions::included)
           .then([self = shared_from_this()](client_parts::waiting_partitions&& reasons) {
             self->is_asking_why_ = false;
             self->settle_all_late(reasons);
@@ -472,7 +474,8 @@ void producer::impl::settle_all_late(const client_parts::waiting_partitions& rea
   while (!late_.empty()) {
     auto [b, why] = std::move(late_.front());
     late_.pop_front();
-    if (const auto found = reasons.find(b->partition); found != reasons.end())
+    if (const auto found = reasons.find(b->partition);
+        found != reasons.end() && !why.detail.ends_with(found->second))
       why.detail += ". " + found->second;
     settle_failed(b, why, true);
   }

@@ -21,6 +21,9 @@ constexpr std::uint32_t partitions_max = 100'000; ///< more than any node has: n
 /// Never reached by counting, and safe from wrapping.
 constexpr std::uint64_t number_max = 1ull << 62;
 constexpr std::chrono::minutes gave_up_stays{15};
+constexpr milliseconds wait_told_max{60'000};
+/// A node without `openProducerWithin` waits three seconds for a blocked partition.
+constexpr milliseconds older_node_answers_within{4'000};
 
 std::uint64_t since_in(wire::OpenProducerOutcome::Ok::Reader ok, std::uint32_t partition) {
   const auto all = ok.getSince();
@@ -82,35 +85,63 @@ void producer::impl::ask_to_open(opening what) {
   if (!net || !what.over->is_up())
     return; // the next session opens again
   what.id = ++openings_;
-  auto request = what.over->net->session().openProducerRequest();
+  if (what.lanes.empty())
+    first_opening_.under_way = what.id;
+  for (const auto& [partition, confirmed] : what.lanes)
+    lanes_[partition].opening.under_way = what.id;
+  const auto asked = std::make_shared<const opening>(std::move(what));
+  if (asked->over->is_older)
+    return open_at_older_node(asked);
+  // A blocked partition must leave the others most of each timeout.
+  const auto& retry = options_.retry;
+  const auto shortest = std::min(
+      {retry.attempt_timeout, retry.delivery_timeout, core_->options.call_timeout, wait_told_max});
+  auto request = asked->over->net->session().openProducerWithinRequest();
+  request.setWaitMs(static_cast<std::uint32_t>(shortest.count() / 3));
+  send_opening(kj::mv(request), asked, retry.attempt_timeout);
+}
+
+void producer::impl::open_at_older_node(const std::shared_ptr<const opening>& asked) {
+  asked->over->is_older = true;
+  const auto least = asked->lanes.empty() ? older_node_answers_within : milliseconds{0};
+  send_opening(asked->over->net->session().openProducerRequest(), asked,
+               std::max(options_.retry.attempt_timeout, least));
+}
+
+template <class Request>
+void producer::impl::send_opening(Request request, const std::shared_ptr<const opening>& asked,
+                                  milliseconds timeout) {
   request.setTopic(topic_);
   request.setName(options_.name);
   request.setInstance(instance_);
-  request.setTakeOver(what.take_over);
+  request.setTakeOver(asked->take_over);
   request.setTopicId(topic_id_);
   request.setNaming(naming_);
-  if (what.lanes.empty())
-    first_opening_.under_way = what.id;
-  auto partitions = request.initPartitions(static_cast<unsigned>(what.lanes.size()));
+  auto partitions = request.initPartitions(static_cast<unsigned>(asked->lanes.size()));
   unsigned at = 0;
-  for (const auto& [partition, confirmed] : what.lanes) {
-    lanes_[partition].opening.under_way = what.id;
+  for (const auto& [partition, confirmed] : asked->lanes)
     partitions.set(at++, partition);
-  }
-  const auto asked = std::make_shared<const opening>(std::move(what));
-  net->tasks().add(
-      net->timer()
-          .timeoutAfter(client_parts::to_kj(options_.retry.attempt_timeout), request.send())
-          .then(
-              [self = shared_from_this(), asked](auto&& response) {
-                asked->over->heard();
-                if (self->is_awaited(*asked))
-                  self->opened(*asked, response.getOutcome());
-              },
-              [self = shared_from_this(), asked](kj::Exception&& e) {
-                if (self->is_awaited(*asked))
-                  self->open_refused(*asked, client_parts::to_failure(e), true);
-              }));
+  const auto threw = [self = shared_from_this(), asked](kj::Exception&& e) {
+    constexpr bool is_newer =
+        std::is_same_v<typename Request::Builds, wire::Session::OpenProducerWithinParams>;
+    if (!self->is_awaited(*asked))
+      return;
+    if (is_newer && e.getType() == kj::Exception::Type::UNIMPLEMENTED && asked->over->is_up() &&
+        self->core_->net())
+      self->open_at_older_node(asked);
+    else
+      self->open_refused(*asked, client_parts::to_failure(e), true);
+  };
+  auto* net = core_->net();
+  net->tasks().add(net->timer()
+                       .timeoutAfter(client_parts::to_kj(timeout), request.send())
+                       .then(
+                           [self = shared_from_this(), asked](auto&& response) {
+                             asked->over->heard();
+                             if (self->is_awaited(*asked))
+                               self->opened(*asked, response.getOutcome());
+                           },
+                           kj::cp(threw)));
 }
 
 /// True if this is still the latest opening of at least one of its lanes.
@@ -197,6 +228,7 @@ void producer::impl::first_opened(const way_handle& over,
     l.earlier = l.known;
   }
   first_topic_id_ = ok.getTopicId();
+  core_->known.saw_topic(topic_, first_topic_id_);
   limits_ = over->net->limits();
   is_ready_ = true;
   changed_.notify_all();

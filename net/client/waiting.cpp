@@ -23,7 +23,8 @@ std::string text_of(const waiting_partitions& found) {
 
 } // namespace
 
-kj::Promise<waiting_partitions> ask_who_waits(link& net, const std::string& topic) {
+kj::Promise<waiting_partitions> ask_who_waits(link& net, const std::string& topic,
+                                              offline_partitions offline) {
   if (!net.is_up())
     return waiting_partitions{};
   auto request = net.session().describeTopicRequest();
@@ -31,12 +32,13 @@ kj::Promise<waiting_partitions> ask_who_waits(link& net, const std::string& topi
   return net.timer()
       .timeoutAfter(to_kj(patience_with_reasons), request.send())
       .then(
-          [](auto&& response) {
+          [offline](auto&& response) {
             waiting_partitions found;
             const auto outcome = response.getOutcome();
             if (outcome.which() == wire::TopicOutcome::OK)
               for (const auto each : outcome.getOk().getPartitions())
-                if (each.getWaiting())
+                if (each.getWaiting() ||
+                    (offline == offline_partitions::included && each.getState() == "offline"))
                   found.emplace(each.getNumber(), to_text(each.getDetail()));
             return found;
           },

@@ -13,8 +13,12 @@ namespace waybill::client_parts {
 /// By partition: which nodes it waits for, since when, and what to do.
 using waiting_partitions = std::map<std::uint32_t, std::string>;
 
+enum class offline_partitions : std::uint8_t { left_out, included };
+
 /// On the loop. Never fails: without an answer in two seconds, the result is empty.
-[[nodiscard]] kj::Promise<waiting_partitions> ask_who_waits(link& net, const std::string& topic);
+[[nodiscard]] kj::Promise<waiting_partitions>
+ask_who_waits(link& net, const std::string& topic,
+              offline_partitions offline = offline_partitions::left_out);
 
 /// Likewise: the node's words about a coordinator that does not answer; empty: it answers.
 [[nodiscard]] kj::Promise<std::string> ask_for_coordinator(link& net);
