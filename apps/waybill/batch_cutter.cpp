@@ -17,8 +17,9 @@ std::vector<line_batch> batch_cutter::add(numbered_line line) {
   };
   const auto bytes = line.body.size() + options_.line_overhead;
   const bool alone = goes_alone(line);
-  if (alone || bytes_ + bytes > options_.batch_bytes_max)
+  if (alone || bytes_ + bytes > options_.batch_bytes_max || !waits_.admits(line.wait))
     close();
+  waits_.add(line.wait);
   open_.block = taken_ / options_.block_lines;
   const bool block_ends = ++taken_ % options_.block_lines == 0;
   open_.alone = alone;
@@ -31,6 +32,7 @@ std::vector<line_batch> batch_cutter::add(numbered_line line) {
 
 std::optional<line_batch> batch_cutter::take() {
   bytes_ = 0;
+  waits_ = {};
   if (open_.lines.empty())
     return std::nullopt;
   return std::exchange(open_, {});

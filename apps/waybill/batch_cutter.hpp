@@ -1,8 +1,12 @@
 // Cuts the lines of a resumable publish into batches. The rule does not depend on time, so the same
 // input gives the same batches again. A block of a fixed number of the given lines belongs to one
 // partition. Within a block, a batch ends at a fixed number of bytes. A large line travels alone.
+// Delayed lines are kept apart from the others.
 #pragma once
 
+#include "storage/model/batch_waits.hpp"
+
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -17,6 +21,9 @@ struct numbered_line {
   /// A key read from a record is the message's key, even if empty. None: the body or the command
   /// gives the key.
   std::optional<std::string> key{};
+  /// How long its message is delayed, if lines differ in that. It may depend on the clock, so a
+  /// run that sets it must not repeat earlier batches for their receipts.
+  std::chrono::milliseconds wait{};
 };
 
 struct line_batch {
@@ -50,6 +57,7 @@ public:
 private:
   options options_;
   line_batch open_;
+  batch_waits waits_;
   std::size_t bytes_ = 0;
   std::uint64_t taken_ = 0; ///< lines so far
 };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "net/client/core.hpp"
+#include "storage/model/batch_waits.hpp"
 #include "storage/model/compression.hpp"
 
 #include <capnp/message.h>
@@ -36,6 +37,7 @@ struct outgoing_batch {
   std::size_t words = 0;         ///< of the serialised batch
   steady_time accepted{};        ///< of its first message: the delivery time-out runs from here
   std::uint64_t round = 0;       ///< of `flush`
+  batch_waits waits;
 
   batch_number number; ///< given at the first send (or by the caller), and never changed
   batch_number previous;

@@ -290,6 +290,7 @@ std::optional<failure> never_delivered(const outgoing_message& m) {
 void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how) {
   const auto bytes = client_parts::bytes_of(m);
   const auto words = client_parts::words_of(m);
+  const auto wait = wait_of(m.deliver_at, m.delay);
   std::unique_lock lock{mutex_};
   auto why = objection(m, bytes);
   if (!why &&
@@ -311,7 +312,8 @@ void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how
   const auto bytes_max = std::min<std::size_t>(options_.batch_bytes_max, limits_.batch_bytes_max);
   const auto count_max = std::min(options_.batch_messages_max, limits_.batch_messages_max);
   bool is_news = false;
-  if (l->open && (l->open->words + words) * sizeof(capnp::word) > bytes_max) {
+  if (l->open && ((l->open->words + words) * sizeof(capnp::word) > bytes_max ||
+                  !l->open->waits.admits(wait))) {
     seal(partition);
     is_news = true;
   }
@@ -319,6 +321,7 @@ void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how
     l->open = start_batch(partition);
     is_news = true; // the new batch has to linger
   }
+  l->open->waits.add(wait);
   put(l->open, std::move(m), std::move(done), bytes, words);
   if (how == haste::no_lingering && !std::exchange(l->in_a_hurry, true))
     is_news = true;

@@ -30,6 +30,7 @@ struct row_head {
   std::string key{};
   std::uint64_t bytes = 0;
   bool is_held = false;
+  milliseconds wait{}; ///< until its message may be delivered; 0: it is not delayed
 };
 struct head_page {
   std::vector<row_head> rows{}; ///< ascending

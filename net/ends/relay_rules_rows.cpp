@@ -1,5 +1,6 @@
 // A term's dealings with rows: which are taken, held or passed over, and how they become notes.
 #include "net/ends/relay_rules_term.hpp"
+#include "storage/model/batch_waits.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -61,7 +62,7 @@ void term_work::take(const row_head& row, instant now) {
     return t->behind.add(row.id);
   if (l->behind.from || !is_moving(*l, now))
     return l->behind.add(row.id);
-  l->queue.push_back({row.id, row.bytes + row_bytes_extra});
+  l->queue.push_back({row.id, row.bytes + row_bytes_extra, row.wait});
   taken_.insert(row.id);
   ++queued_;
 }
@@ -169,13 +170,16 @@ term_work::open_note term_work::next_note(const topic_work& t, lane& l) {
   const auto count = l.notes->highest().value / number_step + 1;
   open_note made{.number = {count * number_step + own_digits_}, .since = l.since, .is_new = true};
   auto rows_max = limits_.batch_rows_max;
+  batch_waits waits;
   for (; !l.queue.empty(); l.queue.pop_front(), --queued_) {
     const auto& row = l.queue.front();
     if (const auto suspect = suspects_.find(row.id); suspect != suspects_.end())
       rows_max = std::min(rows_max, suspect->second);
     if (!made.ids.empty() &&
-        (made.ids.size() >= rows_max || made.bytes + row.bytes > t.batch_bytes_max))
+        (made.ids.size() >= rows_max || made.bytes + row.bytes > t.batch_bytes_max ||
+         !waits.admits(row.wait)))
       break;
+    waits.add(row.wait);
     made.ids.push_back(row.id);
     made.bytes += row.bytes;
   }

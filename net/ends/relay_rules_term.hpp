@@ -113,6 +113,7 @@ private:
   struct queued_row {
     row_id id = 0;
     std::uint64_t bytes = 0;
+    milliseconds wait{};
   };
   /// The lowest id that was passed over. All later rows are passed over too.
   struct passed_over {

@@ -4,6 +4,7 @@
 #include "net/ends/outbox_rows.hpp"
 #include "net/ends/parts.hpp"
 #include "net/ends/tables.hpp"
+#include "storage/model/batch_waits.hpp"
 
 #include <algorithm>
 
@@ -131,11 +132,13 @@ row_id sql_tables::highest_id(row_id known) {
 }
 
 head_page sql_tables::read_heads(id_range range, std::size_t most) {
-  auto rows = db().run("SELECT id, substr(topic, 1, 200), CAST(part AS BIGINT), CASE WHEN " +
-                           bytes_in(db(), "key") + " <= $4 THEN key END, " + bytes_in_row(db()) +
-                           ", held IS NOT NULL FROM waybill_outbox WHERE id BETWEEN $1 AND $2 "
-                           "ORDER BY id LIMIT $3",
-                       {range.first, range.last, number(most), short_key_bytes_max});
+  auto rows =
+      db().run("SELECT id, substr(topic, 1, 200), CAST(part AS BIGINT), CASE WHEN " +
+                   bytes_in(db(), "key") + " <= $4 THEN key END, " + bytes_in_row(db()) +
+                   ", held IS NOT NULL, CAST(deliver_at AS BIGINT), CAST(delay_ms AS BIGINT) "
+                   "FROM waybill_outbox WHERE id BETWEEN $1 AND $2 "
+                   "ORDER BY id LIMIT $3",
+               {range.first, range.last, number(most), short_key_bytes_max});
   head_page page{.reached = range.last};
   std::size_t key_bytes = 0;
   for (auto& row : rows) {
@@ -152,6 +155,10 @@ head_page sql_tables::read_heads(id_range range, std::size_t most) {
                                         .is_held = sql_number(row[5]) != 0});
     if (!is_null(row[2]))
       head.part = sql_number(row[2]);
+    if (!is_null(row[6]))
+      head.wait = wait_of(wall_time{milliseconds{sql_number(row[6])}}, std::nullopt);
+    else if (!is_null(row[7]))
+      head.wait = wait_of(std::nullopt, milliseconds{sql_number(row[7])});
     key_bytes += head.key.size();
     if (page.rows.size() == most || key_bytes >= page_key_bytes_max) {
       page.reached = head.id;

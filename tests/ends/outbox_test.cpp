@@ -57,6 +57,21 @@ TEST_CASE("the sends of many threads share commits, and each arrives once, in or
   CHECK(s.alarms().empty());
 }
 
+TEST_CASE("delayed rows share no batch with others, and keep their place") {
+  shop s{GENERATE(from_range(both))};
+  s.db()->run("INSERT INTO waybill_outbox (topic, body, delay_ms, deliver_at) VALUES "
+              "($1, '0', NULL, NULL), ($1, '1', NULL, 1), ($1, '2', 86400000, NULL), "
+              "($1, '3', NULL, NULL), ($1, '4', NULL, 4000000000000)",
+              {s.topic});
+  s.drain();
+  CHECK(s.arrived() == numbers(5));
+  auto depot = connect();
+  std::vector<std::uint32_t> sizes;
+  for (const auto& each : s.messages())
+    sizes.push_back(depot.trace(s.topic, 0, each.offset).messages);
+  CHECK(sizes == std::vector<std::uint32_t>{2, 2, 1, 1, 1});
+}
+
 TEST_CASE("a backlog that is longer than the relay's memory goes past one for a missing topic") {
   shop s{GENERATE(from_range(both)), 3};
   const auto missing = s.topic + "-missing";

@@ -30,6 +30,29 @@ TEST_CASE("a message may be written in place, of literals alone", "[producer]") 
   CHECK(p.send(text).offset == message_offset{3});
 }
 
+TEST_CASE("delayed messages share no batch with others, and keep their place", "[producer]") {
+  using namespace std::chrono_literals;
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  client c{depot.address(), quick()};
+  auto p = c.producer("orders", {.linger = 1min});
+  std::vector<std::future<receipt>> sent;
+  for (const outgoing_message& each : std::vector<outgoing_message>{{.body = "now"},
+                                                                    {.time_to_live = 1h},
+                                                                    {.delay = 24h},
+                                                                    {.delay = 20h},
+                                                                    {.delay = 1s},
+                                                                    {.body = "now again"}})
+    sent.push_back(p.send_async(each));
+  p.flush();
+  std::vector<std::uint64_t> entries;
+  for (auto& each : sent) {
+    const auto r = each.get();
+    CHECK(r.offset.value == entries.size());
+    entries.push_back(r.entry.index.value);
+  }
+  CHECK(entries == std::vector<std::uint64_t>{1, 1, 2, 2, 3, 4});
+}
+
 TEST_CASE("messages of one key stay in one partition, in order", "[producer]") {
   fake_depot depot{{.topics = {{"orders", 4}}}};
   client c{depot.address(), quick()};
