@@ -70,6 +70,9 @@ bool is_in_use(const fs::path& directory) {
 
 class old_reader {
 public:
+  /// Set: entries are read with their bodies, and are not listed.
+  std::function<void(const entry&)> seen{};
+
   void read_journal(const fs::path& journal) {
     std::map<std::uint64_t, fs::path, std::greater<>> newest_first;
     for (const auto& each : fs::directory_iterator{journal})
@@ -121,6 +124,8 @@ private:
     const bool is_whole = bool{opened};
     if (!is_whole && leveldb::RepairDB(path, levels_.journal_options()).ok())
       opened = generation::existing(levels_, open_, folder.path(), number, kind);
+    if (opened && seen)
+      return show_entries(**opened, synced);
     if (!opened || (!read_table(**opened) && !read_entries(**opened, synced)) || !is_whole)
       told_.unread.push_back(from.string());
   }
@@ -170,28 +175,55 @@ private:
     return read && is_whole;
   }
 
+  void show_entries(generation& from, std::uint64_t synced) {
+    const auto take = [this](const found_entry& e) {
+      if (!e.damage)
+        if (const auto whole = decode_entry(e.bytes); whole && whole->message_count > 0)
+          seen(*whole);
+      return result<void>{};
+    };
+    // The caller knows from the list which entries are missing.
+    (void)from.scan(synced, {take, [](const log_cut&, std::uint64_t) {},
+                             [](const failure&) { return result<void>{}; }});
+  }
+
   level_context levels_{nullptr, 4u << 20, 8u << 20};
   open_generations open_{1};
   old_directory told_;
 };
 
-} // namespace
-
-result<old_directory> read_old_directory(const fs::path& path) {
+result<void> read_guarded(const fs::path& path, const std::function<void()>& read) {
   std::error_code none;
   if (!fs::is_directory(path / "journal", none))
     return failure{ec::bad_argument, path.string() + " is no data directory of a node"};
   if (is_in_use(path))
     return failure{ec::directory_held, path.string() + " is in use by a node: stop that first"};
   try {
-    old_reader reader;
-    reader.read_journal(path / "journal");
-    reader.read_topics(path / "state");
-    return reader.end();
+    read();
+    return {};
   } catch (const fs::filesystem_error& e) {
     return failure{ec::storage_failed,
                    std::string{"the old directory cannot be read: "} + e.what()};
   }
+}
+
+} // namespace
+
+result<old_directory> read_old_directory(const fs::path& path) {
+  old_reader reader;
+  const auto read = read_guarded(path, [&] {
+    reader.read_journal(path / "journal");
+    reader.read_topics(path / "state");
+  });
+  if (!read)
+    return read.error();
+  return reader.end();
+}
+
+result<void> read_old_entries(const fs::path& path, const std::function<void(const entry&)>& seen) {
+  old_reader reader;
+  reader.seen = seen;
+  return read_guarded(path, [&] { reader.read_journal(path / "journal"); });
 }
 
 } // namespace waybill

@@ -6,6 +6,7 @@
 #include "storage/store.hpp"
 
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -27,5 +28,9 @@ struct old_directory {
 /// Needs room for a write buffer or two in the system's folder for temporary files.
 /// @errors `bad_argument`: not a data directory; `directory_held`: a node uses it; `storage_failed`
 [[nodiscard]] result<old_directory> read_old_directory(const std::filesystem::path& path);
+/// Shows every entry with messages that can be read whole, in no order, and some more than once.
+/// @errors as above
+[[nodiscard]] result<void> read_old_entries(const std::filesystem::path& path,
+                                            const std::function<void(const entry&)>& seen);
 
 } // namespace waybill

@@ -29,7 +29,8 @@ add_library(waybill_commands STATIC
   work/behind_inbox.cpp work/bound_statement.cpp work/http_line.cpp work/post.cpp work/sql_work.cpp
   work/work.cpp work/worker.cpp work/worker_process.cpp
   tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp tables/parts.cpp
-  tables/relay_command.cpp tables/database_arguments.cpp work/init_process.cpp)
+  tables/relay_command.cpp tables/database_arguments.cpp work/init_process.cpp
+  lost_messages.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)

@@ -1,6 +1,7 @@
 // `waybill lost`: which messages does an old data directory have, and the cluster has not?
 #include "actors/rules/books/lost_list.hpp"
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/lost_messages.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/text.hpp"
 #include "storage/old_directory.hpp"
@@ -16,14 +17,19 @@ namespace {
 constexpr const char* lost_explanation =
     R"(Example:
   waybill lost /var/lib/waybill.broken > lost-receipts
+  waybill lost /var/lib/waybill.broken --messages orders > orders.jsonl
+  waybill import orders orders.jsonl --producer lost-2026-01
 
 For the time after data directories were put back from a backup: what was confirmed since that was made is
 gone, but most of it still lies in the directory that a node had before. This prints a receipt a line of
 each message there that the log has not got now, consumed or not; the last ones may never have been
 confirmed. Notes (#) say of which offsets no receipts are left.
 The directory may be damaged: what can be read of it is. Nothing in it is changed, and no node may use it.
+--messages TOPIC prints that topic's lost messages instead, as lines for `waybill import`: with keys,
+headers and times, each partition's in order. Consumers may have had some of them before the restore.
 With --json an object a line: "receipt", or "note".
-Exit status: 0 nothing is missing; 1 something is, or not all could be compared.)";
+Exit status: 0 nothing is missing; 1 something is, or not all could be compared.
+With --messages: 0 all that is missing was printed; 1 otherwise.)";
 
 /// The JSON of a record, behind its version.
 json record_of(const std::string& text) {
@@ -58,23 +64,46 @@ bool is_in_log(client& depot, const receipt& r) {
   return found == verdict::in_log || found == verdict::dropped;
 }
 
+struct lost_settings {
+  std::string directory;
+  std::string topic; ///< whose messages are printed; empty: the receipts of all
+};
+
 class comparison {
 public:
-  comparison(context& c, const old_directory& old) : c_{c}, old_{old}, depot_{c.connect()} {}
+  comparison(context& c, const lost_settings& s, const old_directory& old)
+      : c_{c}, s_{s}, old_{old}, depot_{c.connect()} {}
 
   status run() {
     for (const auto& each : old_.unread)
       note(each + " cannot be read, or not wholly: messages may be missing here.");
     for (const auto& [id, log] : old_.logs)
       compare(id, log);
-    if (is_well_)
+    if (!s_.topic.empty() && !has_topic_)
+      note("The directory has no messages of a topic " + s_.topic + ".");
+    if (!to_write_.empty())
+      write_messages();
+    else if (is_well_)
       c_.err.note("Nothing is missing.");
     return is_well_ ? status::done : status::failed;
   }
 
 private:
+  void write_messages() {
+    const auto sum = write_lost_messages(s_.directory, s_.topic, to_write_);
+    c_.err.note(counted(sum.written, "message") + " written out.");
+    if (sum.unreadable > 0)
+      note(counted(sum.unreadable, "message") + " cannot be read any more.");
+    if (sum.redriven > 0)
+      c_.err.note(counted(sum.redriven, "redriven dead letter") +
+                  " left out: each repeats an earlier message for one group.");
+  }
+
   void compare(partition_id id, const std::vector<log_place>& log) {
     const auto name = name_of(id.topic, topics_, old_);
+    if (!s_.topic.empty() && name != s_.topic)
+      return;
+    has_topic_ = true;
     const auto known = known_topic(id.topic, old_);
     const bool was_deleted =
         known.is_object() && known.value("topic", json::object()).value("deleted", false);
@@ -96,6 +125,8 @@ private:
             !is_in_log(depot_,
                        {name, id.number, std::prev(lost)->offsets.first, std::prev(lost)->at})))
       --lost;
+    if (lost != log.end() && !s_.topic.empty())
+      to_write_[id].assign(lost, log.end());
     if (lost != log.end())
       list(name, id.number, {lost, log.end()},
            lost == log.begin() ? lost->offsets.first : std::prev(lost)->offsets.end);
@@ -106,15 +137,19 @@ private:
             message_offset next) {
     lost_list found{topic, number, lost_list::kind::given_up};
     std::string text;
+    std::uint64_t listed = 0;
     for (const auto& each : lost) {
+      listed += each.offsets.end.value - each.offsets.first.value;
       text += found.add_unknown({next, each.offsets.first}) + found.add(each.at, each.offsets);
       next = std::max(next, each.offsets.end);
     }
     std::istringstream lines{c_.json_wanted ? std::exchange(text, {}) : ""};
     for (std::string line; std::getline(lines, line);)
       text += json_line({{line.starts_with('#') ? "note" : "receipt", line}});
-    print(text);
-    note(partition_text(topic, number) + " lacks " + found.in_words() + ".");
+    if (s_.topic.empty())
+      print(text);
+    c_.err.note(partition_text(topic, number) + " lacks " + found.in_words() + ".");
+    is_well_ = is_well_ && !s_.topic.empty() && found.count() == listed;
   }
 
   void note(const std::string& what) {
@@ -123,10 +158,12 @@ private:
   }
 
   context& c_;
+  const lost_settings& s_;
   const old_directory& old_;
   client depot_;
   const std::vector<topic_info> topics_ = depot_.list_topics();
-  bool is_well_ = true;
+  std::map<partition_id, std::vector<log_place>> to_write_;
+  bool is_well_ = true, has_topic_ = false;
 };
 
 } // namespace
@@ -134,15 +171,19 @@ private:
 void add_lost_command(CLI::App& app, context& c) {
   auto* command = app.add_subcommand(
       "lost", "What an old data directory of a node has, and the log has not: after a restore");
-  auto directory = std::make_shared<std::string>();
-  command->add_option("DIRECTORY", *directory, "The data directory that was put aside")->required();
+  auto s = std::make_shared<lost_settings>();
+  command->add_option("DIRECTORY", s->directory, "The data directory that was put aside")
+      ->required();
+  command->add_option("--messages", s->topic, "Print this topic's lost messages, for import")
+      ->type_name("TOPIC")
+      ->check(name_of_something());
   command->footer(lost_explanation);
-  command->callback([directory, &c] {
-    c.run = [directory, &c] {
-      const auto old = read_old_directory(*directory);
+  command->callback([s, &c] {
+    c.run = [s, &c] {
+      const auto old = read_old_directory(s->directory);
       if (!old)
         throw client_error{old.error()};
-      return comparison{c, *old}.run();
+      return comparison{c, *s, *old}.run();
     };
   });
 }

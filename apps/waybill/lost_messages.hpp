@@ -1,0 +1,25 @@
+// Writes lost messages out of an old data directory, as lines for `waybill import`.
+#pragma once
+
+#include "storage/old_directory.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace waybill::cli {
+
+struct written_messages {
+  std::uint64_t written = 0;
+  std::uint64_t unreadable = 0;
+  /// Left out: each was a dead letter of one group, and the message itself came earlier.
+  std::uint64_t redriven = 0;
+};
+
+/// Prints the messages of these entries of one topic, each partition's in order. Needs room for
+/// them in the system's folder for temporary files. @throws client_error, output_error
+[[nodiscard]] written_messages
+write_lost_messages(const std::filesystem::path& directory, const std::string& topic,
+                    const std::map<partition_id, std::vector<log_place>>& lost);
+
+} // namespace waybill::cli
