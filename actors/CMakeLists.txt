@@ -34,7 +34,8 @@ add_library(waybill_rules STATIC
   rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp
   rules/delivery/reason_shape.cpp
   rules/replication/upgrade.cpp
-  rules/delivery/dispatch_suspects.cpp)
+  rules/delivery/dispatch_suspects.cpp
+  rules/replication/offline_reason.cpp)
 # Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
 set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)

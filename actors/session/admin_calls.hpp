@@ -1,6 +1,8 @@
 // What all calls of an admin session share: the way to topics and leaders, and the answer.
 #pragma once
 
+#include "actors/coordination/cluster_records.hpp"
+#include "actors/rules/replication/offline_reason.hpp"
 #include "actors/session/admin_session.hpp"
 #include "actors/topic_leaders.hpp"
 
@@ -49,6 +51,36 @@ struct admin_calls {
         return answer(call, place.why);
       then({found.id, partition}, place.leader);
     });
+  }
+
+  /// Adds the facts from the coordinator's record of the partition.
+  void describe_by_record(partition_id id, partition_view view,
+                          std::function<void(partition_view)> then) {
+    if (!args.node->cluster.is_clustered)
+      return then(std::move(view));
+    const auto coordinator = find_role<coordinator_actor>(self->system(), role::coordinator);
+    self->request(coordinator, patience(), atom::get_v, partition_key(id))
+        .then(
+            [this, view, then](const versioned_record& found) mutable {
+              if (const auto record = parse_partition_record(found.value))
+                add_record(view, *record);
+              name_awaited_nodes(std::move(view), then);
+            },
+            [view, then](const caf::error&) { then(view); });
+  }
+
+  void name_awaited_nodes(partition_view view, const std::function<void(partition_view)>& then) {
+    self->request(partitions(), patience(), atom::nodes_v)
+        .then(
+            [view, then](const node_list& all) mutable {
+              offline_replicas nodes{view.in_sync, view.replicas, view.min_in_sync, {}};
+              for (const auto& each : all)
+                if (each.reachable)
+                  nodes.reachable.insert(each.name);
+              view.detail = with_awaited_nodes(std::move(view.detail), nodes);
+              then(std::move(view));
+            },
+            [view, then](const caf::error&) { then(view); });
   }
 };
 

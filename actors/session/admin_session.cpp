@@ -158,22 +158,6 @@ struct admin_session_state : admin_letter_calls {
               });
   }
 
-  /// Adds the facts from the coordinator's record of the partition.
-  void describe_by_record(partition_id id, partition_view view,
-                          std::function<void(partition_view)> then) {
-    if (!args.node->cluster.is_clustered)
-      return then(std::move(view));
-    const auto coordinator = find_role<coordinator_actor>(self->system(), role::coordinator);
-    self->request(coordinator, patience(), atom::get_v, partition_key(id))
-        .then(
-            [view, then](const versioned_record& found) mutable {
-              if (const auto record = parse_partition_record(found.value))
-                add_record(view, *record);
-              then(std::move(view));
-            },
-            [view, then](const caf::error&) { then(view); });
-  }
-
   // ---- Groups -----------------------------------------------------------------------------------
 
   void operator()(call_id call, const list_groups_call& what) {

@@ -1,4 +1,5 @@
 // `waybill partition`: list, describe, move, force-leader.
+#include "actors/rules/replication/offline_reason.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/partition_moves.hpp"
 #include "apps/waybill/table.hpp"
@@ -20,7 +21,7 @@ struct partition_settings {
   std::string node;
   std::vector<std::string> nodes;
   std::optional<milliseconds> within;
-  bool yes = false;
+  bool yes = false, all = false;
 };
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
@@ -112,12 +113,80 @@ std::string loss_text(const forced_info& f) {
 bool is_typed_out(const std::string& warning, const std::string& name) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
     throw usage_error{warning + " There is no terminal to answer on: say --yes-lose-data."};
-  std::cerr << warning << "\nType " << name << " to go on: " << std::flush;
+  std::cerr << visible(warning) << "\nType " << name << " to go on: " << std::flush;
   std::string reply;
   return std::getline(std::cin, reply) && reply == name;
 }
 
+struct forcing {
+  std::string topic;
+  std::uint32_t number = 0;
+  std::string node;
+};
+
+/// Only partitions of which a node has found that none of their replicas can ever lead. Others may
+/// be in an election, or wait for a node that has everything.
+std::vector<forcing> plan_forcing(context& c, const std::vector<topic_info>& topics,
+                                  status& outcome) {
+  std::vector<forcing> plan;
+  for (const auto& topic : topics)
+    for (const auto& p : topic.partitions) {
+      if (p.state == "leading")
+        continue;
+      if (auto node = advised_leader(p.detail); !node.empty()) {
+        plan.push_back({topic.name, p.number, std::move(node)});
+        continue;
+      }
+      outcome = status::failed;
+      c.err.note(partition_text(topic.name, p.number) + " is left out: " + sentence(p.detail));
+    }
+  if (outcome == status::failed)
+    c.err.note("After a restore, the nodes need up to half a minute to compare their replicas.");
+  return plan;
+}
+
+status force_all(context& c, const partition_settings& s) {
+  client depot = c.connect();
+  auto outcome = status::done;
+  const auto plan = plan_forcing(
+      c, s.topic.empty() ? depot.list_topics() : std::vector{depot.describe_topic(s.topic)},
+      outcome);
+  if (plan.empty()) {
+    c.err.note("No partition is known to be older than ZooKeeper's record: nothing was changed.");
+    return outcome;
+  }
+  std::string list;
+  for (const auto& each : plan)
+    list += "  " + partition_text(each.topic, each.number) + " on node " + each.node + "\n";
+  if (!s.yes &&
+      !is_typed_out(list +
+                        "These replicas have the longest logs. Made the leaders, they lose every "
+                        "message that was confirmed since their backup, for good.",
+                    counted(plan.size(), "partition")))
+    throw client_error{{ec::not_allowed, "Nothing was changed."}};
+  for (const auto& each : plan) {
+    const auto name = partition_text(each.topic, each.number);
+    try {
+      const auto forced = depot.force_leader(each.topic, each.number, each.node);
+      answer(c, forced_json(each.topic, each.number, each.node, forced),
+             "Node " + each.node + " leads " + name + ": whatever was confirmed from offset " +
+                 grouped(forced.next_offset) + " on is gone.\n");
+    } catch (const client_error& e) {
+      outcome = status::failed;
+      report_error(c, to_string(e.code()), name + ": " + e.what(), retry_can_help(e.code()));
+    }
+  }
+  c.err.note(
+      "ZooKeeper does not record how many messages that is, if any. `waybill lost` finds them "
+      "in the directories that were replaced.");
+  return outcome;
+}
+
 status force_leader(context& c, const partition_settings& s) {
+  if (s.all)
+    return force_all(c, s);
+  if (s.node.empty())
+    throw usage_error{"Name TOPIC, N and NODE, or say --all."};
   client depot = c.connect();
   const auto name = partition_text(s.topic, *s.number);
   const auto warning = warning_of_force(depot, s.topic, *s.number, s.node);
@@ -180,9 +249,15 @@ void add_partition_commands(CLI::App& app, context& c) {
       all, "force-leader", "Make a replica the leader that may lack messages: loses them",
       "The last resort, when no other node comes back that has a replica in sync: says what may\n"
       "be lost, and asks for the partition's name. Raises the alarm `leader-forced`.\n"
-      "Example: waybill partition force-leader orders 0 3");
-  add_partition(*forced, *s, true);
-  forced->add_option("NODE", s->node, "Whose replica is to lead")->required();
+      "--all is for a restore of the nodes without ZooKeeper's data. It takes each partition "
+      "whose\n"
+      "replicas are all older than ZooKeeper's record, and forces the one with the longest log.\n"
+      "Example: waybill partition force-leader orders 0 3\n"
+      "         waybill partition force-leader --all");
+  add_partition(*forced, *s, false);
+  forced->get_option("TOPIC")->required(false);
+  forced->add_option("NODE", s->node, "Whose replica is to lead");
+  forced->add_flag("--all", s->all, "All restored partitions, or those of TOPIC")->excludes("N");
   forced->add_flag("--yes-lose-data", s->yes, "Do not ask");
   forced->callback([s, &c] { c.run = [s, &c] { return force_leader(c, *s); }; });
 }

@@ -1,6 +1,7 @@
 // Writes the answers of a cluster's commands as JSON, and prepares those that are final.
 #include "net/admin/cluster.hpp"
 
+#include "actors/rules/replication/offline_reason.hpp"
 #include "net/admin/moving.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/topics.hpp"
@@ -84,10 +85,19 @@ std::string warning_of_force(client& depot, const std::string& topic, std::uint3
   if (now.state == "leading")
     throw client_error{{ec::not_allowed,
                         name + " is led by node " + now.leader + ": nothing is gained by force."}};
+  if (says_older_than_record(now.detail)) {
+    const auto best = advised_leader(now.detail);
+    return "No replica of " + name + " that was in sync has all that ZooKeeper records as " +
+           "committed, so waiting does not help. Made the leader, node " + node +
+           " loses every message that its log lacks, for good." +
+           (best.empty() || best == node ? "" : " The longest log is on node " + best + ".");
+  }
   std::string living; // waiting for a living node may be enough
   for (const auto& each : live_nodes(depot.list_nodes()))
     if (each != node && std::ranges::find(now.in_sync, each) != now.in_sync.end())
-      living = " Node " + each + " lives: wait for it, unless its copy is damaged.";
+      living = " Node " + each +
+               " lives: wait for it, unless its replica is damaged or was restored too; within "
+               "half a minute `waybill topic describe` says so.";
   return force_warning(name, node, now) + living;
 }
 

@@ -49,6 +49,20 @@ def others_go_on(cli, work, away, stack):
     return [reader, again], [late, early]
 
 
+def short_timeouts_stop_nobody(cli, work, node, lines):
+    """Each is shorter than the three seconds for which a node waits for a blocked partition by itself."""
+    receipts = work / "receipts"
+    status, said = cli.try_call("publish", TOPIC, "--key-field", "2", "--separator", " ", "--attempt-timeout", "2s",
+                                "--delivery-timeout", "2500ms", "--receipts", receipts, lines=lines)
+    must("the other partitions confirm", status == 3 and "@" in receipts.read_text(), (status, said))
+    for server in cli.environment["WAYBILL_SERVERS"].split(","):
+        status, said = cli.try_call("--server", server, "topic", "describe", TOPIC, "--json")
+        for each in json.loads(said)["partitions"] if status == 0 else []:
+            must("an offline partition names the node that it waits for",
+                 each["state"] == "leading" or f"node {node}" in each["detail"], each)
+    say("with short timeouts the other partitions confirm, and the offline ones name their node")
+
+
 def main():
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-away-") as directory, contextlib.ExitStack() as stack:
@@ -67,8 +81,16 @@ def main():
             node = next(name for name in cluster_command_test.EVERYBODY[1:]
                         if 0 < sum(name in each["replicas"] for each in partitions(cli)) < PARTITIONS)
             away = {each["partition"] for each in partitions(cli) if node in each["replicas"]}
+            with open(work / "lonely", "wb") as to:
+                lonely = cli.begin("--server", cluster.servers[int(node) - 1], "consume", TOPIC, "--group", "lonely", stdout=to)
+            stack.callback(lonely.kill)
+            until("it consumes", lambda: (work / "lonely").stat().st_size > 0)
             cluster.do("stop", node)
             readers, taken = others_go_on(cli, work, away, stack)
+            short_timeouts_stop_nobody(cli, work, node, before[:60])
+            cli.call("publish", TOPIC, lines=["after the stop"])
+            until("a consumer with only that node's address has turned to another",
+                  lambda: "after the stop" in (work / "lonely").read_text())
 
             status, said = cli.try_call("publish", TOPIC, "--key-field", "2", "--separator", " ",
                                         "--delivery-timeout", "5s", lines=before)

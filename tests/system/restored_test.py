@@ -7,6 +7,7 @@ commits: by force a replica leads with what the backup has.
 Example: tests/system/restored_test.py --bin build/release/apps
 """
 import pathlib
+import re
 import shutil
 import sys
 import tempfile
@@ -145,7 +146,11 @@ def a_cluster_is_put_back(binaries, work):
         there = cluster.servers[int(member) - 1]
         until("an alarm tells it", lambda: "given up: the copy has lost entries" in
               programs.in_one_line(cli.try_call("--server", there, "alarms")[1]))
-        forced = cli.objects("partition", "force-leader", "orders", "0", member, "--yes-lose-data")[0]
+        until("the alarm names the cause, and the way out", lambda: re.search(
+            "every replica is older than ZooKeeper's record.*force-leader --all",
+            programs.in_one_line(cli.try_call("alarms")[1])))
+        until("so does the description", lambda: "force-leader --all" in part()["detail"])
+        forced = cli.objects("partition", "force-leader", "--all", "--yes-lose-data")[0]
         must("it leads with what the backup has", forced["next_offset"] == 5, forced)
         until("what nobody has any more is told by its range", lambda: "confirmed from offset 5 on" in
               programs.in_one_line(cli.try_call("--server", there, "alarms")[1]))
@@ -155,6 +160,9 @@ def a_cluster_is_put_back(binaries, work):
         _, said = cli.try_call("lost", work / "old-1")
         must("what came later is found in an old directory", [line for line in said.splitlines() if "@" in line] ==
              (work / "late").read_text().split(), said[-500:])
+        cli.call("import", "orders", lines=cli.call("lost", work / "old-1", "--messages", "orders").splitlines())
+        came = cli.call("consume", "orders", "--group", "reader", "--max", "300").splitlines()
+        must("and can be imported", came == lines_of("late", 300), came[:3])
         say("a cluster was put back: by force it goes on with what the backup has")
     finally:
         cluster.end_if_alive()

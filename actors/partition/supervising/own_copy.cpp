@@ -5,6 +5,7 @@
 #include "actors/partition/replica_follower.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 #include "actors/rules/books/lost_list.hpp"
+#include "actors/rules/replication/offline_reason.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
@@ -88,6 +89,7 @@ void own_copy::look_now() {
     return;
   keeper_.look(scope_.now());
   look_at_leaderless();
+  look_at_replicas();
 }
 
 // ---- The follower -------------------------------------------------------------------------------
@@ -260,6 +262,7 @@ void own_copy::has_leader(const std::string& node) {
   is_out_of_service_ = false;
   why_ = {ec::none, {}};
   leaderless_since_.reset();
+  given_up_because_.clear();
   if (offline_)
     offline_->take_back("node " + node + " leads " + offline_->subject());
   offline_.reset();
@@ -328,6 +331,54 @@ void own_copy::tell_leaderless(const seen_record& found) {
   tell_offline();
 }
 
+/// Every node asks, because every node explains the partition to its clients. It asks again, since
+/// the replicas find out one by one what they lack.
+void own_copy::look_at_replicas() {
+  const auto timeout = scope_.node->cluster.session_timeout;
+  const auto now = scope_.now().steady;
+  if (is_wound_up() || is_out_of_service_ || !leaderless_since_ ||
+      now < std::max(*leaderless_since_ + 2 * timeout, asks_replicas_at_))
+    return;
+  asks_replicas_at_ = now + timeout;
+  wake_after(2 * timeout);
+  record_.read([this](const result<seen_record>& found, const moment&) {
+    if (found && found->version != 0 && !found->unreadable)
+      ask_replicas(found->value);
+  });
+}
+
+void own_copy::ask_replicas(const partition_record& record) {
+  const auto& here = scope_.node->node;
+  std::set<std::string> others(record.replicas.begin(), record.replicas.end());
+  for (const auto& each : record.in_sync) {
+    if (each.node != here && !all_.peers.view().is_up(each.node))
+      return; // that member may have everything
+    others.insert(each.node);
+  }
+  const auto ends = std::make_shared<std::map<std::string, replica_end>>();
+  if (others.erase(here) > 0)
+    if (const auto own = keeper_.end_of_log())
+      ends->emplace(here, *own);
+  std::erase_if(others, [this](const auto& each) { return !all_.peers.view().is_up(each); });
+  const auto missing = std::make_shared<std::size_t>(others.size() + 1);
+  const auto one_less = [this, record, ends, missing] {
+    if (--*missing > 0 || is_wound_up() || is_out_of_service_ || !leaderless_since_)
+      return;
+    auto why = older_than_record(topic_.name, id_.number, record, *ends);
+    if (why && !given_up_because_.empty())
+      *why += ". This node's replica is given up: " + given_up_because_;
+    if (why && *why != why_.detail)
+      change_reason({ec::partition_offline, *why});
+  };
+  for (const auto& node : others)
+    ask_log_end(node, [node, ends, one_less](const result<replica_end>& end, const moment&) {
+      if (end)
+        ends->emplace(node, *end);
+      one_less();
+    });
+  one_less();
+}
+
 void own_copy::tell_offline() {
   if (!offline_)
     offline_.emplace(alarms_of(*scope_.self), "partition-offline", name(), alarm_level::critical);
@@ -387,6 +438,7 @@ void own_copy::go_offline(const failure& why) {
 }
 
 void own_copy::tell_given_up(const failure& why) {
+  given_up_because_ = why.detail;
   tell_event(*scope_.self, {"copy-renewed", name(), alarm_level::warning,
                             "this node's copy of " + keeper_.subject() +
                                 " is given up, and begun anew from its leader: " + why.detail});

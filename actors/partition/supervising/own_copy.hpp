@@ -79,6 +79,8 @@ private:
   void tell_given_up(const failure& why);
   void look_at_leaderless();
   void tell_leaderless(const seen_record& found);
+  void look_at_replicas();
+  void ask_replicas(const partition_record& record);
   void tell_offline();
   /// Clients are told this reason from now on; so are people, if an alarm stands.
   void change_reason(const failure& why);
@@ -102,6 +104,8 @@ private:
   bool has_begun_ = false, is_out_of_service_ = false;
   failure why_{ec::partition_offline, "it has no leader yet"};
   std::optional<milliseconds> leaderless_since_;
+  milliseconds asks_replicas_at_{};
+  std::string given_up_because_; ///< empty: not given up since the last leader
   std::optional<standing_alarm> offline_;
   std::optional<counted_one> counted_; ///< a leader has a place of its own on the board
 };

@@ -156,8 +156,12 @@ void copy_keeper::force(answer_to<forced_leader> answer, const moment& now) {
 
 result<replica_end> copy_keeper::end_of_log() const {
   const replica_end counts_not{{node_number(view_.node()), {}}, {}};
-  if (is_given_up_)
-    return counts_not;
+  if (is_given_up_) { // a sound log that is only too short still tells a person which is longest
+    const auto kept = on_disk();
+    const bool is_short =
+        kept && !kept->damage && kept->last.index < claimant_->record().committed.index;
+    return replica_end{counts_not.who, is_short ? kept->last : log_position{}};
+  }
   if (name_ == copy_id{})
     return not_yet("this node has no copy of the partition yet");
   const auto here = on_disk();

@@ -8,7 +8,7 @@ waybill_test(producers_rules_test
   SOURCES producers_test.cpp producers_model_test.cpp request_keys_test.cpp LIBRARIES waybill_rules)
 waybill_test(replication_rules_test
   SOURCES replication_test.cpp in_sync_set_test.cpp commit_wait_test.cpp follower_stream_test.cpp election_test.cpp log_ends_test.cpp lost_record_test.cpp sure_copy_test.cpp
-          request_window_test.cpp upgrade_test.cpp
+          request_window_test.cpp offline_reason_test.cpp upgrade_test.cpp
   LIBRARIES waybill_rules)
 waybill_test(log_rules_test
   SOURCES follow_call_test.cpp follower_log_test.cpp leader_log_test.cpp log_match_test.cpp LIBRARIES waybill_rules)
