@@ -8,7 +8,8 @@ add_library(waybill_cli_parts STATIC
   bench/arrivals.cpp bench/body.cpp bench/cost.cpp bench/disk_floor.cpp bench/histogram.cpp
   bench/plan.cpp bench/row.cpp
   cluster/child_process.cpp cluster/control.cpp cluster/directory.cpp cluster/member.cpp
-  cluster/plan.cpp cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp)
+  cluster/plan.cpp cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp
+  json_array.cpp)
 target_link_libraries(waybill_cli_parts PUBLIC waybill_admin PRIVATE waybill_tls)
 
 find_package(CURL REQUIRED)

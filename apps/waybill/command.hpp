@@ -78,6 +78,10 @@ void add_from(CLI::App& app, std::string& from);
 /// @returns whether the group is new
 bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
                  const std::string& from);
+/// Makes the group if it does not exist. @returns a sentence, with a space before it, on the
+/// messages that the log has and the group does not get; empty: there are none, or nobody can tell
+[[nodiscard]] std::string missed_by_new_group(client& depot, const std::string& topic,
+                                              const std::string& group);
 /// Asks on the terminal. @throws usage_error when there is no terminal
 [[nodiscard]] bool confirmed_by_user(const std::string& question);
 
@@ -93,6 +97,7 @@ void add_consume_command(CLI::App& app, context& c);
 void add_browse_command(CLI::App& app, context& c);
 void add_export_command(CLI::App& app, context& c);
 void add_import_command(CLI::App& app, context& c);
+void add_copy_command(CLI::App& app, context& c);
 void add_group_commands(CLI::App& app, context& c);
 void add_seek_command(CLI::App& group, context& c);  ///< of `group`
 void add_purge_command(CLI::App& topic, context& c); ///< of `topic`

@@ -7,6 +7,7 @@
 #include "apps/waybill/text.hpp"
 #include "net/admin/groups.hpp"
 #include "net/admin/seeking.hpp"
+#include "net/admin/topics.hpp"
 
 #include <unistd.h>
 
@@ -59,12 +60,18 @@ std::string sought_text(const seek_settings& s, const seek_to& target, const see
 status seek_group(context& c, const seek_settings& s) {
   const auto target = target_of(s);
   client depot = c.connect();
+  const auto topic = depot.describe_topic(s.topic);
   const auto group = find_group(depot, s.topic, s.group);
   check_seek(depot, s, group, target);
   if (!s.dry_run)
     ask_before_seek(depot, s, group, target);
   const auto all = seek_all(depot, s, group, target);
-  answer(c, sought_json(s, target, all), sought_text(s, target, all, way_back_text(depot, s, all)));
+  const auto settled = count_settled_by_all(topic, group, all);
+  auto object = sought_json(s, target, all);
+  object["settled_by_all"] = settled;
+  answer(c, object,
+         sought_text(s, target, all, way_back_text(depot, s, all)) +
+             (settled == 0 ? "" : settled_by_all_text(topic, settled) + "\n"));
   return status::done;
 }
 
@@ -103,6 +110,25 @@ void add_from(CLI::App& command, std::string& from) {
       ->type_name("WHERE");
 }
 
+std::string missed_by_new_group(client& depot, const std::string& topic, const std::string& group) {
+  try {
+    const auto before = depot.describe_topic(topic);
+    if (held_messages(before) == 0)
+      return {};
+    depot.subscribe(topic, group, {.on_request = true}).close();
+    auto made = find_group(depot, topic, group);
+    seek_effects from_start;
+    for (auto& p : made.partitions) {
+      p.ready += p.acked; // by a consumer that has begun at the same time
+      from_start.partitions.emplace_back(p.partition, sought{});
+    }
+    const auto text = settled_by_all_text(before, count_settled_by_all(before, made, from_start));
+    return text.empty() ? text : " " + text;
+  } catch (const client_error&) {
+    return {}; // the command itself reports what is wrong
+  }
+}
+
 bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
                  const std::string& from) {
   if (!is_valid_name(group))
@@ -119,7 +145,8 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
     return false; // nobody can tell now
   }
   if (begins && (from.empty() || from == "earliest"))
-    text = " is new: it begins at the oldest message that topic " + topic + " has for it." + text;
+    text = " is new: it begins at the oldest message that topic " + topic + " has for it." + text +
+           (c.json_wanted ? "" : missed_by_new_group(depot, topic, group));
   else if (begins)
     text = make_group(depot, {.topic = topic, .group = group, .target = from}) + text;
   else if (!from.empty())

@@ -1,6 +1,7 @@
 // `waybill import`: a file of messages, as `export` and `consume --format json` write it, into a
 // topic.
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/json_array.hpp"
 #include "apps/waybill/line_reader.hpp"
 #include "apps/waybill/line_sender.hpp"
 #include "apps/waybill/signals.hpp"
@@ -21,14 +22,16 @@ namespace {
 constexpr const char* import_explanation =
     R"(Example:
   waybill import orders orders.jsonl --producer restore-2026-01
-  waybill consume old --group move --idle-exit 5s --format json |
-    waybill import new
   echo '{"key":"order-17","body":"two boxes"}' | waybill import orders
 
 A message is a line of JSON, as `waybill export` and `consume --format json`
 write it: "body", and if wanted "key", "headers" (a list of name and value, or
 an object), "deliver_at" and "expires"; bytes that are no text as "body_base64",
 "key_base64" and "value_base64". Messages with the same key keep their order.
+The input may also be one JSON array of such messages.
+
+To move messages from one topic to another, use `waybill copy`: it acknowledges
+a message only when the target has confirmed it.
 
 They are new messages, with new ids. When each was first published stands in
 its header waybill-published; one that has expired since is a dead letter of
@@ -95,7 +98,7 @@ public:
       const bool has_ended = read_all(
           [&](line_reader::item&& line) {
             state_->log.begin(++messages_);
-            sender.send({messages_, std::move(line.bytes), line.newline});
+            sender.send({messages_, std::move(line.bytes), line.newline, {}, wait_});
             return !state_->stopped() && !state_->log.failure();
           },
           [&] { sender.idle(); });
@@ -115,11 +118,26 @@ private:
                         .stop_fd = stop_signal::descriptor(),
                         .line_bytes_max = record_bytes_max,
                         .text = unmarked_utf16::read}};
+    std::optional<json_array_splitter> array;
+    bool has_begun = false;
+    elements_ = 0;
     for (std::uint64_t number = 1;;) {
       auto item = reader.next(milliseconds{200});
+      const bool has_text = item.what == line_reader::kind::line ||
+                            item.what == line_reader::kind::piece ||
+                            item.what == line_reader::kind::last_piece;
+      if (has_text && !is_blank(item.bytes) && !std::exchange(has_begun, true) &&
+          json_array_splitter::begins_array(item.bytes))
+        array.emplace(record_bytes_max);
+      if (has_text && array) {
+        if (!take_elements(*array, std::move(item), take))
+          return false;
+        continue;
+      }
       switch (item.what) {
       case line_reader::kind::line:
-        if (!is_blank(item.bytes) && (!is_message(item.bytes, number) || !take(std::move(item))))
+        if (!is_blank(item.bytes) &&
+            (!is_message(item.bytes, "Line", number) || !take(std::move(item))))
           return false;
         ++number;
         break;
@@ -131,7 +149,10 @@ private:
         idle();
         break;
       case line_reader::kind::end:
-        return true;
+        if (!array || array->is_closed())
+          return true;
+        trouble_ = "The input is a JSON array without its closing bracket: was it cut?";
+        return false;
       case line_reader::kind::stopped:
         trouble_ = "Stopped by a signal: not all of the input was read.";
         return false;
@@ -145,14 +166,31 @@ private:
     }
   }
 
-  bool is_message(std::string_view line, std::uint64_t number) {
+  bool take_elements(json_array_splitter& array, line_reader::item text,
+                     const std::function<bool(line_reader::item&&)>& take) {
+    if (text.newline)
+      text.bytes += '\n';
+    std::vector<std::string> elements;
+    const auto added = array.add(text.bytes, elements);
+    for (auto& each : elements)
+      if (!is_message(each, "Element", ++elements_) ||
+          !take({line_reader::kind::line, std::move(each), true}))
+        return false;
+    if (!added)
+      trouble_ = "The input is a JSON array that cannot be read after " +
+                 counted(elements_, "element") + ": " + added.error().detail + ".";
+    return bool{added};
+  }
+
+  bool is_message(std::string_view line, const char* noun, std::uint64_t number) {
     const auto message = parse_message(line, how_);
     if (!message) {
-      trouble_ = "Line " + grouped(number) + " is no message: " + message.error().detail + ".";
+      trouble_ = noun + (" " + grouped(number)) + " is no message: " + message.error().detail + ".";
       return false;
     }
     const auto now = std::chrono::system_clock::now();
     expired_ += message->expires && *message->expires <= now;
+    wait_ = wait_of(message->deliver_at, message->delay);
     return true;
   }
 
@@ -224,6 +262,8 @@ private:
   int fd_ = STDIN_FILENO;
   std::shared_ptr<send_state> state_;
   std::uint64_t messages_ = 0, expired_ = 0;
+  std::uint64_t elements_ = 0; ///< of an input that is an array
+  milliseconds wait_{};        ///< of the message that was read last
   std::string trouble_;
   std::chrono::steady_clock::time_point start_;
 };

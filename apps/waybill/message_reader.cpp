@@ -4,6 +4,8 @@
 #include "apps/waybill/text.hpp"
 
 #include <algorithm>
+#include <clocale>
+#include <cwctype>
 #include <utility>
 
 namespace waybill::cli {
@@ -23,6 +25,19 @@ line_reader::options lines_of(const message_reader::options& o) {
 /// `sep=;`: Excel writes and reads this before the first line.
 bool tells_separator(std::string_view line) {
   return line.size() == 5 && (line.starts_with("sep=") || line.starts_with("SEP="));
+}
+
+/// In lower case, to compare names. Without a UTF-8 locale only ASCII letters change.
+std::u32string folded(std::string_view name) {
+  static const auto utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  std::u32string lower;
+  while (!name.empty()) {
+    const auto length = std::max<std::size_t>(utf8_length(name), 1);
+    const auto code = code_point(name.substr(0, length));
+    lower += static_cast<char32_t>(utf8 ? ::towlower_l(code, utf8) : std::towlower(code));
+    name.remove_prefix(length);
+  }
+  return lower;
 }
 
 std::string names_of(std::span<const std::string> fields) {
@@ -155,11 +170,15 @@ result<void> message_reader::choose_columns() {
   }
   const auto& name = std::get<std::string>(*options_.key);
   const auto fields = record_.fields();
-  const auto at = std::ranges::find(fields, name);
+  const bool has_exact = std::ranges::find(fields, name) != fields.end();
+  const auto is_meant = [&](const std::string& field) {
+    return has_exact ? field == name : folded(field) == folded(name);
+  };
+  const auto at = std::ranges::find_if(fields, is_meant);
   if (at == fields.end())
     return failure{ec::bad_argument, "the first line has no column `" + printable(name, 80) +
                                          "`, but " + names_of(fields)};
-  if (std::find(at + 1, fields.end(), name) != fields.end())
+  if (std::any_of(at + 1, fields.end(), is_meant))
     return failure{ec::bad_argument, "the first line has two columns `" + printable(name, 80) +
                                          "`: give the number of the right one to --key-field"};
   key_at_ = static_cast<std::size_t>(at - fields.begin());

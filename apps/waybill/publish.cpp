@@ -241,6 +241,9 @@ private:
     numbered_line line{++lines_, is_as_it_stood_ ? item.as_it_stood() : std::move(item.bytes),
                        item.newline, std::move(item.key)};
     state_->log.begin(lines_);
+    if (!s_.body && line.body.find_first_not_of(" \t\r") == std::string::npos &&
+        blank_lines_++ == 0)
+      first_blank_line_ = lines_;
     if (s_.input.key) {
       const auto key = envelope_.key_of(line);
       without_key_ += key.empty();
@@ -361,7 +364,7 @@ private:
     if (half_line_bytes_ > 0)
       c_.err.note("The last line has no end yet: its " + counted(half_line_bytes_, "byte") +
                   " wait for the next run.");
-    tell_keys();
+    tell_oddities();
     const double took = seconds();
     const double rate = static_cast<double>(t.confirmed) / std::max(took, 1e-6);
     if (c_.json_wanted) {
@@ -373,6 +376,7 @@ private:
                        {"receipts_missing", t.receipts_missing},
                        {"without_key", s_.input.key ? json(without_key_) : json(nullptr)},
                        {"empty_records", is_csv() ? json(reader_.empty_records()) : json(nullptr)},
+                       {"blank_lines", blank_lines_},
                        {"bytes_read", bytes_read_.load()},
                        {"half_line_bytes", half_line_bytes_},
                        {"seconds", took},
@@ -392,7 +396,12 @@ private:
       c_.err.note(left_text(*left_, s_.outbox));
   }
 
-  void tell_keys() {
+  void tell_oddities() {
+    if (blank_lines_ > 0)
+      c_.err.note(s_.whole
+                      ? "The input is blank, and is a message all the same."
+                      : "Blank lines are messages too: this input has " + grouped(blank_lines_) +
+                            ", first at line " + grouped(first_blank_line_) + ".");
     if (reader_.empty_records() > 0)
       c_.err.note(counted(reader_.empty_records(), "empty record") + " passed over.");
     if (without_key_ > 0)
@@ -420,6 +429,7 @@ private:
   std::unique_ptr<line_sender> sender_;
   std::chrono::steady_clock::time_point start_;
   std::uint64_t lines_ = 0, without_key_ = 0, quoted_keys_ = 0, odd_keys_ = 0, spaced_keys_ = 0;
+  std::uint64_t blank_lines_ = 0, first_blank_line_ = 0;
   bool was_told_ = false, is_as_it_stood_ = false;
   std::size_t half_line_bytes_ = 0;           ///< bytes that wait for the next run
   std::atomic<std::uint64_t> bytes_read_ = 0; // read by the progress thread

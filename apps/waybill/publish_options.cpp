@@ -33,10 +33,11 @@ counted. Quotes mean nothing there.
 --csv reads records as spreadsheets write them: a field in quotes may hold
 separators, doubled quotes and line breaks. The body is the record as it stands;
 an empty one is passed over. What separates fields is taken from the first
-record: a comma, semicolon, tab or |. --key-field takes a column's name as well;
-then the first record is the header line, and is not sent. With a column's number
-it is sent, unless --header-line is given. A record that is none is named, with
-its line: of a file nothing is sent then, of a pipe what came before.
+record: a comma, semicolon, tab or |. --key-field takes a column's name as well,
+in upper or lower case; then the first record is the header line, and is not
+sent. With a column's number it is sent, unless --header-line is given. A record
+that is none is named, with its line: of a file nothing is sent then, of a pipe
+what came before.
 
 --deliver-at and --expires take a time (local, unless it ends in Z or an offset),
 or a span that runs from the moment at which the node takes the message, by the

@@ -41,7 +41,8 @@ In a cluster every replica is asked that can be reached, and the line says how
 many of them have, or had, the message. A receipt is not proved if one of them
 has another message there, or has lost it. After a partition has failed to answer
 it is not asked about its other receipts, which are not-asked too.
-Exit status: 0 every receipt is in the log or was dropped; 1 otherwise.)";
+Exit status: 0 every receipt is in the log or was dropped; 1 otherwise, also if
+there is no receipt at all.)";
 
 /// Receipts of one entry that are asked about together cost as much as one or two.
 constexpr std::size_t asked_at_once = 10'000;
@@ -90,6 +91,10 @@ public:
       print(json_line(verifier_.summary()));
     else
       c_.err.note(sum);
+    if (asked == 0)
+      throw client_error{{ec::bad_argument, "`" + s_.file +
+                                                "` has no receipt, so nothing is proved: did the "
+                                                "job that writes it fail?"}};
     return good == asked ? status::done : status::failed;
   }
 

@@ -136,6 +136,32 @@ std::string way_back_text(client& depot, const seek_wish& s, const seek_effects&
          (may_go ? ", unless the topic's retention takes them before." : ".");
 }
 
+std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& group,
+                                   const seek_effects& all) {
+  std::uint64_t count = 0;
+  for (const auto& [number, done] : all.partitions) {
+    const auto own = std::ranges::find(group.partitions, number, &group_partition_info::partition);
+    if (own == group.partitions.end() || number >= topic.partitions.size())
+      continue;
+    const auto& p = topic.partitions[number];
+    const auto waiting = own->ready + own->leased + own->delayed + own->dead + done.reopened;
+    const auto reached =
+        std::max(done.offset, p.first_offset).value + waiting - std::min(waiting, done.skipped);
+    count += p.next_offset.value - std::min(p.next_offset.value, reached);
+  }
+  return count;
+}
+
+std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
+  if (count == 0)
+    return {};
+  const auto keep = topic.retention.keep.value_or(milliseconds{0});
+  return counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group" +
+         (keep > milliseconds{0} ? " and not kept: --keep holds for " + to_string(keep) +
+                                       ", and only for messages published since it was set."
+                                 : "; only a topic with `--keep` gives them again.");
+}
+
 json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all) {
   json partitions = json::array();
   for (const auto& [number, done] : all.partitions)

@@ -32,6 +32,13 @@ void check_seek(client& depot, const seek_wish& s, const group_info& group, cons
                                     const seek_to& target);
 /// How to get back the messages that were or would be skipped; empty: there are none.
 [[nodiscard]] std::string way_back_text(client& depot, const seek_wish& s, const seek_effects& all);
+/// How many messages the log has from the places of `all` on, and the group does not get.
+/// @param topic read before `group`, so that new messages are not counted
+/// @param group before the seek
+[[nodiscard]] std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& group,
+                                                 const seek_effects& all);
+/// Why those messages do not come; empty: there are none.
+[[nodiscard]] std::string settled_by_all_text(const topic_info& topic, std::uint64_t count);
 [[nodiscard]] json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all);
 /// Makes the group, and seeks to its place. @returns a report, to follow the group's name
 std::string make_group(client& depot, const seek_wish& s);

@@ -72,9 +72,13 @@ reply seek_group(call& c) {
   const auto target = admin::target_of(wish);
   if (wish.for_good && !wish.dry_run)
     c.confirm(wish.group);
+  const auto topic = c.depot().describe_topic(wish.topic);
   const auto group = admin::find_group(c.depot(), wish.topic, wish.group);
   admin::check_seek(c.depot(), wish, group, target);
-  return admin::sought_json(wish, target, admin::seek_all(c.depot(), wish, group, target));
+  const auto all = admin::seek_all(c.depot(), wish, group, target);
+  auto object = admin::sought_json(wish, target, all);
+  object["settled_by_all"] = admin::count_settled_by_all(topic, group, all);
+  return object;
 }
 
 reply see_dropped(call& c) {

@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Inputs that a new user gives the command line: each is taken as it was meant, or answered with the reason.
+
+Example: tests/system/plain_answers_test.py --bin build/release/apps
+"""
+import json
+import os
+import pathlib
+import pty
+import subprocess
+import sys
+from typing import Any
+
+sys.dont_write_bytecode = True
+import programs  # noqa: E402  (beside this file)
+
+say, must = programs.say, programs.must
+
+
+def says(cli: programs.CommandLine, words: list[str], status: int, part: str, text: str = "") -> None:
+    found, said = cli.try_call(*words, lines=text.splitlines())
+    must(f"{words} says `{part}`", found == status and part in programs.in_one_line(said), (found, said))
+
+
+def bodies(cli: programs.CommandLine, topic: str) -> list[str]:
+    return [json.loads(line)["body"] for line in cli.call("export", topic).splitlines()]
+
+
+def settled_messages_are_explained(cli: programs.CommandLine) -> None:
+    cli.call("topic", "create", "replay", "--partitions", "2")
+    cli.call("publish", "replay", lines="abc")
+    cli.call("consume", "replay", "-g", "billing", "-n", "3")
+    reason = "3 messages were settled by every group; only a topic with `--keep` gives them again"
+    says(cli, ["consume", "replay", "-g", "analytics", "--from", "earliest", "--idle-exit", "100ms"], 0, reason)
+    says(cli, ["group", "seek", "replay", "billing", "earliest"], 0, reason)
+    must("a seek that misses nothing says nothing", "settled" not in cli.call("group", "seek", "replay", "billing", "latest"))
+
+
+def empty_inputs_are_told(cli: programs.CommandLine, work: pathlib.Path) -> None:
+    cli.call("topic", "create", "lines")
+    says(cli, ["publish", "lines"], 0, "has 2, first at line 2", "a\n \nb\n\n")
+    for text in ("", "\n# a note\n"):
+        (work / "receipts").write_text(text)
+        says(cli, ["verify", "--file", str(work / "receipts")], 1, "has no receipt")
+
+
+def files_are_taken_as_meant(cli: programs.CommandLine) -> None:
+    cli.call("topic", "create", "files")
+    cli.call("publish", "files", "--csv", "--key-field", "größe", lines=["ID,GRÖßE", "1,xl"])
+    must("a column is found in another case", json.loads(cli.call("export", "files"))["key"] == "xl")
+    says(cli, ["publish", "files", "--csv", "--key-field", "id"], 1, "two columns", "ID,Id\n1,2")
+    messages: list[Any] = [{"body": 'a "],[ \\'}, {"body": "b", "headers": [{"name": "n", "value": "}"}]}]
+    for indent in (None, 2):
+        cli.call("import", "files", lines=json.dumps(messages, indent=indent).splitlines())
+    must("an array is imported", bodies(cli, "files")[1:] == [each["body"] for each in messages] * 2, bodies(cli, "files"))
+    for text, part in (('[{"body":"a"},\n', "closing bracket"), ('[{"body":"a"},7]', "Element 2"), ("[,]", "comma"),
+                       ("[]\n[]", "more follows")):
+        says(cli, ["import", "files"], 1, part, text)
+    says(cli, ["topic", "set", "files", "--retain-age", "604800000"], 0, "7000d")
+
+
+def entries_of(cli: programs.CommandLine, topic: str) -> list[int]:
+    """The place of each message in its batch."""
+    return [cli.objects("trace", f"{topic}/0/{offset}")[0]["place"] for offset in range(len(bodies(cli, topic)))]
+
+
+def delayed_messages_travel_apart(cli: programs.CommandLine) -> None:
+    cli.call("topic", "create", "mixed")
+    lines = [json.dumps({"body": str(n)} | ({"deliver_at": "2099-01-01T00:00:00Z"} if n in (2, 3) else {})) for n in range(6)]
+    for given in (lines[:5], lines, lines):
+        cli.call("import", "mixed", "--producer", "restore", lines=given)
+    must("a resumed import keeps the order, and doubles nothing", bodies(cli, "mixed") == list("012345"), bodies(cli, "mixed"))
+    must("delayed messages have a batch of their own", entries_of(cli, "mixed") == [0, 1, 0, 1, 0, 0], entries_of(cli, "mixed"))
+
+
+def nothing_invisible_reaches_a_terminal(cli: programs.CommandLine) -> None:
+    cli.call("topic", "create", "marks")
+    text = "abc\u202egnp\u200b.exe\U000e0041"
+    cli.call("publish", "marks", "--key", text, "--body", text, "--header", f"{text}={text}")
+    for words in (["browse", "marks"], ["browse", "marks/0/0"], ["trace", "marks/0/0"], ["topic", "describe", text]):
+        said = cli.try_call(*words)[1]
+        must(f"{words} escapes them", not set(said) & set("\u202e\u200b\U000e0041"), said)
+    must("a pipe gets the body as it is", cli.call("browse", "marks", "--format", "raw") == text + "\n")
+    screen, terminal = pty.openpty()
+    cli.begin("consume", "marks", "-g", "reader", "-n", "1", stdout=terminal, stderr=subprocess.DEVNULL).wait(60)
+    must("a terminal gets escapes", b"abc\\u202egnp\\u200b.exe" in os.read(screen, 1_000))
+
+
+def main() -> None:
+    with programs.a_node(programs.parse_bin(__doc__), "answers") as (cli, work):
+        settled_messages_are_explained(cli)
+        empty_inputs_are_told(cli, work)
+        files_are_taken_as_meant(cli)
+        delayed_messages_travel_apart(cli)
+        nothing_invisible_reaches_a_terminal(cli)
+    say("every answer is plain")
+
+
+if __name__ == "__main__":
+    main()
