@@ -31,6 +31,7 @@ add_library(waybill_commands STATIC
   work/work.cpp work/worker.cpp work/worker_process.cpp
   tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp tables/parts.cpp
   tables/relay_command.cpp tables/database_arguments.cpp work/init_process.cpp
+  copy/acknowledger.cpp copy/command.cpp copy/copy_run.cpp copy/partition_copier.cpp copy/routing.cpp
   lost_messages.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls

@@ -16,8 +16,8 @@ A letter means the same in every command: -s the nodes, -g a group, -k a key, -p
 the most, -f go on with what comes, -y do not ask.
 
 Exit status: 0 everything asked for was done; 1 failure (audit: the books do not balance, or were not all
-audited; verify: a receipt is not in the log); 2 wrong usage; 3 publish gave up on messages; 4 alarms stand
-(alarms).
+audited; verify: a receipt is not in the log); 2 wrong usage; 3 publish gave up on messages, or copy
+missed some; 4 alarms stand (alarms).
 Example: waybill topic create orders --partitions 4)";
 
 void add_access_options(CLI::App& app, client_options& to) {
@@ -47,7 +47,8 @@ void add_global_options(CLI::App& app, context& c) {
   app.add_option(
          "-s,--server", c.servers,
          "Where the nodes are: HOST:PORT, several with commas between; without a port it is "
-         "7411. Else WAYBILL_URL, where you have logged in, or this machine's node "
+         "7411. Or a node's socket, as unix:/PATH or /PATH. Else WAYBILL_URL, where you have "
+         "logged in, or this machine's node "
          "(127.0.0.1:7411)")
       ->type_name("HOST")
       ->envname("WAYBILL_SERVERS");
@@ -101,6 +102,7 @@ void add_all_commands(CLI::App& app, context& c) {
   add_browse_command(app, c);
   add_export_command(app, c);
   add_import_command(app, c);
+  add_copy_command(app, c);
   add_group_commands(app, c);
   add_dlq_commands(app, c);
   add_relay_command(app, c);

@@ -21,6 +21,7 @@ struct topic_settings {
   std::optional<std::uint64_t> retain_bytes;
   replication_choice kept;
   std::string durability = "replicated";
+  std::optional<std::uint32_t> other_partitions; ///< asked of `set`, which cannot do that
   bool yes = false;
 };
 
@@ -118,6 +119,15 @@ std::string placed_text(const topic_info& topic) {
 }
 
 status set(context& c, const topic_settings& s) {
+  if (s.other_partitions) {
+    const auto count = std::to_string(*s.other_partitions);
+    const auto other = s.name + "-" + count;
+    throw usage_error{
+        "A topic keeps its number of partitions, since each key has its place in one. "
+        "Nothing was changed. Copy the messages to a new topic: `waybill topic create " +
+        other + " --partitions " + count + "`, then `waybill copy " + s.name + " " + other +
+        " --follow`."};
+  }
   const topic_change change{retention_of(s), s.kept};
   if (change.is_empty())
     throw usage_error{"nothing to set: give --replicas, --keep, --retain-age or --retain-bytes"};
@@ -175,7 +185,7 @@ status describe(context& c, const topic_settings& s) {
            grouped(p.first_offset.value), grouped(p.next_offset.value), grouped(p.held_messages)});
     if (!p.detail.empty())
       details += "\n" + paragraph("Partition " + std::to_string(p.number) + ": " +
-                                  sentence(printable(p.detail, 400)));
+                                  sentence(printable(p.detail, 1'000)));
   }
   answer(c, topic_json(topic),
          paragraph("Topic " + topic.name + ", created " + iso_time(topic.created) + ", has " +
@@ -223,6 +233,28 @@ void add_retention(CLI::App& command, topic_settings& s) {
            "Drop messages with so many bytes behind them, read or not: 500000, 10GB, 4GiB");
 }
 
+void add_set_command(CLI::App& topic, context& c, const std::shared_ptr<topic_settings>& s) {
+  auto* change = topic.add_subcommand(
+      "set", "Set how many replicas a topic has, and how long its messages stay");
+  change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
+  change
+      ->add_option("--replicas", s->kept.replicas,
+                   "How many nodes are to keep each partition: more catch up and join, or some go; "
+                   "never fewer than --min-in-sync was when the topic was created")
+      ->check(whole_number(1, 100));
+  change->add_flag("--allow-single-replica", s->kept.allow_single_replica,
+                   "In a cluster, take one replica, which is gone with its node");
+  change
+      ->add_option(
+          "-p,--partitions", s->other_partitions,
+          "Cannot be changed: `waybill copy` moves the messages to a topic with another number")
+      ->check(whole_number(1, 100'000));
+  add_retention(*change, *s);
+  change->footer(std::string{"What is not given stays as it is.\n"} + on_retention +
+                 "Example: waybill topic set orders --replicas 3 --retain-age 30d");
+  change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
+}
+
 } // namespace
 
 void add_topic_commands(CLI::App& app, context& c) {
@@ -261,20 +293,7 @@ void add_topic_commands(CLI::App& app, context& c) {
       on_retention + "Example: waybill topic create orders --partitions 4 --keep 1d");
   make->callback([s, &c] { c.run = [s, &c] { return create(c, *s); }; });
 
-  auto* change = topic->add_subcommand(
-      "set", "Set how many replicas a topic has, and how long its messages stay");
-  change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
-  change
-      ->add_option("--replicas", s->kept.replicas,
-                   "How many nodes are to keep each partition: more catch up and join, or some go; "
-                   "never fewer than --min-in-sync was when the topic was created")
-      ->check(whole_number(1, 100));
-  change->add_flag("--allow-single-replica", s->kept.allow_single_replica,
-                   "In a cluster, take one replica, which is gone with its node");
-  add_retention(*change, *s);
-  change->footer(std::string{"What is not given stays as it is.\n"} + on_retention +
-                 "Example: waybill topic set orders --replicas 3 --retain-age 30d");
-  change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
+  add_set_command(*topic, c, s);
 
   auto* all = topic->add_subcommand("list", "All topics");
   all->footer("READY: messages that wait for a consumer, of the group that has most of them.\n"

@@ -66,7 +66,8 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
                          restored streams trace waiting adopt backlog lost journal_end first_format finalize
   metrics
   daily_use
-  browse amqp_command plain_answers
+  browse amqp_command
+  copy plain_answers
   closed_node closed_cluster upgrade slow_line
   files)
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py

@@ -1,0 +1,266 @@
+// `waybill copy`: its options, the two connections, and its report.
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/copy/copy_run.hpp"
+#include "apps/waybill/output.hpp"
+#include "apps/waybill/signals.hpp"
+#include "net/admin/groups.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace waybill::cli {
+
+namespace {
+
+constexpr const char* copy_explanation =
+    R"(Example:
+  waybill topic create orders-8 --partitions 8
+  waybill copy orders orders-8
+To another cluster, for as long as it runs:
+  waybill copy orders orders --follow --to-server site-b:7411 \
+    --to-secret-file site-b.token --to-ca site-b.crt
+
+TO must exist. Keys, headers, bodies and times stay as they are, and so does the
+order of each key. If both topics have as many partitions, a message keeps its
+partition. Otherwise its key chooses one. The messages get new ids.
+
+The copy is a group of FROM. It gets what a new group gets: messages that some
+group has not settled, and those that the topic keeps (--keep). A message is
+acknowledged only when the target has confirmed it. FROM keeps its messages for
+that group, so delete the group when you need the copy no more.
+
+After a crash of either cluster or of this command, the same command goes on
+where it was, and doubles nothing. That holds while the target remembers its
+producers (7 days without use, by default). The target skips what it has had
+from this group, also after a seek: to copy again, name another --group.
+
+Without --follow it ends when the messages that were there at its start are
+copied, or after --timeout without progress. With --follow it waits out every
+outage, until Ctrl-C.
+
+--server, --user, --secret-file and --ca are the source's. Without any --to-
+option the target is reached in the same way. With --to-server or WAYBILL_TO_URL
+(a URL as `waybill user add --url` prints it), nothing of the source's login is
+used for the target. Grants: `consume FROM/GROUP`, and `publish TO`.
+
+Exit status: 0 all is copied, or --follow was stopped; 3 the group has dead
+letters, or retention took messages before they were copied; 1 a failure.)";
+
+/// Calls are repeated, and a shorter timeout lets a signal end the command sooner.
+constexpr milliseconds copy_call_timeout{10'000};
+constexpr std::size_t target_name_shown = 90; ///< in the group's name, which has 128 at most
+
+struct copy_settings {
+  std::string from, to, group, to_servers;
+  access to_access;
+  bool follow = false;
+};
+
+/// Two targets must never share a group, or each would get a part of the messages.
+std::string default_group(const topic_info& to) {
+  return "copy-" + to.name.substr(0, target_name_shown) + "-" + std::to_string(to.id);
+}
+
+topic_info describe_side(client& depot, const std::string& topic, const char* side) {
+  try {
+    return depot.describe_topic(topic);
+  } catch (const client_error& e) {
+    auto text = std::string{side} + ": " + e.what();
+    if (text.starts_with("Target") && e.code() == ec::not_allowed)
+      text = sentence(text) + " The target's options begin with --to-, as --to-ca does.";
+    throw client_error{{e.code(), std::move(text)}};
+  }
+}
+
+class copy_command {
+public:
+  copy_command(context& c, copy_settings s) : c_{c}, s_{std::move(s)} {}
+
+  status run() {
+    settle_sides();
+    client source = c_.as.open(c_.servers, options_for("Source"));
+    client target = s_.to_access.open(s_.to_servers, options_for("Target"));
+    const std::stop_source stop;
+    copying::job j{.source = source,
+                   .target = target,
+                   .from = describe_side(source, s_.from, "Source"),
+                   .to = describe_side(target, s_.to, "Target"),
+                   .group = s_.group,
+                   .delivery_timeout = stall_timeout(),
+                   .stop = stop.get_token()};
+    if (j.from.id == j.to.id)
+      throw usage_error{"FROM and TO are the same topic; --to-server names another cluster."};
+    if (j.group.empty())
+      j.group = default_group(j.to);
+    begin(j);
+    copying::copy_run copy{j,
+                           stop,
+                           {.follow = s_.follow,
+                            .stall_timeout = stall_timeout(),
+                            .is_interrupted = stop_signal::requested,
+                            .note = [this](const std::string& text) { c_.err.note(text); }}};
+    std::optional<failure> trouble;
+    {
+      const progress shown{c_.err, [this, &copy] { return progress_line(copy.progress()); }};
+      trouble = copy.run();
+    }
+    return report(j, copy.progress().counts, trouble);
+  }
+
+private:
+  [[nodiscard]] milliseconds stall_timeout() const {
+    return c_.timeout.value_or(client_options{}.call_timeout);
+  }
+
+  void settle_sides() {
+    // The options have these values by now. The library would read them again, for the target too.
+    for (const auto* name : {"WAYBILL_SECRET_FILE", "WAYBILL_USER", "WAYBILL_CA"})
+      ::unsetenv(name);
+    const bool has_url = s_.to_access.read_url("WAYBILL_TO_URL");
+    c_.as.settle(c_.servers);
+    if (has_url || !s_.to_servers.empty())
+      return s_.to_access.settle(s_.to_servers);
+    s_.to_servers = c_.servers;
+    s_.to_access = c_.as.with(s_.to_access.given);
+  }
+
+  [[nodiscard]] client_options options_for(const char* side) const {
+    return {.name = "waybill-copy",
+            .call_timeout = c_.timeout.value_or(copy_call_timeout),
+            .log = [this, side](const std::string& text) { c_.err.note(side + (": " + text)); }};
+  }
+
+  /// The messages of a copy never fail, so a crash should neither delay nor dead-letter them.
+  void begin(const copying::job& j) {
+    if (!is_new_group(j.source, j.from.name, j.group))
+      return;
+    policy_change policy;
+    policy.delay = milliseconds{100};
+    policy.factor = 1;
+    policy.attempts_max = 1'000;
+    try {
+      j.source.set_group(j.from.name, j.group, policy);
+    } catch (const client_error& e) {
+      // Then the subscription makes the group, with the node's defaults.
+      if (e.code() != ec::not_allowed && e.code() != ec::bad_argument)
+        throw;
+    }
+    if (!c_.json_wanted)
+      c_.err.note("Group " + j.group + " of topic " + j.from.name +
+                  " is new, and holds the messages until they are copied." +
+                  missed_by_new_group(j.source, j.from.name, j.group));
+  }
+
+  [[nodiscard]] double seconds() const {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
+  }
+
+  [[nodiscard]] std::string progress_line(const copying::run_progress& now) const {
+    return progress_text({now.counts.copied + now.counts.earlier, "message", seconds(),
+                          s_.follow ? -1 : now.fraction});
+  }
+
+  /// What the group has lost without the copy's doing; zeros if the source does not answer.
+  [[nodiscard]] static group_partition_info left_behind(const copying::job& j) {
+    group_partition_info sum;
+    try {
+      for (const auto& p : find_group(j.source, j.from.name, j.group).partitions) {
+        sum.dead += p.dead;
+        sum.dropped_unread += p.dropped_unread - std::min(p.dropped_unread, p.dropped_seen);
+      }
+    } catch (const client_error&) {
+      // The next run tells.
+    }
+    return sum;
+  }
+
+  status report(const copying::job& j, const copying::copy_counts& counts,
+                const std::optional<failure>& trouble) {
+    const auto left = trouble ? group_partition_info{} : left_behind(j);
+    const bool may_pass = trouble && copying::is_passing(trouble->code);
+    if (trouble)
+      report_error(c_, to_string(trouble->code),
+                   sentence(trouble->detail) +
+                       (may_pass ? " The same command goes on from here." : ""),
+                   may_pass);
+    if (left.dead > 0)
+      c_.err.note("Group " + j.group + " has " + counted(left.dead, "dead letter") +
+                  ", which may not be copied: `waybill dlq list " + j.from.name + " --group " +
+                  j.group + "` says why, and a redrive copies them.");
+    if (left.dropped_unread > 0)
+      c_.err.note("The retention of topic " + j.from.name + " took " +
+                  counted(left.dropped_unread, "message") + " that may not be copied.");
+    if (c_.json_wanted)
+      print(json_line({{"from", j.from.name},
+                       {"to", j.to.name},
+                       {"group", j.group},
+                       {"copied", counts.copied},
+                       {"copied_earlier", counts.earlier},
+                       {"delayed", counts.delayed},
+                       {"dead_letters", left.dead},
+                       {"dropped_unread", left.dropped_unread},
+                       {"seconds", seconds()},
+                       {"trouble", trouble ? json(trouble->detail) : json()}}));
+    else
+      tell_counts(counts);
+    if (trouble)
+      return status::failed;
+    return left.dead + left.dropped_unread > 0 ? status::given_up : status::done;
+  }
+
+  void tell_counts(const copying::copy_counts& counts) {
+    if (counts.delayed > 0 && !s_.follow)
+      c_.err.note(counted(counts.delayed, "delayed message") +
+                  " copied: the source keeps each until a run after its time acknowledges it.");
+    c_.err.note(counted(counts.copied, "message") + " copied" +
+                (counts.earlier > 0 ? ", " + grouped(counts.earlier) + " were there already" : "") +
+                "; " + fixed(seconds(), 1) + " s.");
+  }
+
+  context& c_;
+  copy_settings s_;
+  const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
+};
+
+void add_target_options(CLI::App& command, copy_settings& s) {
+  auto& to = s.to_access.given;
+  command.add_option("--to-server", s.to_servers, "The target's nodes, as --server")
+      ->type_name("HOST");
+  command.add_option("--to-user", to.user, "Who you are at the target")->type_name("NAME");
+  command.add_option("--to-secret-file", to.secret_file, "Has your token or password there")
+      ->type_name("FILE");
+  command.add_option("--to-ca", to.ca_file, "The CA of the target's nodes")->type_name("FILE");
+  auto* own = command
+                  .add_option("--to-tls-certificate", to.certificate_file,
+                              "Log in at the target by this certificate")
+                  ->type_name("FILE");
+  command.add_option("--to-tls-key", to.key_file, "Its key, if that is in another file")
+      ->type_name("FILE")
+      ->needs(own);
+  auto* always = command.add_flag_callback(
+      "--to-tls", [&to] { to.tls = tls_use::always; },
+      "Use TLS to the target, also on this machine");
+  command
+      .add_flag_callback(
+          "--to-plain", [&to] { to.tls = tls_use::never; }, "No TLS to the target")
+      ->excludes(always);
+}
+
+} // namespace
+
+void add_copy_command(CLI::App& app, context& c) {
+  auto* command =
+      app.add_subcommand("copy", "Copy a topic's messages to another topic or cluster, each once");
+  auto s = std::make_shared<copy_settings>();
+  command->add_option("FROM", s->from, "The source topic")->required()->check(name_of_something());
+  command->add_option("TO", s->to, "The target topic")->required()->check(name_of_something());
+  command->add_flag("-f,--follow", s->follow, "Go on with new messages, until Ctrl-C");
+  command->add_option("-g,--group", s->group, "The group of FROM that is consumed (copy-TO-ID)")
+      ->type_name("NAME")
+      ->check(name_of_something());
+  add_target_options(*command, *s);
+  command->footer(copy_explanation);
+  command->callback([s, &c] { c.run = [s, &c] { return copy_command{c, *s}.run(); }; });
+}
+
+} // namespace waybill::cli

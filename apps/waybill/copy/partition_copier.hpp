@@ -1,0 +1,80 @@
+// Copies one source partition, a page of its log at a time. Why that neither loses nor doubles:
+// job.hpp.
+#pragma once
+
+#include "apps/waybill/copy/job.hpp"
+#include "apps/waybill/copy/routing.hpp"
+
+#include <deque>
+#include <map>
+#include <optional>
+
+namespace waybill::cli::copying {
+
+struct copy_counts {
+  std::uint64_t copied = 0;  ///< confirmed by the target
+  std::uint64_t earlier = 0; ///< the target had them already
+  std::uint64_t delayed = 0; ///< of both: not due yet, so the source does not deliver them
+  copy_counts& operator+=(const copy_counts& more);
+};
+
+/// One thread at a time.
+class partition_copier {
+public:
+  /// @param group how the job's group stands in the partition
+  /// @param end the partition's next offset, read before `group`
+  partition_copier(const job& j, const group_partition_info& group, message_offset end);
+
+  /// Copies the next page, and returns when the target has confirmed it. After a failure the next
+  /// call asks the target anew what it has.
+  /// @returns whether more messages wait
+  /// @throws client_error
+  bool step();
+  [[nodiscard]] const copied_mark& mark() const noexcept { return mark_; }
+  /// How far the log was read. That is ahead of the mark while messages are being skipped.
+  [[nodiscard]] message_offset position() const noexcept { return read_.next; }
+  /// Of the messages before the mark.
+  [[nodiscard]] const copy_counts& counts() const noexcept { return counts_; }
+
+private:
+  /// What a target partition had when the producer was opened.
+  struct lane {
+    last_batch last;
+    /// The newest skipped messages: in the end, those of the last batch.
+    std::deque<browsed_message> tail{};
+    std::size_t tail_bytes = 0;
+  };
+  using routed = std::map<std::uint32_t, std::vector<numbered_batch>>;
+
+  void open();
+  bool copy_page();
+  void expect_same_log(const browsed_page& page);
+  [[nodiscard]] routed route(std::vector<browsed_message> messages);
+  [[nodiscard]] bool is_settled(const browsed_message& m, bool is_in_target);
+  [[nodiscard]] bool is_settled_for_group(message_offset offset);
+  void skip(std::uint32_t to, browsed_message m);
+  void compare_last_batch(std::uint32_t to);
+  void send(routed batches);
+
+  const job& job_;
+  const std::uint32_t partition_;
+  const message_offset end_at_start_;
+  const bool had_gaps_;         ///< the group had settled messages above its floor
+  std::uint64_t settled_ahead_; ///< how many of those lie behind the mark, as far as is known
+  copied_mark mark_;
+  copy_counts counts_;
+  batch_bounds bounds_;
+
+  // Of the producer's present opening.
+  std::optional<producer> producer_;
+  std::vector<lane> lanes_;
+  std::map<message_offset, std::uint32_t> last_messages_; ///< the target partition, by offset
+  message_offset target_end_;                             ///< behind the highest of those
+  copied_mark read_;                                      ///< ahead of the mark until `target_end_`
+  std::optional<message_offset> last_read_;
+  message_offset unbroken_from_; ///< no message from here on was settled or gone
+  copy_counts unmarked_;
+  std::uint64_t unmarked_settled_ = 0;
+};
+
+} // namespace waybill::cli::copying

@@ -1,0 +1,165 @@
+#!/usr/bin/env python3
+"""`waybill copy`: each message arrives once and each key in order, whoever is killed; and nothing is acknowledged that the
+target lacks.
+
+Example: tests/system/copy_test.py --bin build/release/apps
+"""
+import contextlib
+import json
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from typing import Any
+
+sys.dont_write_bytecode = True
+import programs  # noqa: E402  (beside this file)
+from cluster_command_test import until  # noqa: E402
+
+say, must = programs.say, programs.must
+ROUND = 1_500  # messages between two kills
+
+
+class Side:
+    """A node, and the command line for it."""
+
+    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, name: str) -> None:
+        port = programs.free_port()
+        self.address = f"127.0.0.1:{port}"
+        self.data = work / name
+        self.node = programs.Node(binaries, self.data, port, work / f"{name}.log", "--storage.disk-free-min=0")
+        self.cli = programs.CommandLine(binaries, port)
+
+    def messages(self, topic: str) -> list[Any]:
+        return [json.loads(line) for line in self.cli.call("export", topic).splitlines()]
+
+    def count(self, topic: str) -> int:
+        return sum(each["next_offset"] for each in self.cli.objects("topic", "describe", topic)[0]["partitions"])
+
+    def unsettled(self, topic: str, group: str) -> int:
+        books = self.cli.objects("audit", topic)
+        return sum(each["ready"] + each["leased"] + each["delayed"] for part in books if "topic" in part
+                   for each in part["groups"] if each["group"] == group)
+
+    def publish(self, topic: str, numbers: range) -> None:
+        self.cli.call("import", topic, lines=[json.dumps({"key": f"k{n % 37}" if n % 5 else "", "body": str(n),
+                                                          "headers": {"n": str(n)}}) for n in numbers])
+
+
+def must_be_whole(target: Side, topic: str, count: int) -> None:
+    found = target.messages(topic)
+    must("each message is there once", sorted(int(each["body"]) for each in found) == list(range(count)), len(found))
+    last: dict[str, tuple[str, int]] = {}
+    for each in sorted(found, key=lambda each: int(each["id"].split("/")[2])):
+        number, partition = int(each["body"]), each["id"].split("/")[1]
+        must("key and headers are as they were", each["key"] == (f"k{number % 37}" if number % 5 else "")
+             and each["headers"] == [{"name": "n", "value": str(number)}], each)
+        if each["key"]:
+            before = last.get(each["key"], (partition, -1))
+            must("a key has one partition, and its order", before[0] == partition and before[1] < number, each)
+            last[each["key"]] = (partition, number)
+
+
+def all_three_are_killed(source: Side, target: Side, stack: contextlib.ExitStack) -> None:
+    source.cli.call("topic", "create", "orders", "--partitions", "3")
+    target.cli.call("topic", "create", "orders", "--partitions", "5")
+    command = ["copy", "orders", "orders", "--group", "move", "--to-server", target.address]
+
+    def follow() -> Any:
+        process = source.cli.begin(*command, "--follow", stderr=subprocess.DEVNULL)
+        stack.callback(process.kill)
+        return process
+    copy = follow()
+    for step, victim in enumerate(["copy", "target", "source", "copy"]):
+        source.publish("orders", range(step * ROUND, (step + 1) * ROUND))
+        until("the copy is under way", lambda: target.count("orders") > step * ROUND)
+        if victim == "copy":
+            copy.kill()
+            copy.wait()
+            copy = follow()
+        else:
+            node = (target if victim == "target" else source).node
+            node.kill()
+            node.start()
+    until("it follows to the end", lambda: target.count("orders") >= 4 * ROUND)
+    target.node.kill()
+    source.publish("orders", range(4 * ROUND, 5 * ROUND))
+    copy.send_signal(signal.SIGTERM)
+    must("a signal ends it well", copy.wait(60) == 0)
+    must("what the target lacks is not acknowledged", source.unsettled("orders", "move") >= ROUND)
+    target.node.start()
+    told = source.cli.objects(*command)[0]
+    must("the last run copies the rest", told["copied"] == ROUND and told["trouble"] is None, told)
+    must("and acknowledges everything", source.unsettled("orders", "move") == 0)
+    must_be_whole(target, "orders", 5 * ROUND)
+    say("from 3 to 5 partitions, with kills of the copy, the target and the source: each message once")
+
+
+def times_and_redrives_are_respected(side: Side) -> None:
+    for topic in ("mails", "mails-2"):
+        side.cli.call("topic", "create", topic)
+    side.cli.call("publish", "mails", lines=["bad"])
+    side.cli.call("publish", "mails", "--deliver-at", "1d", lines=["tomorrow"])
+    side.cli.call("publish", "mails", lines=["now"])
+    side.cli.call("group", "set", "mails", "archive")
+    side.cli.call("group", "set", "mails", "sender", "--attempts", "1")
+    side.cli.try_call("consume", "mails", "--group", "sender", "--max", "1", "--exec", "false")
+    side.cli.call("dlq", "redrive", "mails", "--group", "sender", "--all")
+    must("the redrive is in the log", side.count("mails") == 4)
+    for expected in (3, 0):
+        told = side.cli.objects("copy", "mails", "mails-2")[0]
+        must("a run copies only what is new", told["copied"] == expected, told)
+    before, after = side.messages("mails"), side.messages("mails-2")
+    must("another group's redrive is not copied", [each["body"] for each in after] == ["bad", "tomorrow", "now"], after)
+    must("a delayed message keeps its time", after[1]["deliver_at"] == before[1]["deliver_at"], after[1])
+    say("a delayed message is copied at once, and another group's redrive not at all")
+
+
+def a_restored_source_is_noticed(source: Side, target: Side) -> None:
+    for side in (source, target):
+        side.cli.call("topic", "create", "bills")
+    command = ["copy", "bills", "bills", "--group", "move", "--to-server", target.address]
+    source.cli.call(*command)
+    source.node.stop()
+    backup = shutil.copytree(source.data, source.data.with_name("backup"))
+    source.node.start()
+    source.publish("bills", range(10))
+    source.cli.call(*command)
+    source.node.stop()
+    shutil.rmtree(source.data)
+    shutil.move(backup, source.data)
+    source.node.start()
+    for numbers in (range(100, 105), range(105, 120)):  # fewer than were copied, then more
+        source.publish("bills", numbers)
+        status, said = source.cli.try_call(*command)
+        must("other messages under the same offsets are not taken for copied", status == 1 and "new --group" in said, said)
+    must("and none is acknowledged", source.unsettled("bills", "move") == 20)
+    say("a source that was restored stops the copy")
+
+
+def mistakes_are_named(side: Side) -> None:
+    for words, status, part in ((["copy", "mails", "mails"], 2, "the same topic"),
+                                (["copy", "mails", "nowhere"], 1, "Target"),
+                                (["topic", "set", "mails", "--partitions", "8"], 2, "waybill copy mails mails-8")):
+        found, said = side.cli.try_call(*words)
+        must(f"{words} says `{part}`", found == status and part in programs.in_one_line(said), (found, said))
+    must("the help of import has no pipe from consume", "waybill consume" not in side.cli.call("import", "--help"))
+
+
+def main() -> None:
+    binaries = programs.parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-copy-") as directory, contextlib.ExitStack() as stack:
+        source, target = (Side(binaries, pathlib.Path(directory), name) for name in ("source", "target"))
+        for side in (source, target):
+            stack.callback(side.node.kill_if_alive)
+            side.node.start()
+        all_three_are_killed(source, target, stack)
+        times_and_redrives_are_respected(target)
+        mistakes_are_named(target)
+        a_restored_source_is_noticed(source, target)
+
+
+if __name__ == "__main__":
+    main()
