@@ -1,6 +1,7 @@
 // What AMQP clients may take, driven to its end.
 #include "tests/node/amqp_peer.hpp"
 #include "tests/node/limits_support.hpp"
+#include "tests/node/raw_peer.hpp"
 
 namespace waybill::test {
 
@@ -106,11 +107,48 @@ void amqp_consumer_timeout() {
   house.finish();
 }
 
+/// While the disk is held, a native and an AMQP publisher each send twice the bound.
+void memory_bound() {
+  small_house house{
+      {.flags = {amqp_anywhere, flag("net.message-bytes-max", 16 * kib),
+                 flag("net.batch-bytes-max", 32 * kib), flag("memory.bytes-max", 512 * kib)},
+       .others_may_wait = true}};
+  constexpr std::size_t count = 100, bytes = 10'000;
+  house.admin().create_topic("orders", 1);
+  amqp_peer blocked{amqp_port_of(house)};
+  blocked.open().declare_queue("jobs");
+  rpc_peer peer{house.port()};
+  peer_producer to{peer, "orders", "heavy"};
+  const auto batch = raw_batch(1, bytes);
+  house.hold_disk();
+  std::vector<kj::Promise<publish_answer>> answers;
+  for (std::size_t i = 0; i < count; ++i) {
+    answers.push_back(to.begin(batch));
+    blocked.publish("jobs", std::string(bytes, 'x'));
+  }
+  peer.send_out();
+  blocked.send({}, 100ms);
+  house.expect_alarm("ALARM memory-full");
+  house.let_disk_go();
+  std::size_t taken = 0;
+  publish_answer refused;
+  while (taken < count && (refused = answers[taken].wait(peer.scope())).code == ec::none)
+    ++taken;
+  CHECK(refused.code == ec::overloaded);
+  CHECK_THAT(refused.detail, Catch::Contains("memory.bytes-max"));
+  CHECK(blocked.declare_queue("jobs").what == amqp::id::queue_declare_ok);
+  CHECK(house.admin().describe_topic("jobs").partitions[0].held_messages == count);
+  CHECK(to.publish_numbered(taken + 1, taken, batch).code == ec::none);
+  house.expect_alarm("memory-full is over");
+  house.finish();
+}
+
 } // namespace
 
 void add_amqp_drivers(limit_drivers& to) {
   to["amqp.channels-max"] = amqp_channels;
   to["amqp.frame-max"] = amqp_frames;
+  to["memory.bytes-max"] = memory_bound;
   to["amqp.heartbeat"] = amqp_heartbeat;
   to["amqp.exchanges-max"] = amqp_exchanges;
   to["amqp.bindings-max"] = amqp_bindings;

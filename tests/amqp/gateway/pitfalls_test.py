@@ -4,6 +4,7 @@
 Example: tests/amqp/gateway/pitfalls_test.py --bin build/release/apps
 """
 import pathlib
+import socket
 import sys
 import tempfile
 from typing import Any
@@ -199,6 +200,59 @@ def cleanup_spares_an_exchange_that_was_declared_again(node: AmqpNode, connectio
         other.exchange_declare("news", passive=True)
 
 
+def a_message_beyond_timed_max_gets_its_nack_at_once(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.queue_declare("timed")
+    nacked = 0
+    for number in range(2 * TIMED_MAX + 20):
+        try:
+            channel.basic_publish("", "timed", "x", pika.BasicProperties(expiration="600000" if number % 2 else None))
+        except pika.exceptions.NackError:
+            nacked += 1
+    must("only those beyond are nacked", (nacked, ready_in(channel, "timed")) == (10, 2 * TIMED_MAX + 10), nacked)
+    must("none has waited for its timeout", "timed has not taken the message" not in pathlib.Path(node.log.name).read_text())
+
+
+def headers_of_other_types_are_read_or_refused(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    channel.exchange_declare("later", "x-delayed-message", arguments={"x-delayed-type": "fanout"})
+    channel.queue_declare("mails")
+    channel.queue_bind("mails", "later")
+    channel.basic_publish("later", "", "waits", pika.BasicProperties(headers={"x-delay": "60000"}))
+    channel.basic_publish("", "mails", "passes", pika.BasicProperties(headers={"x-delay": "soon", "waybill-key": True}))
+    with refused(connection, 406, "x-delay") as other:
+        other.basic_publish("later", "", "refused", pika.BasicProperties(headers={"x-delay": "soon"}))
+    must("only an exchange that delays reads x-delay", bodies_of(channel, "mails") == ["passes"])
+    node.waybill.call("topic", "create", "keyed")
+    with refused(connection, 406, "waybill-key") as other:
+        other.basic_publish("waybill.topics", "keyed", "x", pika.BasicProperties(headers={"waybill-key": [1]}))
+    with refused(connection, 406, "x-waybill-place") as other:
+        other.basic_consume("mails", print, arguments={"x-waybill-place": "perhaps"})
+
+
+def the_header_of_version_0_9_is_answered(node: AmqpNode, _: Any) -> None:
+    host, port = node.address.split(":")
+    with socket.create_connection((host, int(port))) as client, client.makefile("rb") as answer:
+        client.sendall(b"AMQP\x01\x01\x00\x09")
+        must("connection.start comes", answer.read(11)[7:] == b"\x00\x0a\x00\x0a")
+
+
+def consumers_that_share_a_prefetch_take_turns(node: AmqpNode, connection: Any) -> None:
+    channel = confirming(connection)
+    names = [f"turn-{number}" for number in range(4)]
+    channel.basic_qos(prefetch_count=1, global_qos=True)
+    got: list[Any] = []
+    for name in names:
+        channel.queue_declare(name)
+        for _ in range(3):
+            channel.basic_publish("", name, "x")
+        channel.basic_consume(name, lambda _, delivery, *__: got.append(delivery))
+    for count in range(1, 13):
+        until("the next one has come, and no other", lambda: connection.process_data_events(0.01) or len(got) == count)
+        channel.basic_ack(got[-1].delivery_tag)
+    must("none waits for all of another's", {each.routing_key for each in got[:6]} == set(names), got)
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
@@ -208,7 +262,9 @@ def main() -> None:
                       routing_has_bounded_work, a_client_that_never_reads_leaves_its_messages_to_others,
                       a_responder_may_look_for_its_asker, only_the_node_says_where_a_message_stood,
                       no_queue_goes_with_letters_that_it_owes, the_largest_messages_survive_their_deaths,
-                      a_retry_may_keep_its_headers, cleanup_spares_an_exchange_that_was_declared_again):
+                      a_retry_may_keep_its_headers, cleanup_spares_an_exchange_that_was_declared_again,
+                      a_message_beyond_timed_max_gets_its_nack_at_once, headers_of_other_types_are_read_or_refused,
+                      the_header_of_version_0_9_is_answered, consumers_that_share_a_prefetch_take_turns):
             with connect(node.address) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))

@@ -28,7 +28,12 @@ public:
     const auto& made = sent.emplace_back(std::make_shared<noted_message>(body));
     lane.add({made, {{}, {}, made->body}, {}, transaction, deadline});
   }
+  void add_timed(const std::string& body, message_spans spans, std::uint64_t transaction = 0) {
+    const auto& made = sent.emplace_back(std::make_shared<noted_message>(body));
+    lane.add({made, {{}, {}, made->body}, spans, transaction, milliseconds::max()});
+  }
   void open() {
+    ++openings;
     const auto record = std::get<append_opening>(senders_.judge_opening("node", 1, true)).record;
     senders_.appended(record);
     senders_.apply(record, {});
@@ -45,6 +50,10 @@ public:
     const auto messages = *read_batch(what.batch.view());
     if (std::ranges::count(messages, "bad", &message_view::body) > 0)
       return {ec::rejected, {}};
+    const auto timed = check_batch(what.batch.view(), {UINT32_MAX, UINT32_MAX})->timed;
+    if (timed > timed_room)
+      return {ec::overloaded, "q/0 holds 100 messages, and delivery.timed-max allows 100"};
+    timed_room -= timed;
     for (const auto& each : messages)
       log.emplace_back(each.body);
     senders_.apply(claim, {log_index{log.size()}, {}, {}}, {}, 1, {});
@@ -63,7 +72,7 @@ public:
   publish_lane lane{bounds};
   std::vector<std::shared_ptr<noted_message>> sent;
   std::vector<std::string> log;
-  std::size_t batches = 0;
+  std::size_t batches = 0, openings = 0, timed_room = SIZE_MAX;
   producer_epoch opening;
 
 private:
@@ -158,4 +167,65 @@ TEST_CASE("a transaction is one batch, however much larger than the usual one") 
   s.finish();
   CHECK(s.batches == 2);
   CHECK(s.log.size() == 31);
+}
+
+TEST_CASE("only the messages beyond delivery.timed-max fail, after few tries") {
+  lane_scene s;
+  s.timed_room = 100;
+  std::vector<std::string> expected;
+  for (int i = 0; i < 3'000; ++i) {
+    const auto body = std::to_string(i);
+    s.add_timed(body, {0, {}, milliseconds{i % 2 == 0 ? 1'000 : 0}});
+    if (i < 200 || i % 2 == 1)
+      expected.push_back(body);
+  }
+  s.finish();
+  CHECK(s.log == expected);
+  CHECK(s.sent[200]->heard == "failed");
+  CHECK(s.openings < 20);
+}
+
+TEST_CASE("a transaction beyond delivery.timed-max fails whole, and a later message still fits") {
+  lane_scene s;
+  s.timed_room = 2;
+  const message_spans expiring{0, {}, milliseconds{1'000}};
+  for (const auto* const body : {"a", "b", "c"})
+    s.add_timed(body, expiring, 1);
+  s.add("d", 1);
+  s.add_timed("e", expiring);
+  s.finish();
+  CHECK(s.log == std::vector<std::string>{"e"});
+}
+
+TEST_CASE("a delayed message shares no batch with what is due much sooner, and keeps its place") {
+  using namespace std::chrono_literals;
+  lane_scene s;
+  std::vector<std::string> expected;
+  for (const milliseconds delay : {0s, 0s, 86'400s, 90'000s, 0s, 1s, 5s, 86'400s, 0s, 86'400s}) {
+    expected.push_back(std::to_string(expected.size()));
+    s.add_timed(expected.back(), {0, delay, {}});
+  }
+  s.open();
+  std::vector<std::size_t> sizes;
+  while (const auto next = s.lane.next()) { // all are under way at once
+    sizes.push_back(read_batch(next->batch.view())->size());
+    CHECK(s.arrive(*next, s.opening).code == ec::none);
+  }
+  CHECK(sizes == std::vector<std::size_t>{2, 2, 1, 2, 1, 1, 1});
+  s.lane.close(); // no answer has come
+  s.finish();
+  CHECK(s.log == expected);
+  CHECK(std::ranges::all_of(s.sent, [](const auto& each) { return each->heard == "stored"; }));
+}
+
+TEST_CASE("a lane serialises nothing without room, and a closed one holds nothing") {
+  lane_scene s;
+  s.add(std::string(10'000, 'x'));
+  s.open();
+  CHECK_FALSE(s.lane.next([](std::uint64_t bytes) { return bytes < 10'000; }));
+  CHECK(s.lane.serialised_bytes() == 0);
+  CHECK(s.lane.next([](std::uint64_t bytes) { return bytes < 11'000; }));
+  CHECK(s.lane.serialised_bytes() > 10'000);
+  s.lane.close();
+  CHECK(s.lane.serialised_bytes() == 0);
 }

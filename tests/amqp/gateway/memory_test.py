@@ -1,0 +1,141 @@
+#!/usr/bin/python3
+"""Clients that would take many times a node's memory.bytes-max, and clients that hold memory and go no further.
+
+Example: tests/amqp/gateway/memory_test.py --bin build/release/apps
+"""
+import concurrent.futures
+import contextlib
+import os
+import pathlib
+import re
+import struct
+import sys
+import tempfile
+from typing import Iterator
+
+sys.dont_write_bytecode = True
+from clients import AmqpNode, confirming, connect, ready_in, until  # noqa: E402
+import bare_amqp  # noqa: E402
+from bare_amqp import ACK, BODY, DELIVER, HEADER, METHOD, NO_TABLE, frame, short  # noqa: E402
+from programs import ask_http, free_port, must, parse_bin, say  # noqa: E402
+
+MIB = 1 << 20
+BOUND = 128 * MIB
+MANY = int(os.environ.get("WAYBILL_MEMORY_CLIENTS", 300))
+MESSAGE = os.urandom(1_000_000)
+PIECE = 100_000
+HTTP = f"127.0.0.1:{free_port()}"
+
+
+def status_bytes(node: AmqpNode, name: str) -> int:
+    found = re.findall(rf"{name}:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())
+    return int(found[0]) * 1024
+
+
+def metric(name: str) -> float:
+    return next(float(line.split()[-1]) for line in ask_http(HTTP, "/metrics")[1].splitlines() if line.startswith(name))
+
+
+def frames_of(queue: str, channel: int = 1) -> list[bytes]:
+    method = struct.pack(">HHH", 60, 40, 0) + short("") + short(queue) + b"\0"
+    return [frame(METHOD, method, channel), frame(HEADER, struct.pack(">HHQH", 60, 0, len(MESSAGE), 0), channel),
+            *(frame(BODY, MESSAGE[at:at + PIECE], channel) for at in range(0, len(MESSAGE), PIECE))]
+
+
+@contextlib.contextmanager
+def publishers(node: AmqpNode, count: int) -> Iterator[list[bare_amqp.Connection]]:
+    clients = [bare_amqp.Connection(int(node.address.split(":")[1])) for _ in range(count)]
+    try:
+        for each in clients:
+            each.call((85, 10), b"\0", (85, 11))
+        yield clients
+    finally:
+        for each in clients:
+            each.close()
+
+
+def one_message_to_many_queues_whose_consumer_reads_late(node: AmqpNode) -> None:
+    with connect(node.address, heartbeat=0) as connection, publishers(node, 1) as (late,):
+        channel = confirming(connection)
+        for number in range(MANY):
+            channel.queue_declare(f"q{number}")
+            channel.queue_bind(f"q{number}", "amq.fanout")
+            late.call((60, 20), bytes(2) + short(f"q{number}") + short(f"c{number}") + b"\2" + NO_TABLE, (60, 21))
+        channel.basic_publish("amq.fanout", "", MESSAGE)
+        must("a consumer that waits for memory still counts",
+             channel.queue_declare(f"q{MANY - 1}", passive=True).method.consumer_count == 1)
+        tags = set()
+        for _ in range(MANY):
+            arguments, body = late.expect(DELIVER), b""
+            late.next_payload()
+            while len(body) < len(MESSAGE):
+                body += late.next_payload()
+            must("the message is whole", body == MESSAGE)
+            tags.add(arguments[1:1 + arguments[0]])
+        must("each queue had it once", len(tags) == MANY)
+
+
+def many_publishers_at_once_take_turns(node: AmqpNode) -> None:
+    wire = b"".join(frames_of("q0"))
+    with publishers(node, MANY) as clients, concurrent.futures.ThreadPoolExecutor(MANY) as pool:
+        for each in clients:
+            each.socket.sendall(wire[:1000])
+        until("most are blocked", lambda: metric("waybill_connections_blocked") > MANY / 2)
+        list(pool.map(lambda each: (each.socket.sendall(wire[1000:]), each.expect(ACK)), clients))
+    with connect(node.address) as connection:
+        must("all messages are there", ready_in(connection.channel(), "q0") == MANY)
+
+
+def interleaved_messages_beyond_the_memory_are_all_finished(node: AmqpNode) -> None:
+    channels = range(1, 7)
+    wire = b"".join(b"".join(together) for together in zip(*(frames_of("q1", each) for each in channels)))
+    with publishers(node, 20) as clients, concurrent.futures.ThreadPoolExecutor(20) as pool:
+        for each in clients:
+            for number in channels[1:]:
+                for method, answer in ((20, 10), (20, 11)), ((85, 10), (85, 11)):
+                    each.socket.sendall(frame(METHOD, struct.pack(">HHB", *method, 0), number))
+                    each.expect(answer)
+        for each in clients:
+            each.socket.sendall(wire[:1000])
+        list(pool.map(lambda each: (each.socket.sendall(wire[1000:]), [each.expect(ACK) for _ in channels]), clients))
+
+
+def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> None:
+    with publishers(node, 40) as stalled, connect(node.address, heartbeat=1) as connection:
+        heard = []
+        connection.add_on_connection_blocked_callback(lambda _, told: heard.append(told.method.reason))
+        connection.add_on_connection_unblocked_callback(lambda *_: heard.append("unblocked"))
+        for each in stalled:
+            each.socket.sendall(b"".join(frames_of("q2"))[:1000])
+        until("the memory is full", lambda: metric("waybill_connections_blocked") > 0)
+        channel = confirming(connection)
+        channel.basic_publish("", "q3", "small messages and acks get by")
+        channel.basic_ack(channel.basic_get("q3")[0].delivery_tag)
+        channel.basic_publish("", "q2", MESSAGE)
+        until("it was told", lambda: connection.process_data_events(0.05) or heard == ["low on memory", "unblocked"])
+        must("there is an alarm", "ALARM memory-full" in pathlib.Path(node.log.name).read_text())
+        try:
+            stalled[0].next_method()
+        except bare_amqp.Refused as why:
+            must("the culprit hears why", "memory.bytes-max" in str(why), why)
+        else:
+            must("the culprit is closed", False)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
+            AmqpNode(binaries, pathlib.Path(folder), f"--memory.bytes-max={BOUND}", f"--http.listen={HTTP}") as node:
+        idle = status_bytes(node, "VmRSS")
+        for scene in (one_message_to_many_queues_whose_consumer_reads_late, many_publishers_at_once_take_turns,
+                      interleaved_messages_beyond_the_memory_are_all_finished,
+                      abandoned_messages_block_a_publisher_only_for_a_while):
+            scene(node)
+            grown = status_bytes(node, "VmHWM") - idle
+            say(f"{scene.__name__.replace('_', ' ')}: {grown // MIB} MiB")
+            must("the node stays under its bound", grown < BOUND, grown)
+        until("all memory is given back", lambda: metric('waybill_memory_pool_used_bytes{pool="publishes"}') == 0)
+
+
+if __name__ == "__main__":
+    main()
