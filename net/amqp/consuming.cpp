@@ -261,11 +261,15 @@ void consuming::suspend_beyond_memory() {
 void consuming::resume_suspended() {
   const auto& pool = scope_.client.deliveries.pool();
   std::uint64_t expected = pool.used;
-  while (!suspended_.empty() && scope_.client.has_room()) {
+  for (auto left = suspended_.size(); left > 0 && scope_.client.has_room(); --left) {
     const auto each = find(suspended_.front());
     suspended_.pop_front();
     if (!each || !each->is_suspended())
       continue;
+    if (!each->may_resume()) {
+      suspended_.push_back(each->number());
+      continue;
+    }
     each->resume();
     expected += each->window_bytes();
     if (expected >= pool.limit)

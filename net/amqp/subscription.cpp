@@ -264,10 +264,23 @@ void subscription::throttle() {
     give_back_waiting();
 }
 
+/// A leader answers after all that it has sent before. The call changes nothing but leases' ends.
+void subscription::await_leaders() {
+  const auto token = std::make_shared<bool>();
+  leaders_awaited_ = token;
+  for (const auto each : partitions_)
+    caf::anon_send(
+        session_, atom::settle_v,
+        bridge_.expect([token](const client_answer&) {}, session_.address(), bridge_.deadline()),
+        each, settle_request{0, {}, settle_kind::extend, {every_offset}, {}, {}});
+}
+
 /// The credit falls first here too.
 void subscription::suspend() {
-  if (!std::exchange(is_suspended_, true) && session_ && wants_credit_)
+  if (!std::exchange(is_suspended_, true) && session_ && wants_credit_) {
     grant(wanted());
+    await_leaders();
+  }
   if (waiting_.empty())
     return;
   const auto& first = waiting_.front();

@@ -67,6 +67,8 @@ public:
   /// Frees the memory of what waits, by giving it back. One message stays leased without its bytes:
   /// it uses up a credit of one, so the consumer still counts and gets nothing.
   void suspend();
+  /// Nothing is under way any more that could overtake what was given back.
+  [[nodiscard]] bool may_resume() const { return leaders_awaited_.expired(); }
   void resume();
   [[nodiscard]] bool is_suspended() const { return is_suspended_; }
   /// Bytes that may come beyond what the client has. So a client that never reads costs no more.
@@ -100,6 +102,7 @@ private:
   void send(std::uint32_t partition, settle_request request);
   void let_go();
   void note_news();
+  void await_leaders();
 
   channel_scope& scope_;
   std::set<subscription_id>& news_;
@@ -114,6 +117,7 @@ private:
   std::map<std::pair<std::uint32_t, settle_kind>, offset_set> gathered_; ///< by partition
   std::set<std::uint32_t> partitions_;                                   ///< that may have leases
   std::optional<std::pair<std::uint32_t, message_offset>> placeholder_;  ///< of `suspend`
+  std::weak_ptr<bool> leaders_awaited_;
   bool is_suspended_ = false;
   std::uint64_t out_ = 0, out_bytes_ = 0;
   std::uint32_t prefetch_ = 0;

@@ -54,6 +54,15 @@ def publishers(node: AmqpNode, count: int) -> Iterator[list[bare_amqp.Connection
             each.close()
 
 
+def next_delivery(consumer: bare_amqp.Connection) -> tuple[bytes, bytes]:
+    """@returns the consumer's tag, and the body"""
+    arguments, body = consumer.expect(DELIVER), b""
+    size = struct.unpack_from(">4xQ", consumer.next_payload())[0]
+    while len(body) < size:
+        body += consumer.next_payload()
+    return arguments[1:1 + arguments[0]], body
+
+
 def one_message_to_many_queues_whose_consumer_reads_late(node: AmqpNode) -> None:
     with connect(node.address, heartbeat=0) as connection, publishers(node, 1) as (late,):
         channel = confirming(connection)
@@ -66,13 +75,31 @@ def one_message_to_many_queues_whose_consumer_reads_late(node: AmqpNode) -> None
              channel.queue_declare(f"q{MANY - 1}", passive=True).method.consumer_count == 1)
         tags = set()
         for _ in range(MANY):
-            arguments, body = late.expect(DELIVER), b""
-            late.next_payload()
-            while len(body) < len(MESSAGE):
-                body += late.next_payload()
+            tag, body = next_delivery(late)
             must("the message is whole", body == MESSAGE)
-            tags.add(arguments[1:1 + arguments[0]])
+            tags.add(tag)
         must("each queue had it once", len(tags) == MANY)
+
+
+def messages_that_go_back_for_lack_of_memory_keep_their_order(node: AmqpNode) -> None:
+    queues, count = 10, 40
+    denials = metric('waybill_memory_pool_denials_total{pool="deliveries"}')
+    with connect(node.address) as connection, publishers(node, 1) as (slow,):
+        channel = confirming(connection)
+        for number in range(queues):
+            channel.queue_declare(f"ordered{number}")
+            channel.queue_bind(f"ordered{number}", "amq.direct", "all")
+        for number in range(count):
+            channel.basic_publish("amq.direct", "all", bytes([number]) + MESSAGE[:PIECE])
+        for number in range(queues):  # without waiting for answers
+            slow.socket.sendall(bare_amqp.method_frame(
+                (60, 20), bytes(2) + short(f"ordered{number}") + short(f"c{number}") + b"\x0a" + NO_TABLE))
+        until("some have gone back", lambda: metric('waybill_memory_pool_denials_total{pool="deliveries"}') > denials)
+        got: dict[bytes, list[int]] = {}
+        for _ in range(queues * count):
+            tag, body = next_delivery(slow)
+            got.setdefault(tag, []).append(body[0])
+        must("each came once, in order", all(each == list(range(count)) for each in got.values()), got)
 
 
 def many_publishers_at_once_take_turns(node: AmqpNode) -> None:
@@ -127,7 +154,8 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
             AmqpNode(binaries, pathlib.Path(folder), f"--memory.bytes-max={BOUND}", f"--http.listen={HTTP}") as node:
         idle = status_bytes(node, "VmRSS")
-        for scene in (one_message_to_many_queues_whose_consumer_reads_late, many_publishers_at_once_take_turns,
+        for scene in (one_message_to_many_queues_whose_consumer_reads_late,
+                      messages_that_go_back_for_lack_of_memory_keep_their_order, many_publishers_at_once_take_turns,
                       interleaved_messages_beyond_the_memory_are_all_finished,
                       abandoned_messages_block_a_publisher_only_for_a_while):
             scene(node)
