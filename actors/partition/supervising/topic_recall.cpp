@@ -46,8 +46,7 @@ void topic_recall::forget(topic_id id) {
 }
 
 bool topic_recall::deletes_again(known_topic_state& t) {
-  const auto known = find_known_topic(*all_.scope.node->data, t.record.id);
-  if (!known || !known->record.deleted)
+  if (!was_deleted(t.record.id))
     return false;
   t.is_ours_to_forget = true;
   all_.desk.change_record(
@@ -138,8 +137,8 @@ void topic_recall::recall(topic_id id) {
 
 /// The topic's record goes first, so that nobody takes its name. A partition without a record
 /// elects nobody.
-void topic_recall::write_back(const known_topic_state& t) {
-  all_.scope.put(topic_key(t.name), 0, to_text(t.record),
+void topic_recall::write_back(const known_topic_state& t, std::uint64_t over) {
+  all_.scope.put(topic_key(t.name), over, to_text(t.record),
                  [this, id = t.record.id](const result<versioned_record>& after) {
                    auto* const recalled = all_.topics.find(id);
                    const auto record = after ? parse_topic_record(after->value) : after.error();
@@ -147,10 +146,31 @@ void topic_recall::write_back(const known_topic_state& t) {
                      return;
                    if (!record)
                      return recall_later(id);
+                   if (record->id != id && was_deleted(record->id))
+                     return replace_deleted(*recalled, record->id, after->version);
                    recalled_.erase(id);
                    recalled->is_gone = record->id != id;
                    if (recalled->is_gone)
                      lose_name(*recalled, *record);
+                 });
+}
+
+bool topic_recall::was_deleted(topic_id id) const {
+  const auto known = find_known_topic(*all_.scope.node->data, id);
+  return known && known->record.deleted;
+}
+
+/// A backup has an earlier topic of this name. The record of its deletion comes first, so that
+/// nodes that have missed the deletion end their replicas of it.
+void topic_recall::replace_deleted(const known_topic_state& t, topic_id earlier,
+                                   std::uint64_t version) {
+  all_.scope.put(deleted_key(earlier), 0, t.name,
+                 [this, id = t.record.id, version](const result<versioned_record>& after) {
+                   const auto* const recalled = all_.topics.find(id);
+                   if (recalled && after)
+                     write_back(*recalled, version);
+                   else if (recalled)
+                     recall_later(id);
                  });
 }
 

@@ -41,7 +41,10 @@ private:
   };
 
   void tell_stranger(topic_id id, const std::string& known_as);
-  void write_back(const known_topic_state& t);
+  /// @param over the version of the record that has the name now
+  void write_back(const known_topic_state& t, std::uint64_t over = 0);
+  [[nodiscard]] bool was_deleted(topic_id id) const;
+  void replace_deleted(const known_topic_state& t, topic_id earlier, std::uint64_t version);
   void recall_later(topic_id id);
   void lose_name(known_topic_state& t, const topic_record& other);
 

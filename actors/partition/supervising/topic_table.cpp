@@ -126,6 +126,7 @@ void topic_table::take(const std::string& name, const topic_record& record) {
   set_record(t, record);
   t.view.reset();
   t.is_gone = false;
+  t.next.reset(); // it was a backup's
   if (t.partitions.empty())
     return begin(t);
   all_.recall.remember(t, {});

@@ -55,11 +55,12 @@ def running_nodes_restore_what_a_backup_lacks(cluster: LocalCluster, addresses: 
         channel = connection.channel()
         for name in "events", "deleted":
             channel.exchange_declare(name, "direct")
-        for name in "early", "unbound", "deleted":
+        for name in "early", "late", "unbound", "deleted":
             channel.queue_declare(name)
             channel.queue_bind(name, "events", "k")
         cluster.await_in_sync()
         shutil.copytree(data, backup)
+        channel.queue_delete("late")  # the backup has another queue of this name
         channel.queue_declare("late")
         for key in "k", *map(str, range(SHARDED)):
             channel.queue_bind("late", "events", key)
