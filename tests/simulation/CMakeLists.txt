@@ -12,6 +12,7 @@ target_link_libraries(waybill-simulate PRIVATE waybill_simulation CLI11::CLI11
 waybill_test(simulation_test SERIAL SOURCES simulation_test.cpp LIBRARIES waybill_simulation
              TIMEOUT 600)
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
+             disk_stories_test.cpp
              LIBRARIES waybill_simulation)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed 1 --histories 50
                      PROGRAMS waybill-simulate)

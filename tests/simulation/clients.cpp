@@ -343,6 +343,8 @@ void consumer::finish(message_offset offset, message& m) {
     how = scene_.time.chance(700)   ? kind::nack
           : scene_.time.chance(300) ? kind::bury
                                     : kind::give_back;
+    if (how == kind::bury && scene_.has_small_disks())
+      how = kind::nack;
   }
   const auto told = [this, id = id_, offset, how, to = node_](const settle_answer& answer) {
     scene_.send(

@@ -97,11 +97,16 @@ void history::tick_clients() {
   s.time.after(milliseconds{3 + s.time.below(8)}, [this] { tick_clients(); });
 }
 
-/// What nobody needs goes at any time; generations end somewhere.
+/// What nobody needs goes at any time; generations end somewhere. On a full disk all of it goes.
 void history::drop_some() {
-  for (auto& each : s.hosts)
-    if (each.process && s.time.chance(dropped_per_mille))
+  for (auto& each : s.hosts) {
+    if (each.process && each.disk->is_short_of_room()) {
+      each.disk->drop_below(s.partition, log_index{UINT64_MAX});
+      s.seen.saw(each.disk->is_short_of_room() ? "small disk full" : "small disk with room again");
+    } else if (each.process && s.time.chance(dropped_per_mille)) {
       each.disk->drop_below(s.partition, log_index{s.time.below(s.eyes.committed().value + 1)});
+    }
+  }
 }
 
 bool history::work_until(const std::function<bool()>& it_is_so, milliseconds at_most) {
@@ -129,6 +134,8 @@ void history::set_group(hosted_leader& at, std::uint32_t group) {
   policy_update p;
   p.lease = milliseconds{100 + s.time.below(40)};
   p.attempts_max = static_cast<std::uint32_t>(1 + s.time.below(6));
+  if (s.has_small_disks())
+    p.attempts_max = scene::attempts_on_small_disks;
   p.delay = milliseconds{s.time.below(30)};
   p.jitter = 0.2;
   p.ordered = s.how.ordered && group == 0;
@@ -250,7 +257,7 @@ void history::suffer(trouble what) {
 
 /// There is still room for all but new messages; or not even that.
 void history::fill_disk(host& some, milliseconds while_it_lasts) {
-  some.is_full = true;
+  some.is_full = s.was_disk_full = true;
   some.disk->is_full = s.time.chance(500);
   s.seen.saw("disk full");
   tell(some, some.disk->is_full ? "has no room at all on its disk" : "has a full disk");

@@ -14,6 +14,9 @@ class no_pin final : public store_pin {};
 const failure full{ec::disk_full, "there is no room on the disk"};
 const failure unknown{ec::unknown_partition, "there is no such copy here"};
 
+/// Of a small disk that is short of room. As on a node, it holds all that producers have under way.
+constexpr std::uint64_t headroom_bytes = 10'000;
+
 /// Whether it carries messages or dead letters.
 bool takes_room(const entry& e) {
   if (e.kind != entry_kind::delivery)
@@ -108,7 +111,7 @@ bool model_store::is_short_of_room() const {
 }
 
 bool model_store::lacks_room(std::span<const entry> entries) {
-  const bool is_in_reserve = small_bytes > 0 && used_bytes() >= 2 * small_bytes &&
+  const bool is_in_reserve = small_bytes > 0 && used_bytes() >= small_bytes + headroom_bytes &&
                              std::ranges::any_of(entries, takes_room);
   return was_left_out_ = was_left_out_ || is_full || is_in_reserve;
 }

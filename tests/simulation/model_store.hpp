@@ -37,8 +37,8 @@ public:
   /// There is no room for entries and checkpoints. After an entry that found none nothing more is
   /// taken until somebody promises anew, as the storage writer sees to: it would leave a hole.
   bool is_full = false;
-  /// A small disk: with so many bytes of entries and dead letters it is short of room. With twice
-  /// as many it takes no more messages or dead letters. 0: the disk is large.
+  /// A small disk: with so many bytes of entries and dead letters it is short of room. Some way
+  /// beyond, it takes no more messages or dead letters. 0: the disk is large.
   std::uint64_t small_bytes = 0;
   [[nodiscard]] bool is_short_of_room() const;
   /// Drops what may be dropped below this index: where generations end is chance.

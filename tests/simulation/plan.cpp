@@ -73,6 +73,16 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   }
   p.taking = below(4) == 0 ? 200 + below(801) : 0;
   p.closes = below(8) == 0;
+  if (rare != 0 && planted == mistake::none && below(5) == 0) {
+    p.small_disk_bytes = 3'000 + below(9'000);
+    p.small_disk_nodes = 1 + below((1u << p.nodes) - 1);
+    // After a jump the topic may keep its messages for an hour, and rightly so.
+    p.weights[static_cast<std::size_t>(trouble::clock_jump)] = 0;
+    // A person must not make commits depend on a disk that is too small for the backlog.
+    if (p.min_in_sync > 1)
+      for (const auto each : {trouble::move, trouble::force})
+        p.weights[static_cast<std::size_t>(each)] = 0;
+  }
   return p;
 }
 
@@ -90,6 +100,8 @@ std::string to_text(const plan& p) {
     text += "; of 1,000 subscriptions " + std::to_string(p.taking) + " on request";
   if (p.closes)
     text += "; closed if empty";
+  if (p.small_disk_bytes > 0)
+    text += "; disks of " + std::to_string(p.small_disk_bytes) + " bytes";
   std::string kinds;
   for (std::size_t i = 0; i < troubles; ++i)
     if (p.weights[i] > 0)
@@ -109,7 +121,8 @@ std::vector<plan> simpler_than(const plan& p) {
   for (std::size_t i = 0; i < troubles; ++i)
     if (p.weights[i] > 0)
       without([i](plan& less) { less.weights[i] = 0; });
-  for (const auto field : {&plan::lost, &plan::late, &plan::twice, &plan::taking})
+  for (const auto field :
+       {&plan::lost, &plan::late, &plan::twice, &plan::taking, &plan::small_disk_bytes})
     if (p.*field > 0)
       without([field](plan& less) { less.*field = 0; });
   for (const auto field : {&plan::producers, &plan::groups, &plan::consumers})

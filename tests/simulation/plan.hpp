@@ -86,6 +86,9 @@ struct plan {
   std::array<std::uint32_t, troubles> weights{}; ///< how often, against each other
   std::uint32_t taking = 0; ///< of a thousand subscriptions, those that get messages on request
   bool closes = false;      ///< the troubles go on while a person closes the partition, if empty
+  /// Some nodes have a disk that so many bytes fill, and nobody ever makes room on it. 0: none has.
+  std::uint32_t small_disk_bytes = 0;
+  std::uint32_t small_disk_nodes = 0; ///< one bit for each, node 1 first
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

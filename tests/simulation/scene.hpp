@@ -63,9 +63,10 @@ struct scene {
   limits bounds;
   const partition_id partition{topic_id{source ? 8u : 7u}, 0};
   const std::string topic = source ? "later" : "orders";
-  bool is_calm = false;   ///< nothing goes wrong any more
-  bool is_quiet = false;  ///< and nobody sends anything new
-  bool is_ebbing = false; ///< producers send only when told, so that the partition runs empty
+  bool is_calm = false;       ///< nothing goes wrong any more
+  bool is_quiet = false;      ///< and nobody sends anything new
+  bool is_ebbing = false;     ///< producers send only when told, so that the partition runs empty
+  bool was_disk_full = false; ///< on any node: a leader may have postponed burials since
   witness eyes;
   std::deque<host> hosts;       ///< node 1 first
   std::uint64_t names = 0;      ///< given to copies, processes and consumers
@@ -73,6 +74,9 @@ struct scene {
 
   [[nodiscard]] host& node(std::uint64_t number) { return hosts.at(number - 1); }
   [[nodiscard]] bool makes(mistake what) const { return how.planted == what; }
+  /// No message dies then: dead letters fill a disk until a person purges them.
+  [[nodiscard]] bool has_small_disks() const { return how.small_disk_bytes > 0; }
+  static constexpr std::uint32_t attempts_on_small_disks = 200;
 
   // ---- The network
   void send(place from, place to, std::function<void()> arrives, wire by = wire::plain);

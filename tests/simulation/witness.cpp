@@ -261,7 +261,10 @@ void witness::read_changes(const group_changes& changes, group& g, epoch written
     g.out.erase(each.offset);
   }
   for (const auto& each : changes.failed) {
-    demand(each.attempt < g.attempts_max, "a message shall go out again that has no attempt left");
+    const bool is_last = each.attempt == g.attempts_max;
+    demand(each.attempt < g.attempts_max || (is_last && scene_.was_disk_full),
+           "a message shall go out again that has no attempt left");
+    scene_.seen.saw("burial postponed", is_last ? 1 : 0);
     g.failed[each.offset] = std::max(g.failed[each.offset], each.attempt);
   }
   for (const auto& each : changes.started) {

@@ -63,7 +63,7 @@ add_executable(waybill-bulk bulk.cpp) # slow_line's
 target_link_libraries(waybill-bulk PRIVATE waybill_client CLI11::CLI11)
 foreach(subject IN ITEMS command_line administration alarms bench service compressed
                          cluster_command cut_log cut_table rolling_restart partition_away operations ends
-                         restored streams trace waiting adopt backlog lost journal_end first_format finalize
+                         restored streams trace waiting adopt backlog full_disk lost journal_end first_format finalize
   metrics
   daily_use
   browse amqp_command

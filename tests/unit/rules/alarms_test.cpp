@@ -1,5 +1,6 @@
 // What people are told, and when it is over.
 #include "actors/rules/alarms/alarm_book.hpp"
+#include "actors/rules/alarms/disk_watch.hpp"
 #include "actors/rules/delivery/group_watch.hpp"
 
 #include <catch2/catch.hpp>
@@ -173,4 +174,24 @@ TEST_CASE("dead letters grow from the last look, or from the fewest since then",
     CHECK_FALSE(letters.look(14));
     CHECK(letters.look(15));
   }
+}
+
+TEST_CASE("a full disk has room again at a tenth above its minimum, or steadily above it") {
+  disk_watch disk{1'000};
+  disk.look(999, 0s);
+  CHECK(disk.is_full());
+  disk.look(1'099, 1s);
+  CHECK(disk.is_full());
+  SECTION("at once") { disk.look(1'100, 2s); }
+  SECTION("on a disk that has no more") { disk.look(1'000, 1s + disk_watch::steady_for); }
+  CHECK_FALSE(disk.is_full());
+}
+
+TEST_CASE("a write that a quota refuses makes the disk full, whatever seems free") {
+  disk_watch disk{1'000};
+  disk.refused(0s);
+  disk.look(1'000'000, 1s);
+  CHECK(disk.is_full());
+  disk.look(1'000'000, disk_watch::refusal_for);
+  CHECK_FALSE(disk.is_full());
 }

@@ -168,7 +168,7 @@ TEST_CASE("entries without messages may have been dropped from amid needed messa
   check_filled(*store, from);
 }
 
-TEST_CASE("the dead letters of a checkpoint are read in pieces, and those that went are named",
+TEST_CASE("the dead letters of a checkpoint are read in pieces, also those that went since",
           "[store][fill]") {
   leader from;
   const auto id = from.partition();
@@ -190,11 +190,12 @@ TEST_CASE("the dead letters of a checkpoint are read in pieces, and those that w
   for (const std::size_t gone : {0u, 2u, 4u}) {
     const auto& put = std::get<dead_letter_put>(from.letters.at(gone));
     changes.emplace_back(dead_letter_removed{id, put.group, put.letter.offset});
-    from.letters[gone] = changes.back();
   }
   must(from.data->write_dead_letters(changes));
-  const auto sent = read_all(bytes_max);
+  auto sent = read_all(bytes_max);
   CHECK(encode_letters(sent) == encode_letters(from.letters));
+  for (const std::size_t gone : {0u, 1u, 2u}) // as commit ce17d4b sends them
+    sent.at(2 * gone) = changes.at(1 + gone);
   test::store_fixture store;
   store.open();
   from.begin(*store);
@@ -332,6 +333,24 @@ TEST_CASE("what is missing, or not of the leader's log, makes no copy", "[store]
     refused(begin(from.dropped), "message 1 was dropped");
     CHECK(must(store->current(id)).copy == copy_id{5}); // which lives on
   }
+}
+
+TEST_CASE("a disk without room for history is filled with the needed entries alone",
+          "[store][fill]") {
+  leader from{GENERATE(57u, 60u)};
+  test::store_fixture store;
+  make_small(store);
+  store.options.history_bytes = 1u << 30;
+  store.options.disk_free = [] { return std::uint64_t{100} << 20; };
+  store.open();
+  from.fill_all(*store);
+  store.reopen();
+  const auto now = must(store->current(from.partition()));
+  CHECK_FALSE(now.damage);
+  CHECK(now.last == from.up_to.state.at);
+  const auto kept = store.read_all(from.partition());
+  REQUIRE(kept.size() == 4); // with the messages 30 to 35, 70 and 71
+  CHECK(must(store->dropped(from.partition())).messages + 8 == from.up_to.state.next_offset.value);
 }
 
 TEST_CASE("a full disk refuses what fills a copy, and the store goes on", "[store][fill]") {

@@ -140,7 +140,8 @@ std::vector<std::string> store_fixture::segments(std::uint64_t number) const {
 std::uint64_t store_fixture::disk_bytes() const {
   std::uint64_t bytes = 0;
   for (const auto& file : env.files())
-    bytes += env.contents(file).size();
+    if (std::uint64_t size = 0; plain_.target()->GetFileSize(file, &size).ok())
+      bytes += size;
   return bytes;
 }
 

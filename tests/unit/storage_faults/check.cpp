@@ -248,6 +248,7 @@ store_history::verdict store_history::check_letters() {
     apply_letter(letters_, *change);
   }
   changes_.clear();
+  deferred_.clear();
   return std::nullopt;
 }
 

@@ -129,6 +129,7 @@ bool store_history::end_some() {
 
 void store_history::forget(partition_id partition) {
   partitions_.erase(partition);
+  std::erase_if(deferred_, [&](const auto& each) { return each.partition == partition; });
   std::erase_if(letters_, [&](const auto& held) { return held.first.first == partition; });
   std::erase_if(changes_, [&](const letter_change& change) {
     return std::visit([&](const auto& each) { return each.partition == partition; }, change);
@@ -294,8 +295,28 @@ bool store_history::write_letters() {
     changes.emplace_back(dead_letter_put{id, group, letter});
   }
   pending_ = {};
-  changes_.insert(changes_.end(), changes.begin(), changes.end());
+  for (const auto& change : changes)
+    note_letter(change);
   return take(store_->write_dead_letters(changes));
+}
+
+void store_history::note_letter(const letter_change& change) {
+  if (const auto* put = std::get_if<dead_letter_put>(&change)) {
+    std::erase_if(deferred_, [put](const dead_letter_removed& each) {
+      return each.partition == put->partition && each.group == put->group &&
+             each.offset == put->letter.offset;
+    });
+    changes_.push_back(change);
+    return;
+  }
+  const auto& removed = std::get<dead_letter_removed>(change);
+  const auto& newest = partitions_.at(removed.partition).newest;
+  if (newest && std::ranges::any_of(newest->state.groups, [&](const group_snapshot& each) {
+        return each.group == removed.group && each.dead_letters.contains(removed.offset);
+      }))
+    deferred_.push_back(removed);
+  else
+    changes_.push_back(change);
 }
 
 checkpoint store_history::next_checkpoint(partition_model& model) {
@@ -333,6 +354,11 @@ bool store_history::write_checkpoint(which partitions) {
       all.emplace_back(id, next_checkpoint(model));
       pending_.checkpoints[id] = all.back().second;
     }
+  const auto is_due = [this](const dead_letter_removed& each) {
+    return pending_.checkpoints.contains(each.partition);
+  };
+  std::ranges::copy_if(deferred_, std::back_inserter(changes_), is_due);
+  std::erase_if(deferred_, is_due);
   if (!take(store_->write_checkpoints(all)))
     return false;
   for (auto& [id, value] : all)

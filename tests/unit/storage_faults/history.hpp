@@ -49,6 +49,7 @@ public:
   bool begin_copy(partition_id partition);
   bool write_some(std::size_t entries, std::size_t body_bytes_most);
   bool write_letters();
+  void note_letter(const letter_change& change);
   bool write_checkpoint(which partitions);
   bool tidy_up();
 
@@ -153,6 +154,8 @@ private:
   std::map<std::string, std::string> records_;
   letters_held letters_;               ///< as the newest acknowledged checkpoint made durable
   std::vector<letter_change> changes_; ///< since then, in order
+  /// Removals of letters that their partition's checkpoint holds: they wait for its next one.
+  std::vector<dead_letter_removed> deferred_;
   on_its_way pending_;
   std::uint64_t copies_ = 0;
   epoch now_{1};

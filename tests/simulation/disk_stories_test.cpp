@@ -1,0 +1,271 @@
+// Dead letters under a leader by force, and disks that fill. Each story is told step by step, so it
+// depends on no seed.
+#include "history.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace waybill::simulation {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// Three nodes with the group `g`. The test is their only client, and decides when checkpoints are
+/// written, unless a disk is full.
+class scripted_cluster {
+public:
+  enum class store_kind : std::uint8_t { model, journal };
+
+  explicit scripted_cluster(store_kind kind = store_kind::model) {
+    if (kind == store_kind::journal)
+      h.use_journal();
+    h.s.bounds.partitions.checkpoint_interval = 1h;
+    h.s.bounds.partitions.checkpoint_bytes = 1u << 30;
+    until([this] { return leader_now() && h.s.record.in_sync.size() == 3; });
+    set_lease(10s);
+  }
+
+  void until(const std::function<bool()>& it_is_so, milliseconds at_most = 5s) {
+    REQUIRE(h.work_until(it_is_so, at_most));
+  }
+  [[nodiscard]] host& leader_node() { return h.s.node(h.s.record.leader.node); }
+  [[nodiscard]] host& follower_node(std::uint64_t place = 1) {
+    return h.s.node((h.s.record.leader.node - 1 + place) % 3 + 1);
+  }
+  [[nodiscard]] hosted_leader& lead() {
+    until([this] { return leader_now() != nullptr; });
+    return *leader_now();
+  }
+
+  void set_lease(milliseconds lease) {
+    policy_update policy;
+    policy.lease = lease;
+    bool is_set = false;
+    lead().served().groups(lead().now()).set("g", policy, [&](const auto&) { is_set = true; });
+    until([&] { return is_set; });
+  }
+  ec publish(std::size_t bytes = 10) {
+    const auto name = "producer-" + std::to_string(++names_);
+    std::optional<result<opened_here>> opened;
+    lead().open({name, 1, true}, [&](const result<opened_here>& how) { opened.emplace(how); });
+    until([&] { return opened.has_value(); });
+    if (!*opened)
+      return opened->error().code;
+    const auto text = name + std::string(bytes, '.');
+    h.s.eyes.sends(text);
+    const auto batch = batch_of({text});
+    const auto number = (*opened)->opened;
+    std::optional<ec> told;
+    lead().publish({.producer = name,
+                    .opened = number,
+                    .number = batch_number{1},
+                    .previous = {},
+                    .hash = hash_of(batch),
+                    .messages = 1,
+                    .body = encode_publish_body({name, number, batch_number{1}, {}, batch})},
+                   [&](const publish_outcome& outcome) { told = outcome.why.code; });
+    until([&] { return told.has_value(); });
+    return *told;
+  }
+  /// Takes the next message and settles it. @returns whether there was one
+  bool consume(settle_kind how) {
+    const consumer_id who{9'000 + ++names_};
+    bool has_joined = false;
+    lead().join(who, 0, {"g", [](const std::vector<delivered>&) {}, [] { return true; }},
+                [&](const result<void>& joined) { has_joined = bool{joined}; });
+    until([&] { return has_joined; });
+    std::optional<result<taken_message>> taken;
+    lead().take(who, [&](const result<taken_message>& answer) { taken.emplace(answer); });
+    until([&] { return taken.has_value(); });
+    REQUIRE(*taken);
+    const auto offset = (*taken)->offset;
+    if (offset) {
+      std::optional<ec> told;
+      lead().settle(who, how, just(*offset),
+                    [&](const settle_answer& answer) { told = answer.why; });
+      until([&] { return told.has_value(); });
+      REQUIRE(told == ec::none);
+    }
+    lead().leave(who, leaving::closed);
+    return offset.has_value();
+  }
+  void purge_letter() {
+    bool is_purged = false;
+    lead().served().letters(lead().now()).purge("g", {message_offset{0}}, [&](const auto& how) {
+      is_purged = how && how->removed.size() == 1;
+    });
+    until([&] { return is_purged; });
+  }
+  /// Of the leader's state, once `at` has applied as much.
+  void write_checkpoint(host& at) {
+    h.work_for(50ms);
+    bool is_written = false;
+    at.write_checkpoint(lead().rules().state().make_checkpoint(lead().now().steady),
+                        [&](const result<void>& how) { is_written = bool{how}; });
+    until([&] { return is_written; });
+  }
+  void crash_all_but(const host& survivor) {
+    for (auto& each : h.s.hosts)
+      if (&each != &survivor)
+        each.crash();
+  }
+  /// The other nodes come back empty.
+  void force(host& survivor) {
+    survivor.start();
+    h.work_for(300ms);
+    survivor.process->keeper().force([](const auto&) {}, survivor.now());
+    until(
+        [&] { return h.s.record.leader.node == survivor.number && h.s.record.forced != epoch{}; });
+    for (auto& each : h.s.hosts)
+      if (&each != &survivor) {
+        each.wipe();
+        each.start();
+      }
+    until([this] { return leader_now() && h.s.record.in_sync.size() == 3; });
+    h.work_for(100ms);
+  }
+
+  [[nodiscard]] std::vector<dead_letter> letters_at(const host& at) const {
+    auto found = at.disk->dead_letters(h.s.partition, "g", {}, SIZE_MAX, SIZE_MAX);
+    return found ? *std::move(found) : std::vector<dead_letter>{};
+  }
+  void check_letters_everywhere(std::size_t count) {
+    CHECK(lead().rules().state().snapshot().groups.at(0).dead_letters.size() == count);
+    for (const auto& each : h.s.hosts)
+      CHECK(letters_at(each).size() == count);
+  }
+
+private:
+  [[nodiscard]] hosted_leader* leader_now() {
+    auto* const at = h.s.record.leader.node != 0 ? leader_node().process.get() : nullptr;
+    return at && at->leads() && at->leads()->rules().is_leading() ? at->leads() : nullptr;
+  }
+  static plan without_clients() {
+    plan p;
+    p.producers = p.groups = 0;
+    return p;
+  }
+  sightings seen_;
+  std::uint64_t names_ = 0;
+
+public:
+  history h{without_clients(), world::telling::nothing, seen_};
+};
+
+using store_kind = scripted_cluster::store_kind;
+
+// The search found this as seed 609993 of commit ce17d4b.
+TEST_CASE("a replica that is forced right after its filling has the checkpoint's dead letters",
+          "[stories][letters]") {
+  scripted_cluster c{GENERATE(store_kind::model, store_kind::journal)};
+  auto& late = c.follower_node();
+  late.wipe();
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.consume(settle_kind::bury));
+  for (int i = 1; i <= 70; ++i) // more than a generation of the journal
+    c.set_lease(10s + milliseconds{i});
+  c.write_checkpoint(c.leader_node());
+  const auto checkpointed = c.lead().rules().state().at();
+  c.leader_node().disk->drop_below(c.h.s.partition, checkpointed.index);
+  c.purge_letter();
+
+  late.start();
+  c.until([&] {
+    const auto found = late.disk->current(c.h.s.partition);
+    return found && found->checkpointed;
+  });
+  c.crash_all_but(late);
+  REQUIRE(late.disk->current(c.h.s.partition)->last == checkpointed);
+  c.force(late);
+  c.check_letters_everywhere(1);
+}
+
+// The search found this as seed 507899 of commit ce17d4b.
+TEST_CASE("a replica that is forced has no dead letter of an entry that its disk refused",
+          "[stories][letters]") {
+  scripted_cluster c{GENERATE(store_kind::model, store_kind::journal)};
+  REQUIRE(c.publish() == ec::none);
+  auto& late = c.follower_node();
+  const auto way = std::pair{c.leader_node().number, late.number};
+  c.h.s.cuts.insert(way);
+  REQUIRE(c.consume(settle_kind::bury));
+
+  late.disk->is_full = true;
+  c.h.s.cuts.erase(way);
+  c.until([&] { return !c.letters_at(late).empty(); }); // applied, though not stored
+  c.crash_all_but(late);
+  late.disk->is_full = false;
+  c.force(late);
+  c.check_letters_everywhere(0);
+  CHECK(c.consume(settle_kind::ack));
+}
+
+TEST_CASE("changes of dead letters do not outlast a log that loses its end", "[stories][letters]") {
+  scripted_cluster c;
+  auto& survivor = c.follower_node();
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.consume(settle_kind::bury));
+  c.write_checkpoint(survivor);
+  c.purge_letter();
+  REQUIRE(c.consume(settle_kind::bury));
+  c.h.work_for(50ms);
+  REQUIRE(c.letters_at(survivor).at(0).offset == message_offset{1});
+
+  survivor.disk->sync_letters();
+  c.crash_all_but(survivor);
+  survivor.crash();
+  REQUIRE(survivor.disk->cut_short(c.h.s.partition));
+  survivor.disk->lose_power();
+  c.force(survivor);
+  c.check_letters_everywhere(1);
+  CHECK(c.letters_at(survivor).at(0).offset == message_offset{0});
+}
+
+TEST_CASE("a rejected message waits while the disk is full, and dies when there is room",
+          "[stories][room]") {
+  scripted_cluster c;
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.publish() == ec::none);
+  c.leader_node().is_full = c.h.s.was_disk_full = true;
+  REQUIRE(c.consume(settle_kind::bury));
+  CHECK(c.consume(settle_kind::ack));
+  c.h.work_for(500ms);
+  CHECK_FALSE(c.consume(settle_kind::ack));
+  c.check_letters_everywhere(0);
+
+  c.leader_node().is_full = false;
+  c.h.work_for(200ms);
+  c.check_letters_everywhere(1);
+  CHECK(c.letters_at(c.leader_node()).at(0).why == failed_because::nack);
+  CHECK(c.letters_at(c.leader_node()).at(0).attempts == 1);
+}
+
+TEST_CASE("a follower whose disk is too small for a backlog joins again once that is acknowledged",
+          "[stories][room]") {
+  scripted_cluster c;
+  c.follower_node().disk->small_bytes = 5'000;
+  for (int i = 0; i < 30; ++i)
+    REQUIRE(c.publish(1'000) == ec::none);
+  REQUIRE(c.h.s.record.in_sync.size() == 2);
+  for (int i = 0; i < 30; ++i)
+    REQUIRE(c.consume(settle_kind::ack));
+  c.write_checkpoint(c.leader_node());
+  c.until([&] { return c.h.s.record.in_sync.size() == 3; });
+}
+
+TEST_CASE("followers that commits need hold publishing back before their disks overflow",
+          "[stories][room]") {
+  scripted_cluster c;
+  c.follower_node(1).disk->small_bytes = c.follower_node(2).disk->small_bytes = 5'000;
+  int confirmed = 0;
+  while (c.publish(1'000) == ec::none)
+    REQUIRE(++confirmed < 10);
+  CHECK(c.publish() == ec::disk_full);
+  for (int i = 0; i < confirmed; ++i)
+    REQUIRE(c.consume(settle_kind::ack));
+  c.h.work_for(replicated_state::full_disk_interval * 2 + 1s);
+  CHECK(c.publish() == ec::none);
+}
+
+} // namespace
+} // namespace waybill::simulation
