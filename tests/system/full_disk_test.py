@@ -110,6 +110,18 @@ def dead_letters_wait_and_give_room(disk: SmallDisk) -> None:
     until("the message that waited dies", lambda: len(disk.cli.objects("dlq", "list", "dead", "-g", "g")) == 1)
 
 
+def leaders_without_room_end_no_node(disk: SmallDisk) -> None:
+    make_topic(disk, "wide", "--partitions", "8")
+    disk.publish("wide", 15)
+    disk.node.kill()
+    disk.leave_free(6 * MIB)  # too little for any entry
+    disk.node.start()
+    disk.cli.call("topic", "delete", "wide", "--yes")
+    until("the topic's space is back", lambda: disk.free() > 19 * MIB)
+    (disk.data.parent / "other").unlink()
+    disk.cli.call("publish", "probe", "--body", "x")
+
+
 def main() -> None:
     binaries = programs.parse_bin(__doc__).resolve()
     if "FULL_DISK_WORK" not in os.environ:
@@ -123,7 +135,7 @@ def main() -> None:
         disk.cli.call("cluster", "status")
         disk.cli.call("topic", "create", "probe")
         for story in (acknowledged_messages_give_room, kept_messages_go_at_their_time,
-                      dead_letters_wait_and_give_room):
+                      dead_letters_wait_and_give_room, leaders_without_room_end_no_node):
             story(disk)
             say(story.__name__.replace("_", " "))
         must("the books balance", disk.cli.audit()[0] == 0)

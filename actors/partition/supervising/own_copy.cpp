@@ -401,6 +401,11 @@ void own_copy::tell(copy_trouble trouble, const failure& why) {
     tell_event(*scope_.self, {"leader-restarted", name(), alarm_level::warning,
                               "the leader of " + keeper_.subject() +
                                   " ended and is started again: " + why.detail});
+    if (why.code ==
+        ec::disk_full) { // the node must serve meanwhile, so that a person can make room
+      has_begun_ = true;
+      all_.desk.partition_begun(topic_);
+    }
     return scope_.restart(id_, why);
   case copy_trouble::given_up:
     return tell_given_up(why);

@@ -60,7 +60,9 @@ std::optional<partition_id> supervisor_scope::forget(const caf::actor_addr& chil
 }
 
 void supervisor_scope::restart(partition_id id, const failure& why) {
-  if (intensity_.may_restart(now().steady))
+  if (why.code == ec::disk_full) // no fault of the leader, and one disk ends many leaders at once
+    self->delayed_send(self, std::chrono::seconds{1}, atom::open_v, id);
+  else if (intensity_.may_restart(now().steady))
     self->delayed_send(self, intensity_.delay(), atom::open_v, id);
   else
     self->quit(
