@@ -76,7 +76,7 @@ public:
   import_run& operator=(const import_run&) = delete;
 
   status run() {
-    check_file();
+    const bool is_file = check_file();
     client depot = c_.connect();
     producer_options options;
     options.name = s_.producer;
@@ -86,6 +86,8 @@ public:
     envelope how;
     how.read = [as = how_](std::string_view line) { return *parse_message(line, as); };
     numbered_sender sender{std::move(opened), std::move(how), state_, 0, sent_as::lines};
+    if (is_file)
+      sender.pass_blocked_partitions();
     start_ = std::chrono::steady_clock::now();
     if (c_.err.shows_progress() && ::isatty(fd_) == 1)
       c_.err.note("Type a message a line, as JSON; Ctrl-D ends.");
@@ -195,15 +197,17 @@ private:
   }
 
   /// An input that can be read twice is checked first, so nothing of a faulty file is sent.
-  void check_file() {
+  /// @returns whether it is such an input
+  bool check_file() {
     struct stat about {};
     const auto beginning = ::lseek(fd_, 0, SEEK_CUR);
     if (::fstat(fd_, &about) != 0 || !S_ISREG(about.st_mode) || beginning < 0)
-      return;
+      return false;
     if (!read_all([](line_reader::item&&) { return true; }, [] {}))
       throw client_error{{ec::bad_argument, trouble_ + " Nothing was sent."}};
     ::lseek(fd_, beginning, SEEK_SET);
     expired_ = 0;
+    return true;
   }
 
   [[nodiscard]] double seconds() const {

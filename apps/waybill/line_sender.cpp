@@ -315,6 +315,13 @@ void numbered_sender::send(numbered_line line) {
   const auto partition = partition_of(line);
   if (was_elsewhere(line, partition))
     return state_->give_up(std::move(line), not_sent());
+  if (passes_blocked_ && !lanes_[partition].is_known) {
+    const failure why{ec::partition_offline,
+                      "partition " + std::to_string(partition) +
+                          " had no leader when this run began: `waybill topic describe` says why"};
+    passed_ = passed_.value_or(why);
+    return state_->give_up(std::move(line), why);
+  }
   if (line.number <= lanes_[partition].last)
     return send_known(partition, std::move(line));
   cut(partition, std::move(line));
@@ -392,6 +399,8 @@ void numbered_sender::ended() {
            "The input ends at line " + std::to_string(last_line_) +
                ", but the node has lines of this producer up to " + std::to_string(each.last) +
                ": this is another input, or it was cut. Give another input another name."});
+  if (passed_)
+    state_->stop({passed_->code, passed_->detail});
 }
 
 void numbered_sender::settle_earlier(const line_batch& batch, fate how) {

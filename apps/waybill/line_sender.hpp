@@ -112,6 +112,9 @@ public:
   /// @throws client_error `bad_argument` when earlier runs have made other messages of the lines
   numbered_sender(producer p, envelope e, std::shared_ptr<send_state> state, std::uint64_t recorded,
                   sent_as how);
+  /// For an input that a later run can read again: the lines of a partition that had no leader at
+  /// the start are given up on at once, and the other partitions go on to the input's end.
+  void pass_blocked_partitions() { passes_blocked_ = true; }
   [[nodiscard]] bool begin_text(std::uint64_t line) override;
   void send(numbered_line line) override;
   void idle() override;
@@ -150,7 +153,9 @@ private:
       ends_; ///< the node's last batches: the partition by last line
   std::uint64_t lines_without_key_ = 0;
   std::uint64_t last_line_ = 0;
-  std::vector<lane> lanes_; // by partition
+  bool passes_blocked_ = false;
+  std::optional<failure> passed_; ///< why the first line of a blocked partition was given up on
+  std::vector<lane> lanes_;       // by partition
   std::shared_ptr<under_way> under_way_;
 };
 

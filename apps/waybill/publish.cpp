@@ -157,8 +157,7 @@ public:
     else if (s_.producer.empty())
       sender_ = std::make_unique<plain_sender>(std::move(*opened), envelope_, state_);
     else
-      sender_ =
-          std::make_unique<numbered_sender>(std::move(*opened), envelope_, state_, recorded, way());
+      sender_ = resumable_sender(std::move(*opened), recorded);
     tell_times();
     start_ = std::chrono::steady_clock::now();
     if (c_.err.shows_progress() && ::isatty(input_.fd()) == 1)
@@ -184,6 +183,14 @@ private:
   [[nodiscard]] sent_as way() const {
     const bool is_text = s_.input.form == input_form::text && !s_.whole;
     return is_csv() ? sent_as::records : is_text ? sent_as::text : sent_as::lines;
+  }
+
+  std::unique_ptr<line_sender> resumable_sender(producer opened, std::uint64_t recorded) {
+    auto made =
+        std::make_unique<numbered_sender>(std::move(opened), envelope_, state_, recorded, way());
+    if (input_.bytes() > 0)
+      made->pass_blocked_partitions();
+    return made;
   }
 
   std::uint64_t keep_earlier_receipts() const {

@@ -56,7 +56,8 @@ the rest is sent. So the same command on the same input (or on one that has grow
 at its end) doubles nothing. It holds for as long as the node remembers the
 producer (7 days without use, by default) and while only one process uses the
 name: a second one fences the first. After a failure it stops instead of going on
-with later lines: run it again. A line beyond 64 KiB is always sent again; the
+with later lines: run it again. Of a file, a partition that has no leader at the
+start holds up no other. A line beyond 64 KiB is always sent again; the
 node knows the repeat. Lines that an earlier release has begun to send with their
 carriage returns go on so.
 

@@ -25,6 +25,8 @@ namespace {
 constexpr std::size_t remnant_part = 8;
 /// Fewer messages are not worth a call of their own.
 constexpr std::uint32_t half_window_least = 256;
+/// The memory that a waiting message takes beside its content.
+constexpr std::size_t parked_overhead = 256;
 
 std::uint64_t random_number() {
   std::random_device source;
@@ -140,12 +142,23 @@ std::optional<failure> producer::impl::closed_failure() const {
   return std::nullopt;
 }
 
+/// Messages of partitions without a leader, while another partition has one. They would fill the
+/// window and stop that partition too, so only the bound on bytes holds for them.
+std::size_t producer::impl::parked_messages() const {
+  std::size_t parked = 0;
+  if (leaderless_.size() < lanes_.size())
+    for (const auto partition : leaderless_)
+      parked += lanes_[partition].waiting_messages;
+  return parked;
+}
+
 std::optional<failure> producer::impl::wait_for_room(std::unique_lock<std::mutex>& lock,
                                                      std::size_t bytes, std::size_t messages) {
   const auto has_room = [&] {
+    const auto parked = parked_messages();
     return waiting_messages_ == 0 ||
-           (waiting_bytes_ + bytes <= options_.waiting_bytes_max &&
-            waiting_messages_ + messages <= options_.waiting_messages_max);
+           (waiting_bytes_ + parked * parked_overhead + bytes <= options_.waiting_bytes_max &&
+            waiting_messages_ - parked + messages <= options_.waiting_messages_max);
   };
   if (auto closed = closed_failure())
     return closed;
@@ -194,11 +207,12 @@ void producer::impl::next_keyless() {
 void producer::impl::set_leaderless(std::uint32_t partition, bool so) {
   if (lanes_[partition].has_no_leader == so)
     return; // only the loop changes it
+  const std::lock_guard lock{mutex_};
   if (so)
     leaderless_.insert(partition);
   else
     leaderless_.erase(partition);
-  const std::lock_guard lock{mutex_};
+  changed_.notify_all(); // senders may have room now
   lanes_[partition].has_no_leader = so;
   if (so && keyless_ == partition)
     next_keyless();

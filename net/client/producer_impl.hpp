@@ -155,6 +155,7 @@ private:
   std::optional<failure> numbered_objection(std::uint32_t partition, batch_number number,
                                             const std::vector<outgoing_message>& messages,
                                             std::size_t& bytes, std::size_t& words) const;
+  [[nodiscard]] std::size_t parked_messages() const;
   std::optional<failure> wait_for_room(std::unique_lock<std::mutex>& lock, std::size_t bytes,
                                        std::size_t messages);
   std::optional<failure> closed_failure() const;
@@ -286,7 +287,7 @@ private:
   std::deque<std::pair<batch_handle, failure>> late_;
   bool is_asking_why_ = false;
   std::set<std::uint32_t> active_;
-  std::set<std::uint32_t> leaderless_; ///< lanes with `has_no_leader` set
+  std::set<std::uint32_t> leaderless_; ///< lanes with `has_no_leader`; changed under the lock
   std::uint32_t send_from_ = 0;
   bool pump_scheduled_ = false;
   bool has_made_room_ = false; ///< senders have not been told yet

@@ -16,16 +16,17 @@ import cluster_command_test  # noqa: E402  (beside this file)
 import programs  # noqa: E402
 
 say, must, until = programs.say, programs.must, cluster_command_test.until
-TOPIC = "orders"
+TOPIC, BULK = "orders", "bulk"
 PARTITIONS = 6
 
 
-def partitions(cli):
-    return json.loads(cli.call("topic", "describe", TOPIC, "--json"))["partitions"]
+def partitions(cli, topic=TOPIC):
+    return json.loads(cli.call("topic", "describe", topic, "--json"))["partitions"]
 
 
 def whole(cli):
-    return all(each["state"] == "leading" and len(each["in_sync"]) == 2 for each in partitions(cli))
+    return all(each["state"] == "leading" and len(each["in_sync"]) == 2
+               for each in partitions(cli) + partitions(cli, BULK))
 
 
 def consume(cli, group, into):
@@ -55,6 +56,19 @@ def short_timeouts_stop_nobody(cli, work, node, lines):
     status, said = cli.try_call("publish", TOPIC, "--key-field", "2", "--separator", " ", "--attempt-timeout", "2s",
                                 "--delivery-timeout", "2500ms", "--receipts", receipts, lines=lines)
     must("the other partitions confirm", status == 3 and "@" in receipts.read_text(), (status, said))
+    many = work / "many"
+    many.write_text("".join(f"many {i}\n" for i in range(24_000)))  # more than a producer's window, and than a block
+    keyed = ["publish", BULK, many, "--key-field", "2", "--separator", " ",
+             "--attempt-timeout", "2s", "--delivery-timeout", "1h"]
+    status, said = cli.try_call(*keyed, "--producer", "bulk", "--json")
+    told = json.loads(said.splitlines()[0])
+    must("a resumable publish reads a file to its end", status == 1 and told["lines"] == 24_000 and told["confirmed"] > 0, said)
+    publisher = cli.begin(*keyed)
+    try:
+        until("what waits for its partition leaves the others room", lambda: 2 * told["confirmed"] ==
+              sum(each["next_offset"] for each in partitions(cli, BULK)))
+    finally:
+        publisher.kill()
     for server in cli.environment["WAYBILL_SERVERS"].split(","):
         status, said = cli.try_call("--server", server, "topic", "describe", TOPIC, "--json")
         for each in json.loads(said)["partitions"] if status == 0 else []:
@@ -71,7 +85,8 @@ def main():
         cli = cluster.cli
         try:
             cluster.up()
-            cli.call("topic", "create", TOPIC, "--partitions", str(PARTITIONS), "--replicas", "2")
+            for topic in (TOPIC, BULK):
+                cli.call("topic", "create", topic, "--partitions", str(PARTITIONS), "--replicas", "2")
             cli.call("group", "set", TOPIC, "early")
             # It settles nothing. So what `early` has read is still there for a group that begins later.
             cli.call("group", "set", TOPIC, "archive")
