@@ -218,6 +218,43 @@ TEST_CASE("PostgreSQL ends the connection during COMMIT, or during the work") {
   CHECK(shop.has_each_once(1));
 }
 
+TEST_CASE("a handler's own call to libpqxx has a deadline, also after a call of the session") {
+  const store shop{sql_dialect::postgresql};
+  const postgresql db{shared_server().connection(shop.name), {.work_timeout = 1s}};
+  orders topic;
+  topic.publish(1);
+  bool is_first = true;
+  is_tried_again(topic, db, [&](const message& m, any_step& step) {
+    auto& tx = postgresql::handle_of(step.sql());
+    charge(m, step);
+    if (std::exchange(is_first, false))
+      tx.exec("SELECT pg_sleep(1000)");
+  });
+  CHECK(shop.has_each_once(1));
+}
+
+TEST_CASE("a full SQLite file costs no attempt, though the handler throws its own exception") {
+  const store shop{sql_dialect::sqlite};
+  orders topic;
+  topic.publish(1);
+  bool has_room = false;
+  auto options = quick();
+  options.log = [&](const std::string& line) {
+    has_room |= line.ends_with("messages wait for it");
+  };
+  std::uint32_t attempt = 0;
+  const auto work = [&](const message& m, any_step& step) {
+    attempt = m.attempt();
+    step.sql().run_script(has_room ? "PRAGMA max_page_count = 1000" : "PRAGMA max_page_count = 1");
+    if (sqlite3_exec(sqlite::handle_of(step.sql()), "INSERT INTO charges VALUES (zeroblob(99999))",
+                     nullptr, nullptr, nullptr) != SQLITE_OK)
+      throw std::runtime_error{"the charge failed"};
+  };
+  CHECK(topic.drain(shop.db, work, options) == 1);
+  CHECK(attempt == 1);
+  CHECK(shop.charges() == 1);
+}
+
 TEST_CASE("a deadlock is tried again") {
   const store shop{sql_dialect::postgresql};
   const auto rival = shop.db();

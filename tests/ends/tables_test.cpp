@@ -109,6 +109,29 @@ TEST_CASE("put refuses what can never be sent and a full outbox, and the transac
   CHECK(shop.number("SELECT count(*) FROM waybill_outbox") == 1);
 }
 
+TEST_CASE("put writes into tables that were emptied") {
+  const store shop{each_dialect()};
+  const auto db = shop.db();
+  db->run("DELETE FROM waybill_relay", {});
+  CHECK(put(*db, "orders", {}) == 1);
+  CHECK_FALSE(make_tables(*db));
+  CHECK(shop.number("SELECT count(*) FROM waybill_relay WHERE name <> '' AND home <> ''") == 1);
+}
+
+TEST_CASE("a commit raises synchronous_commit if it is off, and lowers no stricter level") {
+  const store shop{sql_dialect::postgresql};
+  const auto [set, wanted] =
+      GENERATE(table<std::string, std::string>({{"off", "on"}, {"remote_apply", "remote_apply"}}));
+  const auto db = shop.db();
+  db->run_script("CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE "
+                 "charges SET no = current_setting('synchronous_commit'); RETURN NULL; END $$; "
+                 "CREATE CONSTRAINT TRIGGER note AFTER INSERT ON charges INITIALLY DEFERRED "
+                 "FOR EACH ROW EXECUTE FUNCTION note()");
+  const auto work = "SET LOCAL synchronous_commit = " + set + "; INSERT INTO charges VALUES ('')";
+  in_transaction(*db, [&] { db->run_script(work); });
+  CHECK(db->run("SELECT no FROM charges", {}) == sql_rows{{wanted}});
+}
+
 TEST_CASE("put says once that no relay has worked for a minute") {
   const store shop{each_dialect()};
   const auto db = shop.db();

@@ -11,7 +11,7 @@ waybill_program_test(ends_recipes
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py --bin ${PROJECT_BINARY_DIR}/apps
           --page-program $<TARGET_FILE:waybill-ends-page>
   PROGRAMS waybilld waybill waybill-ends-page LABELS ends)
-foreach(subject IN ITEMS worker post tables)
+foreach(subject IN ITEMS worker post tables postgresql container)
   waybill_program_test(ends_${subject}_commands
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
     PROGRAMS waybilld waybill LABELS ends)

@@ -108,6 +108,30 @@ def other_answers_fail_the_message_and_no_redirect_is_followed(desk: Desk) -> No
     must("nothing went elsewhere", {each.path for each in server.requests} == {"/orders"})
 
 
+def a_request_is_sent_once_for_each_attempt(desk: Desk) -> None:
+    desk.topic("reused", b"opens the connection", b"drop")
+    with a_server() as server:
+        desk.call("consume", "reused", "--group", "g", "--max", "3", "--post", server.url, status=3)
+    attempts = [each.headers["Waybill-Attempt"] for each in server.requests if each.body == b"drop"]
+    must("a repeat says that it is one", attempts == ["1", "2"], attempts)
+
+
+def a_trace_goes_on_to_a_server_and_a_command(desk: Desk) -> None:
+    desk.topic("traced")
+    parent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+    cases = [[("Traceparent", parent), ("tracestate", "a=1"), ("tracestate", "b=2")],
+             [("traceparent", parent), ("tracestate", "a=1\r\nHost: b")],
+             [("traceparent", parent + "\r\nWaybill-Place: 9"), ("tracestate", "a=1")]]
+    desk.add("traced", *({"headers": [{"name": name, "value": value} for name, value in each], "body": ""} for each in cases))
+    with a_server() as server:
+        desk.call("consume", "traced", "--group", "g", "--max", "3", "--post", server.url)
+    found = [(each.headers["traceparent"], each.headers["tracestate"]) for each in server.requests]
+    must("a server gets what is safe to send", found == [(parent, "a=1,b=2"), (parent, None), (None, None)], found)
+    desk.begin("env TRACEPARENT=own TRACESTATE=own=1 waybill consume traced --group exec --max 3 "
+               "--exec 'echo $TRACEPARENT/$TRACESTATE >> traces'").finish()
+    must("so does a command", desk.lines("traces") == [f"{parent}/a=1,b=2", f"{parent}/", "own/own=1"], desk.lines("traces"))
+
+
 def a_server_that_hangs_fails_the_attempt(desk: Desk) -> None:
     desk.topic("hanging", b"hang", attempts=1)
     with a_server() as server:
@@ -180,5 +204,6 @@ def wrong_usage_is_refused_and_no_secret_is_repeated(desk: Desk) -> None:
 if __name__ == "__main__":
     play(parse_bin(__doc__), a_message_can_neither_forge_nor_split_a_header,
          other_answers_fail_the_message_and_no_redirect_is_followed, a_server_that_hangs_fails_the_attempt,
+         a_request_is_sent_once_for_each_attempt, a_trace_goes_on_to_a_server_and_a_command,
          a_server_that_is_down_or_busy_costs_no_attempt, a_proxy_without_its_server_costs_one_attempt,
          json_has_room_for_what_headers_have_not, wrong_usage_is_refused_and_no_secret_is_repeated)

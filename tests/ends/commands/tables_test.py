@@ -136,6 +136,28 @@ def a_statement_takes_effect_once(desk: Desk) -> None:
     desk.says(0, "Nothing is done", "inbox", "status", "sql.db")
 
 
+def a_statement_obeys_foreign_keys(desk: Desk) -> None:
+    desk.topic("keys", b"17", b"18", attempts=1)
+    desk.sqlite("keys.db", "CREATE TABLE orders (no TEXT PRIMARY KEY)")
+    desk.sqlite("keys.db", "CREATE TABLE items (no TEXT REFERENCES orders DEFERRABLE INITIALLY DEFERRED)")
+    desk.sqlite("keys.db", "INSERT INTO orders VALUES ('17')")
+    desk.call("consume", "keys", "--group", "g", "--inbox", "keys.db", "--sql", "INSERT INTO items VALUES (:body)", "--max", "2",
+              status=3)
+    must("an item without its order fails", "FOREIGN KEY" in desk.dead("keys")["18"], desk.dead("keys"))
+    must("and is not there", desk.sqlite("keys.db", "SELECT no FROM items") == [("17",)])
+
+
+def an_outbox_without_its_relay_row_holds_what_was_under_way(desk: Desk) -> None:
+    desk.topic("emptied")
+    desk.call("outbox", "create", "emptied.db")
+    for body in ("under way", "new"):
+        put(desk, "emptied.db", "emptied", body, key=body)
+    desk.sqlite("emptied.db", "INSERT INTO waybill_outbox_batch VALUES ('1/0', 1, 1, '1')")
+    desk.sqlite("emptied.db", "DELETE FROM waybill_relay")
+    desk.says(1, "1 message sent, 0 waiting, 1 held", "outbox", "flush", "emptied.db")
+    must("the other row is sent", desk.bodies("emptied") == ["new"])
+
+
 def a_wrong_statement_costs_no_attempt(desk: Desk) -> None:
     desk.topic("typo", b'{"no": 2}', attempts=1)
     consume = ("consume", "typo", "--group", "g", "--max", "1", "--inbox", "sql.db", "--sql")
@@ -214,4 +236,5 @@ if __name__ == "__main__":
     play(parse_bin(__doc__), lines_wait_in_an_outbox_while_no_node_is_there, a_person_decides_about_held_rows,
          a_copy_and_a_restored_outbox_send_only_after_a_word, a_full_outbox_refuses_lines_by_name,
          a_statement_takes_effect_once, a_wrong_statement_costs_no_attempt, a_command_is_not_run_for_what_is_done,
+         a_statement_obeys_foreign_keys, an_outbox_without_its_relay_row_holds_what_was_under_way,
          replay_does_what_a_restored_database_lacks, bad_input_is_refused_in_words)
