@@ -1,4 +1,4 @@
-# The manual against the tree. Only the tutorial needs built programs.
+# The manual against the tree, and against the programs.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 waybill_program_test(docs_references
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${PROJECT_SOURCE_DIR}
@@ -13,3 +13,6 @@ waybill_program_test(docs_alarms_page_self_test
 waybill_program_test(docs_tutorial
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybilld waybill LABELS system)
+waybill_program_test(docs_commands
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill LABELS system)
