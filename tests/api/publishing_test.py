@@ -119,6 +119,30 @@ def repeats_get_the_first_receipts(served: Served) -> None:
     must("a trace does not tell the key", story[0]["producer"] == "waybill-http-request", story)
 
 
+def a_trace_context_is_passed_on(served: Served) -> None:
+    served.waybill.call("topic", "create", "traced", "--partitions", "1")
+
+    def traced(span: str, body: Any, headers: Optional[dict[str, str]] = None, **query: Any) -> Any:
+        context = {"traceparent": f"00-{'a' * 32}-{span * 16}-01", "tracestate": f"shop={span}"}
+        return served.api.call("POST", link("traced"), query, body, context | (headers or {}))
+
+    first, again = (traced(span, "keyed", {"Idempotency-Key": "traced"}) for span in "12")
+    must("a retry with a new span is a repeat", again == first | {"repeated": True}, again)
+    first, again = (traced(span, "numbered", producer="shop", number=1) for span in "34")
+    must("also by its number", again == first | {"repeated": True}, again)
+    traced("5", "own", header="traceparent=mine")
+    traced("6", "x" * (1 << 20))
+    found = [{each["name"]: each["value"] for each in m.get("headers", [])} for m in in_log(served, "traced")]
+    must("a message gets the first context, unless it has its own or no room",
+         found == [{"traceparent": f"00-{'a' * 32}-{'1' * 16}-01", "tracestate": "shop=1"}, {}, {"traceparent": "mine"}, {}],
+         found)
+
+
+def blank_lines_are_noted(served: Served) -> None:
+    notes = [send(served.api, "kinds", text, **{"as": "lines"}).get("note") for text in ("a\nb\n", "a\nb\n\n")]
+    must("only a blank line gets a note", notes == [None, "1 blank line was sent as an empty message"], notes)
+
+
 def a_refusing_partition_is_told(served: Served) -> None:
     """Partition 1 has no room for a further message with a time."""
     served.waybill.call("topic", "create", "half", "--partitions", "2")
@@ -153,7 +177,8 @@ def users_are_kept_apart(served: Served) -> None:
 def main() -> None:
     with a_node(parse_bin(__doc__), "--delivery.timed-max=2") as served:
         for story in (the_manual_works, bodies_arrive_as_they_were_sent, bad_requests_take_nothing,
-                      repeats_get_the_first_receipts, a_refusing_partition_is_told, users_are_kept_apart):
+                      repeats_get_the_first_receipts, a_trace_context_is_passed_on, blank_lines_are_noted,
+                      a_refusing_partition_is_told, users_are_kept_apart):
             story(served)
             say(story.__name__.replace("_", " "))
         must("the books balance", served.waybill.audit()[0] == 0)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <cerrno>
 #include <cstdint>
 #include <stdexcept>
 #include <string>
@@ -46,6 +47,14 @@ public:
       all.append(piece.data(), static_cast<std::size_t>(got));
     return all;
   }
+  /// Discards all that comes. @returns whether a reset ends it
+  [[nodiscard]] bool is_reset() const {
+    std::array<char, 4'096> piece{};
+    ssize_t got = 0;
+    while ((got = ::recv(fd_, piece.data(), piece.size(), 0)) > 0) {
+    }
+    return got < 0 && errno == ECONNRESET;
+  }
 
 private:
   int fd_;
@@ -68,7 +77,7 @@ struct http_answer {
                                           const std::string& headers = "Host: localhost\r\n") {
   const http_peer asks{port};
   asks.send(line + " HTTP/1.1\r\n" + headers + "\r\n");
-  asks.await_answer(); // the node cannot tell whose a socket is that is half closed
+  asks.await_answer(); // a take gives nothing to a peer that has ended its side
   return answer_in(asks.rest());
 }
 

@@ -68,7 +68,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
   daily_use
   browse amqp_command
   copy plain_answers
-  closed_node closed_cluster upgrade slow_line
+  chains closed_node closed_cluster upgrade slow_line
   files)
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
            --bin ${PROJECT_BINARY_DIR}/apps)

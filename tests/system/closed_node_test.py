@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import socket
 import ssl
@@ -208,6 +209,33 @@ def old_data_stay_open_on_their_machine(w: World) -> None:
     say("data of the first release: anonymous is there for this machine, until it is removed")
 
 
+def a_second_address_is_this_machine_too(w: World) -> None:
+    w.stop(2)
+    w.sh(w.on(2, "ip addr add 10.0.0.22/24 dev eth0"))
+    w.start(2, CONFIGURATION.replace("*", "10.0.0.22") + 'proxy-from = "10.0.0.9"\n')
+    w.sh(w.on(2, "waybill --server 10.0.0.22 topic list", "waybill"))
+    token = w.sh(w.on(2, "waybill user add ops --administer --token 2> /dev/null"))
+    curl = f"curl -fsS --noproxy '*' --cacert {w.files(2)}/lib/waybill/tls/ca.crt -H 'Authorization: Bearer {token}'"
+    until("the API reaches its own node", lambda: w.try_sh(f"{curl} https://10.0.0.22:7413/v1/topics/orders")[0] == 0)
+    must("the log names the scheme that works", "API are served at https://10.0.0.22:7413" in w.log(2), w.log(2))
+    w.refused(f"{curl} --interface 10.0.0.9 https://10.0.0.22:7413/v1/topics/orders")
+    until("the node says why", lambda: "is listed in net.proxy-from, and has sent no PROXY header" in w.log(2))
+    say("a second address: the owner and the API work there; a balancer must name its client")
+
+
+def a_forwarded_port_has_no_owner(w: World) -> None:
+    """A rootless container's forwarder dials as the container's root, from the container's own address."""
+    inside = """ip link set lo up; ip addr add 10.0.2.100/32 dev lo
+        waybilld --node.data-dir=rootless --node.allow-single=true --net.listen='*:7411' --http.listen='*:7413' \\
+          --tls.directory= --storage.disk-free-min=0 > rootless.log 2>&1 & trap "kill $!" EXIT
+        waybill --server 127.0.0.1 --timeout 60s topic create orders
+        for door in '--plain' '--ca rootless/tls/ca.crt'; do waybill --server 10.0.2.100 $door topic list || true; done
+        curl -sS --noproxy '*' --cacert rootless/tls/ca.crt -w 'status %{http_code}' https://10.0.2.100:7413/v1/topics"""
+    said = w.sh(f"unshare --map-root-user --net sh -ec {shlex.quote(inside)}")
+    must("a visitor needs TLS and a name", all(each in said for each in ("TLS only", "without a name", "status 401")), said)
+    say("a user namespace: the owner comes over loopback alone")
+
+
 def test(w: World) -> None:
     w.add_machine(1)
     w.start(1, CONFIGURATION)
@@ -221,6 +249,8 @@ def test(w: World) -> None:
     plain_may_be_allowed(w, url)
     no_secret_shows(w)
     old_data_stay_open_on_their_machine(w)
+    a_second_address_is_this_machine_too(w)
+    a_forwarded_port_has_no_owner(w)
 
 
 if __name__ == "__main__":

@@ -167,6 +167,20 @@ TEST_CASE("an answer that breaks off has no last chunk, and a whole one has", "[
   CHECK(answer.ends_with("0\r\n\r\n") == (end == last));
 }
 
+TEST_CASE("an answer to HTTP/1.0 that breaks off ends in a reset", "[http]") {
+  using enum http::piece::kind;
+  const auto end = GENERATE(last, broken);
+  auto options = options_with({});
+  options.others = [end](const auto&, const answerer& then) {
+    const auto next = [end](const auto& give) { give(http::piece{"row", end}); };
+    then({.body = {}, .more = std::make_shared<http::feed>(http::feed{next})});
+  };
+  const auto server = begin(std::move(options));
+  const http_peer asks{server->port()};
+  asks.send("GET /rows HTTP/1.0\r\n\r\n");
+  CHECK(asks.is_reset() == (end == broken));
+}
+
 TEST_CASE("a port that is taken is told by its key", "[http]") {
   const house h;
   auto options = options_with({});

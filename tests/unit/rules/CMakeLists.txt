@@ -26,4 +26,5 @@ waybill_test(replicated_state_test
   SOURCES replicated_state_test.cpp LIBRARIES waybill_rules waybill_format CapnProto::capnp)
 waybill_test(history_rules_test
   SOURCES history_test.cpp story_test.cpp LIBRARIES waybill_rules waybill_format CapnProto::capnp)
-waybill_test(access_rules_test SOURCES grants_test.cpp logins_test.cpp LIBRARIES waybill_rules)
+waybill_test(access_rules_test SOURCES grants_test.cpp logins_test.cpp check_queue_test.cpp
+             LIBRARIES waybill_rules)

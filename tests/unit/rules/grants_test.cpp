@@ -134,7 +134,8 @@ TEST_CASE("who waits as it is told keeps to its bytes a second, however small it
   }
 }
 
-TEST_CASE("a certificate's end is a warning 60 days ahead, and critical from 14 on") {
+TEST_CASE(
+    "a certificate's end is a warning 60 days ahead, critical from 14, later if short-lived") {
   const wall_time now{1'000'000h};
   using std::chrono::days;
   const auto level = [now](std::chrono::hours left, std::chrono::hours lifetime) {
