@@ -232,6 +232,14 @@ TEST_CASE("a rejected message waits while the disk is full, and dies when there 
   c.h.work_for(500ms);
   CHECK_FALSE(c.consume(settle_kind::ack));
   c.check_letters_everywhere(0);
+  std::optional<close_verdict> closing; // the message is as good as a letter
+  c.lead()
+      .served()
+      .closing(c.lead().now())
+      .close({.if_empty = false, .if_no_letters = true}, [&](const result<close_result>& how) {
+        closing = how ? how->verdict : close_verdict::closed;
+      });
+  CHECK(closing == close_verdict::not_empty);
 
   c.leader_node().is_full = false;
   c.h.work_for(200ms);
