@@ -12,9 +12,10 @@ using enum alarm_kind::lasts;
 
 constexpr std::array kinds{
     alarm_kind{"limit-near",
-               "Something of the node is beyond four fifths of its limit (a least amount: below "
-               "five quarters), until it is below seven tenths again.",
-               "Make room, or raise the limit in the configuration, before it is reached."},
+               "A resource of the node is above 80 % of its limit, or free disk space is near its "
+               "minimum.",
+               "Free some of it, or raise the limit. `waybilld --help-all` says what happens when "
+               "it is reached."},
     alarm_kind{
         "disk-full",
         "Less than storage.disk-free-min is free, or the store has found no room: publishing "
@@ -29,266 +30,221 @@ constexpr std::array kinds{
         "the machine loses confirmed messages.",
         "Nothing, for a trial or a test. Otherwise stop the node, and move node.data-dir to "
         "a disk."},
-    alarm_kind{"memory-full",
-               "Messages that wait for their receipts fill their share of memory.bytes-max: "
-               "publishers are held back, until none has been for three seconds.",
-               "Look for a partition that waits for replicas (`waybill cluster status`) or for a "
-               "slow disk; if there is none, raise memory.bytes-max."},
-    alarm_kind{"storage-failed", "The store failed, and the node stops.",
-               "Look after the disk, and start the node again: it begins with what is really on "
-               "it."},
-    alarm_kind{"actor-restarted", "A part of the node ended and was started again.",
-               "Nothing, if it was once: the reason stands in the node's log.", event},
-    alarm_kind{"leader-restarted", "A partition's leader ended, and another one began.",
-               "Nothing, if it was once: the reason stands in the node's log.", event},
-    alarm_kind{"extension-restarted", "An extension ended and was started again.",
-               "Look for the reason in the node's log, and repair the extension.", event},
+    alarm_kind{
+        "memory-full",
+        "Unconfirmed messages fill their share of memory.bytes-max, so publishers are held back.",
+        "Check `waybill cluster status` for a partition that waits for replicas, and check for a "
+        "slow disk. Otherwise raise memory.bytes-max."},
+    alarm_kind{"storage-failed", "A write or sync has failed, and the node is stopping.",
+               "Check the disk, and start the node again."},
+    alarm_kind{"actor-restarted", "A part of the node failed and was restarted.",
+               "Read the reason in the node's log. A single restart needs no action.", event},
+    alarm_kind{"leader-restarted", "A partition's leader failed and was replaced.",
+               "Read the reason in the node's log. A single restart needs no action.", event},
+    alarm_kind{"extension-restarted", "An extension failed and was restarted.",
+               "Read the reason in the node's log, and fix the extension.", event},
     alarm_kind{"restarts-often",
-               "One part of the node was started again more often than supervision.restarts-alarm "
-               "within supervision.restarts-within, until so many do not lie within it any more.",
-               "Look for the reason in the node's log: beyond supervision.restarts-max its parent "
-               "ends as well, and in the end the node."},
-    alarm_kind{"partition-offline",
-               "A partition cannot be served, or in a cluster has had no leader for twice "
-               "coordinator.session-timeout, until its leader begins.",
-               "Do what its words say; `waybill topic describe` shows how it stands."},
+               "A part of the node was restarted more than supervision.restarts-alarm times within "
+               "supervision.restarts-within.",
+               "Find the reason in the node's log. Beyond supervision.restarts-max the whole node "
+               "can stop."},
     alarm_kind{
-        "partition-waits",
-        "A partition confirms nothing, for too few of its replicas answer, until it confirms "
-        "again.",
-        "Bring the nodes back that it names; if they cannot come, `waybill partition move` gives "
-        "the partition replicas on others."},
+        "partition-offline",
+        "A partition cannot be served, or has had no leader for twice coordinator.session-timeout.",
+        "Run `waybill topic describe` for the reason, and start the nodes that it names."},
+    alarm_kind{"partition-waits",
+               "A partition cannot confirm messages, because too few of its replicas answer.",
+               "Bring the nodes back that the alarm names. If they cannot return, assign other "
+               "nodes with `waybill partition move`."},
+    alarm_kind{"under-replicated", "A partition has fewer in-sync replicas than configured.",
+               "Run `waybill cluster status`, and start the node that is down or move its "
+               "replicas. `waybill rebalance` adds replicas that were never assigned."},
+    alarm_kind{"set-at-minimum",
+               "A partition has only min_in_sync replicas in sync, so one more failure stops it.",
+               "Run `waybill cluster status`, and start the node that is down."},
     alarm_kind{
-        "under-replicated",
-        "A partition has had fewer replicas in sync than it should have, or was asked for, for "
-        "the time that a replica may lag, until all are again.",
-        "Look which node is away (`waybill cluster status`), and start it; if it does not come "
-        "back, move its replicas. Where a partition has fewer than were asked for, `waybill "
-        "rebalance` brings the others."},
-    alarm_kind{
-        "set-at-minimum",
-        "A partition has no more replicas in sync than it takes to confirm anything, until "
-        "there are more.",
-        "Bring a further replica back before one more node fails: the partition would wait."},
-    alarm_kind{"replica-differs",
-               "A replica knows an entry as committed that its leader has not got.",
-               "Keep both data directories as they are: one of the two has lost messages."},
+        "replica-differs",
+        "A replica has a committed entry that its leader lacks, so one of them has lost messages.",
+        "Keep both data directories unchanged, and run `waybill audit --deep`."},
     alarm_kind{"copy-renewed",
-               "A node's copy of a partition was damaged or had lost entries, and is begun anew "
-               "from its leader.",
-               "Look after that node's disk.", event},
-    alarm_kind{
-        "clock-skew", "The clocks of two nodes differ by more than two seconds.",
-        "Let both follow a time server: a new leader's clock decides about messages' times."},
-    alarm_kind{
-        "peer-refused",
-        "Two nodes speak versions that do not go together, one does not take the other's "
-        "certificate or has it banned, or another node answers where one was looked for, until "
-        "they understand each other.",
-        "Run versions of Waybill on all nodes that go together, and give each node a node.id, a "
-        "node.actor-listen and a certificate of its own."},
+               "A replica was damaged or had lost entries, and is being rebuilt from its leader.",
+               "Check that node's disk.", event},
+    alarm_kind{"clock-skew", "The clocks of two nodes differ by more than two seconds.",
+               "Synchronise both with NTP. The leader's clock decides about delays and expiry."},
+    alarm_kind{"peer-refused",
+               "Two nodes cannot connect: their versions are incompatible, a certificate is "
+               "refused or banned, or another node answers at the address.",
+               "Compare their releases, and give each node its own node.id, node.actor-listen and "
+               "certificate."},
     alarm_kind{"link-refused",
-               "A connection between nodes was closed, or has to wait: what came was no node's, "
-               "went beyond a limit of the group `links`, or needs more files than the process "
-               "may open.",
-               "Look at what the words name; keep all but the cluster's nodes away from "
+               "A connection between nodes was closed or delayed: it did not come from a node, "
+               "exceeded a `links` limit, or needed more file descriptors.",
+               "Fix the cause that the alarm names, and let only the cluster's nodes reach "
                "node.actor-listen.",
                event},
-    alarm_kind{"leader-forced",
-               "A person has made a replica the leader that was not in sync: what was confirmed "
-               "without it is lost.",
-               "Run `waybill verify` with the receipts that matter, and have lost messages sent "
-               "again.",
-               event},
     alarm_kind{
-        "messages-lost",
-        "A copy gave up messages that the partition's log has not got any more, after a "
-        "change of leader (of a topic that is `local`), a leader that was forced, or damage; "
-        "or the only copy of a partition lacks messages. It stands until a person removes the "
-        "list of them.",
-        "Have those sent again that matter: the file that is named has their receipts, or "
-        "says of which offsets there are none. Then remove that file, or move it away: this "
-        "alarm stands as long as it is there."},
-    alarm_kind{"coordinator-damaged", "A record of the cluster's facts cannot be read.",
-               "Bring the data directory back from a copy; its topic is not served meanwhile."},
+        "leader-forced",
+        "An operator has forced a leader that was not in sync, so confirmed messages may be lost.",
+        "Run `waybill verify` on the receipts that matter, and have lost messages sent again.",
+        event},
+    alarm_kind{"messages-lost",
+               "Confirmed messages were lost through a failover of a `local` topic, a forced "
+               "leader or damage.",
+               "The file that the alarm names lists their receipts or offsets. Have them sent "
+               "again, and then remove that file to clear the alarm."},
+    alarm_kind{"coordinator-damaged",
+               "A record of the cluster's metadata cannot be read, and its topic is not served.",
+               "Restore it from a backup (docs/backup.md)."},
+    alarm_kind{"coordinator-lost",
+               "ZooKeeper has not answered for coordinator.session-timeout, or refuses access. "
+               "Leaders keep serving, but there are no elections and no new topics.",
+               "Check the ZooKeeper servers and the network, and compare the node's coordinator "
+               "settings with those of the other nodes."},
+    alarm_kind{"unknown-copy",
+               "The node has a replica of a topic that the coordinator does not know. It is kept, "
+               "but not served.",
+               "Restore ZooKeeper's data, or start all nodes and run `waybill cluster adopt`."},
+    alarm_kind{"message-missing", "A message that is not settled is missing from the store.",
+               "Keep the data directory unchanged, and run `waybill audit` on its topic."},
+    alarm_kind{"unread-dropped", "Retention will soon remove unread messages, or has removed some.",
+               "Let the consumers catch up, or raise the limits with `waybill topic set`. After a "
+               "removal, `waybill group seen TOPIC GROUP` clears the alarm."},
+    alarm_kind{"group-held-back",
+               "A group gets no new messages, because too many of its messages are stuck.",
+               "Run `waybill group why`. Fix the consumers, or skip the messages with `waybill "
+               "group seek`."},
     alarm_kind{
-        "coordinator-lost",
-        "None of the ZooKeeper servers has answered for coordinator.session-timeout, or they "
-        "refuse access, until they answer again.",
-        "Look after the ZooKeeper servers and the way to them, and compare the node's "
-        "coordinator settings with those of the others: what leads goes on meanwhile, but "
-        "nobody is elected and no topic is made."},
-    alarm_kind{
-        "unknown-copy", "The store has a copy of a topic that the coordinator lacks.",
-        "Put ZooKeeper's data back if they were lost, or start all nodes and take the copies in "
-        "again with `waybill cluster adopt`: nothing of them is deleted."},
-    alarm_kind{"message-missing", "A message that is not settled is not in the store.",
-               "Run `waybill audit` of its topic, and keep the data directory as it is."},
-    alarm_kind{
-        "unread-dropped",
-        "A topic's retention drops what a group has not read, or what no group was there to read, "
-        "soon, until that is read or nothing goes; or it has dropped what a group had not read, "
-        "until a person says that it is known.",
-        "Let the group's consumers catch up, or raise the topic's limits with `waybill topic set`. "
-        "What was dropped is gone: `waybill group seen TOPIC GROUP` says that you know, and ends "
-        "the alarm."},
-    alarm_kind{"group-held-back", "A group gets no new messages, until less of it is stuck.",
-               "Find out why its messages fail (`waybill group why`), or go past them with "
-               "`waybill group seek`."},
-    alarm_kind{"redrive-in-doubt",
-               "Dead letters were sent to another partition, and nobody knows whether they "
-               "arrived, until a person has decided.",
-               "Look for them in the target (`waybill dlq list` names it), then decide with "
-               "`waybill dlq redrive` and --again or --give-up."},
+        "redrive-in-doubt",
+        "Dead letters were sent to another partition, and it is unknown whether they arrived.",
+        "Look for them in the target that `waybill dlq list` names, and run `waybill dlq redrive` "
+        "with --again or --give-up."},
     alarm_kind{"group-stuck",
-               "Nothing of a group was settled for delivery.stuck-after although messages are "
-               "ready or with consumers, until something is.",
-               "Look whether its consumers live and work (`waybill group why`); a group "
-               "that nobody needs any more is deleted with `waybill group delete`."},
+               "A group has due messages, but has settled none for delivery.stuck-after.",
+               "Run `waybill group why`. Remove a group that is no longer needed with `waybill "
+               "group delete`."},
     alarm_kind{"consumer-silent",
-               "A consumer let a lease run out and has answered nothing for five seconds since, "
-               "until it says something or is gone. It gets no messages meanwhile; others do.",
-               "Look whether its process hangs or its machine can be reached, and end it: what it "
-               "still has in hand is free then."},
-    alarm_kind{"dead-letters-growing",
-               "A group has delivery.dead-letters-alarm more dead letters in a partition than "
-               "when somebody looked last, until somebody looks or most of them are gone.",
-               "Look at them with `waybill dlq list`, repair the cause, and send them back with "
-               "`waybill dlq redrive`."},
-    alarm_kind{"books-unbalanced",
-               "An audit found a difference, until an audit of the same partition finds none.",
-               "Keep the data directory as it is, and run `waybill audit` of the topic: it names "
-               "the difference."},
+               "A consumer let a lease expire, and has not responded for five seconds since. It "
+               "gets no more messages.",
+               "Check whether its process hangs or its machine is unreachable. Stopping it "
+               "releases its messages."},
+    alarm_kind{
+        "dead-letters-growing",
+        "A group has delivery.dead-letters-alarm more dead letters in a partition than when they "
+        "were last listed.",
+        "Run `waybill dlq list`, fix the cause, and send them back with `waybill dlq redrive`."},
+    alarm_kind{
+        "books-unbalanced", "An audit of a partition has found a difference.",
+        "Keep the data directory unchanged, and run `waybill audit` on the topic for the details."},
     alarm_kind{"confirmed-not-stored",
                "A gateway has confirmed messages that were neither stored nor dropped by rule, "
                "until the node is restarted.",
                "Keep the output of `waybill audit` and report it as a bug. Move publishers to "
                "another node, and have them send again what their consumers lack."},
-    alarm_kind{"books-unread",
-               "A replica's books could not be audited three times in a row, until they can.",
-               "Look at the reason that is told, and run `waybill audit --deep` of the topic."},
+    alarm_kind{"books-unread", "A replica could not be audited three times in a row.",
+               "Fix the cause that the alarm names, and run `waybill audit --deep` on the topic."},
     alarm_kind{"books-differ",
-               "A replica does not agree with its leader about the log or about a group, until it "
-               "does at a later place.",
-               "Keep both data directories as they are, and run `waybill audit --deep` of the "
-               "topic: it names what differs."},
+               "A replica disagrees with its leader about the log or about a group.",
+               "Keep both data directories unchanged, and run `waybill audit --deep` on the topic "
+               "for the details."},
     alarm_kind{"extension-failing",
-               "An extension fails more often than supervision.restarts-max within "
-               "supervision.restarts-within, until it has held out for twice that span.",
-               "Repair the extension, or take it out of the configuration: what it is asked about "
-               "is refused meanwhile."},
+               "An extension fails more than supervision.restarts-max times within "
+               "supervision.restarts-within.",
+               "Fix the extension, or remove it from the configuration. An interceptor's batches "
+               "are refused meanwhile."},
     alarm_kind{"interceptor-late",
-               "An interceptor did not answer within extensions.interceptor-timeout, and its "
-               "batches are refused, until it answers in time again.",
-               "Look for what delays it, or raise extensions.interceptor-timeout."},
+               "An interceptor did not answer within extensions.interceptor-timeout, so its "
+               "batches are refused.",
+               "Find out what delays it, or raise extensions.interceptor-timeout."},
     alarm_kind{"policy-late",
-               "A redelivery policy did not answer within extensions.redelivery-timeout, and its "
-               "groups' own policies count, until it answers in time again.",
-               "Look for what delays it, or raise extensions.redelivery-timeout."},
+               "A redelivery policy did not answer within extensions.redelivery-timeout, so the "
+               "groups' own policies apply.",
+               "Find out what delays it, or raise extensions.redelivery-timeout."},
     alarm_kind{
         "http-silent",
-        "What serves health and metrics over HTTP has not answered for half a minute, until it "
-        "does. Clients notice nothing of it.",
-        "Start the node again when it suits you, and keep its log: this is a defect."},
-    alarm_kind{"plain-allowed",
-               "Other machines may connect without TLS, as long as the configuration says so.",
-               "Give the node certificates and clients TLS, then take net.allow-insecure and "
-               "net.tls = allowed out of the configuration (docs/security.md)."},
-    alarm_kind{
-        "link-plain",
-        "With net.allow-insecure, the link that this node has made to another one has no TLS, "
-        "until both have certificates of one CA.",
-        "Make certificates with `waybill certs new`, and copy them to both nodes."},
-    alarm_kind{"anonymous-allowed", "There is a user anonymous, until it is removed.",
-               "`waybill user show anonymous` lists who comes without a name: give them users, "
-               "then `waybill user remove anonymous`."},
+        "The HTTP server has not responded for 30 seconds. Other protocols are not affected.",
+        "This is a bug. Keep the node's log, and restart the node when convenient."},
+    alarm_kind{"plain-allowed", "The configuration lets other machines connect without TLS.",
+               "Set up certificates, and remove net.allow-insecure and net.tls = allowed "
+               "(docs/security.md)."},
+    alarm_kind{"link-plain", "A link to another node has no TLS, which net.allow-insecure permits.",
+               "Create certificates with `waybill certs new`, and copy them to both nodes."},
+    alarm_kind{"anonymous-allowed",
+               "The user anonymous exists, so clients can connect without a login.",
+               "`waybill user show anonymous` lists who connects without a name. Give them users, "
+               "and run `waybill user remove anonymous`."},
     alarm_kind{"certificate-unusable",
-               "What lies in tls.directory cannot be used, or peers would refuse it, until that is "
-               "fixed. The node goes on with what it had.",
-               "Put the files right: they are looked at again within ten seconds."},
+               "The files in tls.directory are invalid, or peers would refuse them. The node keeps "
+               "the ones that it had.",
+               "Fix the files. The node checks them again within ten seconds."},
     alarm_kind{"certificate-expires",
-               "A certificate of the node, of a CA above it or of a user has ended, or ends within "
-               "60 days and a quarter of its lifetime (critical: 14 days and an eighth), until "
-               "another one takes its place.",
-               "Renew it; for nodes: `waybill certs renew DIRECTORY`, and copy their folders."},
-    alarm_kind{"logins-refused",
-               "A hundred logins or more were refused within a minute, until it is fewer.",
-               "The node's log says from where, and why: mend that client, or shut its address "
-               "out."},
+               "A certificate of the node, its CA or a user expires soon, or has expired.",
+               "Renew it. For nodes, run `waybill certs renew DIRECTORY` and copy their folders."},
+    alarm_kind{
+        "logins-refused", "At least 100 logins were refused within a minute.",
+        "The node's log names the address and the reason. Fix that client, or block its address."},
     alarm_kind{"access-log-behind",
-               "The topic waybill.access does not take this node's lines, until it does.",
-               "Do what its words say; the lines stand in the node's log as well."},
-    alarm_kind{"amqp-unroutable",
-               "An exchange has dropped a message for the first time: no queue was bound for it, "
-               "and its publisher did not set mandatory.",
-               "Bind a queue, or give the exchange an alternate-exchange; `waybill amqp exchanges` "
-               "counts such messages.",
-               event},
+               "The node cannot publish its access log to the topic waybill.access.",
+               "Fix the cause that the alarm names. The lines are also in the node's log."},
+    alarm_kind{
+        "amqp-unroutable",
+        "An exchange has dropped its first message that matched no queue and was not mandatory.",
+        "Bind a queue, or give the exchange an alternate-exchange. `waybill amqp exchanges` counts "
+        "such messages.",
+        event},
     alarm_kind{"amqp-letters-waiting",
-               "A queue has dead letters that cannot go on to its dead-letter exchange, until none "
-               "is left.",
-               "Remove the cause that the alarm names, or bind a queue to that exchange; `waybill "
-               "dlq list` shows the letters, and `waybill dlq purge` removes them."},
+               "A queue has dead letters that cannot be forwarded to its dead-letter exchange.",
+               "Fix the cause that the alarm names, or bind a queue to that exchange. `waybill dlq "
+               "list` shows them, and `waybill dlq purge` removes them."},
     alarm_kind{"amqp-routes-lost",
                "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
                "refused until the nodes have written them back.",
                "Start the nodes that the alarm names. Without most of them it takes ten minutes, "
                "and routes that only they know are missing."},
     alarm_kind{"producer-gave-up",
-               "A producer has given up messages after its last try, for a quarter of an hour "
-               "after it could tell so.",
-               "Look in that program's log for what it did with them: they may or may not be "
-               "stored. An outbox never gives up (docs/outbox.md).",
+               "A producer has given up on messages after its last retry. The alarm clears after "
+               "15 minutes.",
+               "Check that program's log: the messages may or may not be stored. An outbox never "
+               "gives up (docs/outbox.md).",
                while_told},
-    alarm_kind{
-        "outbox-late",
-        "The oldest message of a client's outbox has waited longer than it should, until none has.",
-        "Do what its words say: the messages are safe in the client's database, and `waybill "
-        "outbox status` shows them.",
-        while_told},
-    alarm_kind{
-        "outbox-near-full",
-        "A client's outbox is beyond four fifths of its bytes, until it is below seven tenths.",
-        "Find out with `waybill outbox status` why its messages wait.", while_told},
-    alarm_kind{"outbox-full",
-               "A client's outbox is full and refuses messages, until it has room again.",
-               "Find out with `waybill outbox status` why its messages wait, or give it more room.",
+    alarm_kind{"outbox-late",
+               "The oldest message in a client's outbox has waited too long, or its database does "
+               "not answer.",
+               "Run `waybill outbox status`, and fix the cause. The messages are safe in the "
+               "client's database.",
                while_told},
-    alarm_kind{"outbox-held", "Messages of a client's outbox need a person, until none does.",
-               "See why with `waybill outbox list`, then `waybill outbox resend` or `waybill "
-               "outbox drop` them.",
+    alarm_kind{"outbox-near-full",
+               "A client's outbox is above 80 % of its size limit. The alarm clears below 70 %.",
+               "Run `waybill outbox status` to see why its messages wait.", while_told},
+    alarm_kind{"outbox-full", "A client's outbox is full, and refuses messages.",
+               "Run `waybill outbox status` to see why its messages wait, or raise its limit.",
+               while_told},
+    alarm_kind{"outbox-held", "Messages in a client's outbox are held for an operator's decision.",
+               "Run `waybill outbox list` for the reasons, and then `waybill outbox resend` or "
+               "`waybill outbox drop`.",
                while_told},
     alarm_kind{"outbox-restored",
-               "A client's database was put back from a backup, and its outbox sends nothing, "
-               "until a person has said so.",
+               "A client's database was restored from a backup, so its outbox has stopped sending.",
                "Run `waybill outbox restored` on that database.", while_told},
+    alarm_kind{"outbox-copied",
+               "A client's outbox is in a different database than the one it was created in, so it "
+               "sends nothing.",
+               "A copy needs no action. If the database has moved, or pg_upgrade has replaced its "
+               "server, run `waybill outbox moved` on it.",
+               while_told},
     alarm_kind{
-        "outbox-copied",
-        "A client's outbox is in another database than the one it was made in, and sends nothing.",
-        "Leave a copy as it is. If the database has moved, or pg_upgrade has replaced its server, "
-        "run `waybill outbox moved` on it.",
+        "outbox-unproved", "The broker lacks batches that it had confirmed to a client's outbox.",
+        "List them with `waybill lost`, have them sent again, and run `waybill outbox seen`.",
         while_told},
-    alarm_kind{"outbox-unproved",
-               "The broker lacks batches that it had confirmed to a client's outbox, until a "
-               "person has seen that.",
-               "List what was lost with `waybill lost`, have it sent again, and run the command "
-               "that its words name.",
-               while_told},
     alarm_kind{"outbox-without-relay",
-               "Messages are put into a client's outbox, and no relay has worked on it for a "
-               "minute, until one does.",
+               "Messages are being added to a client's outbox, but no relay has run for a minute.",
                "Start `waybill relay` on that database.", while_told},
-    alarm_kind{"inbox-holes",
-               "A client's inbox has very many gaps between the messages that it has done, until "
-               "they are fewer.",
-               "Look whether consumers of that group use different databases: each knows only its "
-               "own work.",
-               while_told},
-    alarm_kind{"sink-behind",
-               "A listener was not told of everything, since it is too slow or fails, until it has "
-               "caught up.",
-               "Look for what delays the listener; what it has missed stands in the node's log or "
-               "with `waybill alarms` and `waybill dlq list`."},
+    alarm_kind{"inbox-holes", "A client's inbox has too many gaps between processed messages.",
+               "Check that all consumers of the group use the same database.", while_told},
+    alarm_kind{
+        "sink-behind",
+        "A listener or alarm sink is too slow or failing, so notifications to it were dropped.",
+        "Find out what delays it. The node's log, `waybill alarms` and `waybill dlq list` have the "
+        "information."},
 };
 
 } // namespace
