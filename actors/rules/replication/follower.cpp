@@ -55,14 +55,15 @@ void follower::promised(const follow_wish& wish, const result<recovered_partitio
   answer(replica_stand{terms_.self, log_.end(), state_->at(), held_on_full_disk(*found)});
 }
 
+/// One at least on a full disk, which the leader learns by that.
 std::uint64_t follower::held_on_full_disk(const recovered_partition& found) const {
   if (!disk_.is_full())
     return 0;
   const auto newest = disk_.data().newest_checkpoint(terms_.partition);
-  if (!newest || !*newest)
-    return found.next_offset.value;
-  const auto covered = std::min((*newest)->state.next_offset, found.next_offset);
-  return held_by(**newest) + (found.next_offset.value - covered.value);
+  auto held = found.next_offset.value;
+  if (newest && *newest)
+    held = held - std::min((*newest)->state.next_offset.value, held) + held_by(**newest);
+  return std::max<std::uint64_t>(held, 1);
 }
 
 void follower::answer(const replication& to, replica_answer::kind kind, const log_position& at) {

@@ -112,6 +112,7 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
       f.name != answer->who && !leader_.in_sync_.is_proposing() && commits.uncount(f.name);
   f.name = answer->who;
   f.follows = true;
+  f.is_disk_full = answer->held_on_full_disk > 0;
   commits.lost(f.name, answer->last.index);
   if (gains_room_by_checkpoint(*answer))
     install(f);
@@ -137,7 +138,10 @@ void follower_streams::lose(follower_place& f) {
   if (!std::exchange(f.follows, false))
     return;
   const auto now = leader_.time().steady();
-  f.absent_since = now - f.stream.waiting(now); // a node that hangs is found lost only later
+  // A follower without room ends and answers the next call, again and again. It must become late
+  // all the same, or commits would wait for it for ever: so its absence counts from its last write.
+  if (!f.is_disk_full)
+    f.absent_since = now - f.stream.waiting(now); // a node that hangs is found lost only later
   f.stream.lose();
   leader_.tell(&leader_observer::replica_lost, f.node);
   leader_.look_soon();
@@ -295,6 +299,7 @@ void follower_streams::answered(const replica_answer& answer) {
     return match(f, answer.at, answer.committed);
   if (!f.stream.answered(answer.at, heard_at_))
     return;
+  f.absent_since = heard_at_;
   const bool moved = leader_.commits_->stored(f.name, answer.leading, answer.at);
   leader_.tell(&leader_observer::replica_stored, f.node, answer.at.index);
   replicate(f);
