@@ -238,6 +238,9 @@ void consuming::deliver_waiting() {
     line_.pop_front();
     line_.push_back(from->number());
     deliver(from, from->terms().no_ack, std::nullopt);
+    if (const auto& pool = client.deliveries.pool();
+        !suspended_.empty() && !from->has_waiting() && pool.used < pool.limit / 2)
+      resume_next(); // in its place, at the pace at which the client reads
   }
 }
 
@@ -257,24 +260,30 @@ void consuming::suspend_beyond_memory() {
       suspend(*each);
 }
 
-/// As many as there is memory for. At least one, whose first message can be written at once.
-void consuming::resume_suspended() {
-  const auto& pool = scope_.client.deliveries.pool();
-  std::uint64_t expected = pool.used;
-  for (auto left = suspended_.size(); left > 0 && scope_.client.has_room(); --left) {
+/// @returns the bytes that may come for it; 0: none is ready
+std::uint64_t consuming::resume_next() {
+  for (auto left = suspended_.size(); left > 0; --left) {
     const auto each = find(suspended_.front());
     suspended_.pop_front();
     if (!each || !each->is_suspended())
       continue;
-    if (!each->may_resume()) {
-      suspended_.push_back(each->number());
-      continue;
+    if (each->may_resume()) {
+      each->resume();
+      return each->window_bytes();
     }
-    each->resume();
-    expected += each->window_bytes();
-    if (expected >= pool.limit)
-      return;
+    suspended_.push_back(each->number());
   }
+  return 0;
+}
+
+/// As many as there is memory for. At least one, whose first message can be written at once.
+void consuming::resume_suspended() {
+  if (suspended_.empty() || !scope_.client.has_room())
+    return;
+  const auto& pool = scope_.client.deliveries.pool();
+  for (std::uint64_t expected = pool.used; const auto bytes = resume_next();)
+    if ((expected += bytes) >= pool.limit)
+      return;
 }
 
 void consuming::flush() {

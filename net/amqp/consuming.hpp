@@ -62,6 +62,7 @@ private:
   void deliver_waiting();
   void suspend(subscription& which);
   void suspend_beyond_memory();
+  std::uint64_t resume_next();
   void resume_suspended();
   void watch_for_stall(milliseconds now);
   [[nodiscard]] settlement meaning_of(const basic_settle& what) const;

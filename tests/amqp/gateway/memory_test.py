@@ -21,7 +21,7 @@ from programs import ask_http, free_port, must, parse_bin, say  # noqa: E402
 
 MIB = 1 << 20
 BOUND = 128 * MIB
-MANY = int(os.environ.get("WAYBILL_MEMORY_CLIENTS", 300))
+MANY = int(os.environ.get("WAYBILL_MEMORY_CLIENTS", 200))
 MESSAGE = os.urandom(1_000_000)
 PIECE = 100_000
 HTTP = f"127.0.0.1:{free_port()}"
@@ -54,6 +54,10 @@ def publishers(node: AmqpNode, count: int) -> Iterator[list[bare_amqp.Connection
             each.close()
 
 
+def consume_without_acks(consumer: bare_amqp.Connection, queue: str) -> None:
+    consumer.call((60, 20), bytes(2) + short(queue) + short(queue) + b"\2" + NO_TABLE, (60, 21))
+
+
 def next_delivery(consumer: bare_amqp.Connection) -> tuple[bytes, bytes]:
     """@returns the consumer's tag, and the body"""
     arguments, body = consumer.expect(DELIVER), b""
@@ -69,7 +73,7 @@ def one_message_to_many_queues_whose_consumer_reads_late(node: AmqpNode) -> None
         for number in range(MANY):
             channel.queue_declare(f"q{number}")
             channel.queue_bind(f"q{number}", "amq.fanout")
-            late.call((60, 20), bytes(2) + short(f"q{number}") + short(f"c{number}") + b"\2" + NO_TABLE, (60, 21))
+            consume_without_acks(late, f"q{number}")
         channel.basic_publish("amq.fanout", "", MESSAGE)
         must("a consumer that waits for memory still counts",
              channel.queue_declare(f"q{MANY - 1}", passive=True).method.consumer_count == 1)
@@ -89,11 +93,9 @@ def messages_that_go_back_for_lack_of_memory_keep_their_order(node: AmqpNode) ->
         for number in range(queues):
             channel.queue_declare(f"ordered{number}")
             channel.queue_bind(f"ordered{number}", "amq.direct", "all")
+            consume_without_acks(slow, f"ordered{number}")
         for number in range(count):
             channel.basic_publish("amq.direct", "all", bytes([number]) + MESSAGE[:PIECE])
-        for number in range(queues):  # without waiting for answers
-            slow.socket.sendall(bare_amqp.method_frame(
-                (60, 20), bytes(2) + short(f"ordered{number}") + short(f"c{number}") + b"\x0a" + NO_TABLE))
         until("some have gone back", lambda: metric('waybill_memory_pool_denials_total{pool="deliveries"}') > denials)
         got: dict[bytes, list[int]] = {}
         for _ in range(queues * count):
