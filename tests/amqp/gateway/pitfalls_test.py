@@ -133,6 +133,10 @@ def only_the_node_says_where_a_message_stood(node: AmqpNode, connection: Any) ->
     must("a redrive keeps the place", next(deliveries)[1].headers == second.headers)
 
 
+def log_of(node: AmqpNode) -> str:
+    return pathlib.Path(node.log.name).read_text()
+
+
 def dead_letters_to(queue: str, **more: Any) -> dict[str, Any]:
     return {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue} | {
         "x-" + name.replace("_", "-"): value for name, value in more.items()}
@@ -150,13 +154,13 @@ def no_queue_goes_with_letters_that_it_owes(node: AmqpNode, connection: Any) -> 
             other.basic_publish("", "owes-" + kind, kind)
             other.basic_reject(next(other.consume("owes-" + kind))[0].delivery_tag, requeue=False)
             other.cancel()
-    until("the alarm names the cause", lambda: "no queue for the routing key 'creditor'" in node.waybill.try_call("alarms")[1])
+    until("the alarm names the cause", lambda: "no queue for the routing key 'creditor'" in log_of(node))
     channel.queue_declare("creditor")
     until("all letters have come", lambda: ready_in(channel, "creditor") == 3)
     must("each once", sorted(bodies_of(channel, "creditor")) == ["auto", "exclusive", "expiring"])
     for kind in "expiring", "exclusive":
         until("the queue goes then, with a line in the log",
-              lambda: f"the queue 'owes-{kind}' is deleted" in pathlib.Path(node.log.name).read_text())
+              lambda: f"the queue 'owes-{kind}' is deleted" in log_of(node))
 
 
 def the_largest_messages_survive_their_deaths(node: AmqpNode, connection: Any) -> None:
@@ -183,7 +187,7 @@ def a_retry_may_keep_its_headers(node: AmqpNode, connection: Any) -> None:
     channel.queue_declare("circle-0", arguments=dead_letters_to("circle-1", message_ttl=1))
     channel.queue_declare("circle-1", arguments=dead_letters_to("circle-0", message_ttl=1))
     channel.basic_publish("", "circle-0", "x", properties)
-    until("a real circle still ends", lambda: "leads in a circle" in node.waybill.try_call("alarms")[1])
+    until("a real circle still ends", lambda: "leads in a circle" in log_of(node))
 
 
 def cleanup_spares_an_exchange_that_was_declared_again(node: AmqpNode, connection: Any) -> None:
@@ -210,7 +214,7 @@ def a_message_beyond_timed_max_gets_its_nack_at_once(node: AmqpNode, connection:
         except pika.exceptions.NackError:
             nacked += 1
     must("only those beyond are nacked", (nacked, ready_in(channel, "timed")) == (10, 2 * TIMED_MAX + 10), nacked)
-    must("none has waited for its timeout", "timed has not taken the message" not in pathlib.Path(node.log.name).read_text())
+    must("none has waited for its timeout", "timed has not taken the message" not in log_of(node))
 
 
 def headers_of_other_types_are_read_or_refused(node: AmqpNode, connection: Any) -> None:
