@@ -12,7 +12,9 @@ constexpr milliseconds blocked_after{1'000};
 /// While others wait for memory, a connection may keep so much in unfinished messages and open
 /// transactions without going on, or more for so long.
 constexpr std::uint64_t withheld_bytes_max = 64u << 10;
-constexpr milliseconds withheld_timeout{5'000};
+constexpr milliseconds withheld_timeout{10'000};
+/// Between two ticks. After a longer gap it was the node that did not go on.
+constexpr milliseconds tick_gap_max{2'000};
 /// For the client's `close-ok`, and for the last bytes to it.
 constexpr milliseconds parting_patience{3'000};
 
@@ -238,7 +240,8 @@ void connection::tell_blocked(milliseconds now) {
 
 /// Nothing that this ends has been confirmed.
 void connection::watch_withheld(milliseconds now) {
-  if (!may_read() || waits_for_disk_ || admission_.is_waiting())
+  const bool was_late = now - std::exchange(ticked_at_, now) > tick_gap_max;
+  if (was_late || !may_read() || waits_for_disk_ || admission_.is_waiting())
     content_at_ = now;
   if (now - content_at_ < withheld_timeout || !client_.all.admissions.is_exhausted())
     return;
@@ -248,7 +251,7 @@ void connection::watch_withheld(milliseconds now) {
   if (bytes <= (admission_.is_exempt() ? 0 : withheld_bytes_max))
     return;
   client_.failed = {{reply::resource_error,
-                     "an unfinished message or an open transaction has not gone on for 5 s, and "
+                     "an unfinished message or an open transaction has not gone on for 10 s, and "
                      "other publishers wait for its memory (memory.bytes-max): send it again"}};
   client_.wake();
 }

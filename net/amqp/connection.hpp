@@ -88,6 +88,7 @@ private:
   std::set<channel_number> is_starved_; ///< the same ones
   read_mark read_;
   milliseconds heard_at_, wrote_at_;
+  milliseconds ticked_at_{};
   milliseconds content_at_{};   ///< bytes of a message came, or nothing was read
   bool waits_for_disk_ = false; ///< the next frame is a publish, and the disk is full
   std::optional<milliseconds> held_since_;

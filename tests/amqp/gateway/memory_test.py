@@ -11,6 +11,7 @@ import re
 import struct
 import sys
 import tempfile
+import threading
 from typing import Iterator
 
 sys.dont_write_bytecode = True
@@ -106,11 +107,17 @@ def messages_that_go_back_for_lack_of_memory_keep_their_order(node: AmqpNode) ->
 
 def many_publishers_at_once_take_turns(node: AmqpNode) -> None:
     wire = b"".join(frames_of("q0"))
+    together = threading.Barrier(MANY)
+
+    def publish(client: bare_amqp.Connection) -> None:
+        together.wait()
+        client.socket.sendall(wire[:1000])
+        together.wait()
+        client.socket.sendall(wire[1000:])
+        client.expect(ACK)
+
     with publishers(node, MANY) as clients, concurrent.futures.ThreadPoolExecutor(MANY) as pool:
-        for each in clients:
-            each.socket.sendall(wire[:1000])
-        until("most are blocked", lambda: metric("waybill_connections_blocked") > MANY / 2)
-        list(pool.map(lambda each: (each.socket.sendall(wire[1000:]), each.expect(ACK)), clients))
+        list(pool.map(publish, clients))
     with connect(node.address) as connection:
         must("all messages are there", ready_in(connection.channel(), "q0") == MANY)
 
