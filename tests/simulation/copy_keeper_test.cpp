@@ -86,7 +86,10 @@ struct lone_copy final : disk_host, record_host, copy_host {
   void await(log_index, std::uint64_t) override {}
   void end_follower() override {}
   void stop_follower(host_answer<snapshot_ptr> then) override { follower_stopped = then; }
-  void begin_leader(won_claim) override { ++leaders; }
+  void begin_leader(won_claim claim) override {
+    ++leaders;
+    required = claim.committed;
+  }
   void end_leader(const failure&) override { FAIL(); }
   void ask_committed(host_answer<log_index>) override {}
   void ask_log_end(const std::string& node, host_answer<replica_end> then) override {
@@ -96,7 +99,7 @@ struct lone_copy final : disk_host, record_host, copy_host {
   void wake_after(milliseconds) override {}
   void keeps(const partition_record*) override {}
   void tell(copy_trouble trouble, const failure&) override { troubles.push_back(trouble); }
-  void forced(const forced_leader&) override { FAIL(); }
+  void forced(const forced_leader&) override { REQUIRE(is_forced); }
 
   moment now{milliseconds{1'000}, wall_time{milliseconds{100}}};
   bool has_leader = true;
@@ -109,6 +112,8 @@ struct lone_copy final : disk_host, record_host, copy_host {
   host_answer<snapshot_ptr> follower_stopped;
   std::vector<copy_trouble> troubles;
   int leaders = 0;
+  log_position required; ///< of the last leader's log
+  bool is_forced = false;
 };
 
 TEST_CASE("a claim is never written over a newer record than the one that it was made from",
@@ -223,6 +228,28 @@ TEST_CASE("a copy that is given up during its claim does not lead", "[copy]") {
   t.answer(seen_record{6, claim});
   CHECK(t.troubles == std::vector{copy_trouble::given_up});
   CHECK(t.leaders == 0);
+}
+
+TEST_CASE("a leader by force owes nothing to a record that is read during its claim", "[copy]") {
+  auto without_it = led_by_second();
+  without_it.value.in_sync = {second, third};
+  without_it.value.committed = {log_index{128}, epoch{10}, {}};
+  lone_copy t{without_it};
+  t.view.hear({second.node, second.process, peer_state::gone}, t.now.steady);
+  t.keeper.look(t.now);
+  REQUIRE(t.questions.size() == 1);
+  const auto late_read = t.questions.front();
+  t.questions.clear();
+  t.is_forced = true;
+  t.keeper.force([](const result<forced_leader>&) {}, t.now);
+  t.answer(without_it);
+  const auto claim = t.questions.at(0).write.value().value;
+
+  late_read.then(without_it, t.now);
+  t.answer(seen_record{6, claim});
+  t.follower_stopped(snapshot_ptr{}, t.now);
+  CHECK(t.leaders == 1);
+  CHECK(t.required == log_position{});
 }
 
 TEST_CASE("a copy that has won leads once its follower has ended, and not before", "[copy]") {

@@ -368,7 +368,9 @@ void claimant::claim_answered(std::uint64_t over, const partition_record& next,
 
 /// The follower ends first: nothing is answered for earlier epochs from here on.
 void claimant::win(const partition_record& next, std::uint64_t version) {
-  const won_claim won{name_of(next.leader), next, version, record_.committed, nullptr};
+  // A late read may have brought the old record back, whose commit a leader by force gives up.
+  const auto committed = next.forced == next.current ? next.committed : record_.committed;
+  const won_claim won{name_of(next.leader), next, version, committed, nullptr};
   record_ = next;
   version_ = version;
   turn_.reset();
