@@ -3,19 +3,18 @@
 
 Example: tests/amqp/gateway/memory_test.py --bin build/release/apps
 """
-import concurrent.futures
 import contextlib
 import os
 import pathlib
 import re
+import selectors
 import struct
 import sys
 import tempfile
-import threading
 from typing import Iterator
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, confirming, connect, ready_in, until  # noqa: E402
+from clients import PATIENCE, AmqpNode, confirming, connect, ready_in, until  # noqa: E402
 import bare_amqp  # noqa: E402
 from bare_amqp import ACK, BODY, DELIVER, HEADER, METHOD, NO_TABLE, frame, short  # noqa: E402
 from programs import ask_http, free_port, must, parse_bin, say  # noqa: E402
@@ -105,19 +104,28 @@ def messages_that_go_back_for_lack_of_memory_keep_their_order(node: AmqpNode) ->
         must("each came once, in order", all(each == list(range(count)) for each in got.values()), got)
 
 
+def send_together(clients: list[bare_amqp.Connection], wire: bytes) -> None:
+    """Each client has begun before any goes on."""
+    with selectors.DefaultSelector() as sending:
+        for each in clients:
+            each.socket.sendall(wire[:1000])
+            sending.register(each.socket, selectors.EVENT_WRITE, (each.socket, memoryview(wire)[1000:]))
+        while sending.get_map():
+            ready = sending.select(PATIENCE)
+            must("the node reads on", ready)
+            for key, _ in ready:
+                line, rest = key.data
+                if rest := rest[line.send(rest):]:
+                    sending.modify(line, selectors.EVENT_WRITE, (line, rest))
+                else:
+                    sending.unregister(line)
+
+
 def many_publishers_at_once_take_turns(node: AmqpNode) -> None:
-    wire = b"".join(frames_of("q0"))
-    together = threading.Barrier(MANY)
-
-    def publish(client: bare_amqp.Connection) -> None:
-        together.wait()
-        client.socket.sendall(wire[:1000])
-        together.wait()
-        client.socket.sendall(wire[1000:])
-        client.expect(ACK)
-
-    with publishers(node, MANY) as clients, concurrent.futures.ThreadPoolExecutor(MANY) as pool:
-        list(pool.map(publish, clients))
+    with publishers(node, MANY) as clients:
+        send_together(clients, b"".join(frames_of("q0")))
+        for each in clients:
+            each.expect(ACK)
     with connect(node.address) as connection:
         must("all messages are there", ready_in(connection.channel(), "q0") == MANY)
 
@@ -125,15 +133,16 @@ def many_publishers_at_once_take_turns(node: AmqpNode) -> None:
 def interleaved_messages_beyond_the_memory_are_all_finished(node: AmqpNode) -> None:
     channels = range(1, 7)
     wire = b"".join(b"".join(together) for together in zip(*(frames_of("q1", each) for each in channels)))
-    with publishers(node, 20) as clients, concurrent.futures.ThreadPoolExecutor(20) as pool:
+    with publishers(node, 20) as clients:
         for each in clients:
             for number in channels[1:]:
                 for method, answer in ((20, 10), (20, 11)), ((85, 10), (85, 11)):
                     each.socket.sendall(frame(METHOD, struct.pack(">HHB", *method, 0), number))
                     each.expect(answer)
+        send_together(clients, wire)
         for each in clients:
-            each.socket.sendall(wire[:1000])
-        list(pool.map(lambda each: (each.socket.sendall(wire[1000:]), [each.expect(ACK) for _ in channels]), clients))
+            for _ in channels:
+                each.expect(ACK)
 
 
 def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> None:
