@@ -4,11 +4,13 @@
 Example: tests/amqp/gateway/memory_test.py --bin build/release/apps
 """
 import contextlib
+import http.client
 import os
 import pathlib
 import re
 import selectors
 import struct
+import subprocess
 import sys
 import tempfile
 from typing import Iterator
@@ -146,18 +148,26 @@ def interleaved_messages_beyond_the_memory_are_all_finished(node: AmqpNode) -> N
 
 
 def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> None:
-    with publishers(node, 40) as stalled, connect(node.address, heartbeat=1) as connection:
+    with publishers(node, 40) as stalled, connect(node.address, heartbeat=2) as connection:
         heard = []
         connection.add_on_connection_blocked_callback(lambda _, told: heard.append(told.method.reason))
         connection.add_on_connection_unblocked_callback(lambda *_: heard.append("unblocked"))
         for each in stalled:
             each.socket.sendall(b"".join(frames_of("q2"))[:1000])
         until("the memory is full", lambda: metric("waybill_connections_blocked") > 0)
+        with contextlib.closing(http.client.HTTPConnection(HTTP, timeout=PATIENCE)) as web:
+            web.request("POST", "/v1/topics/q2/messages", MESSAGE)
+            must("a request over HTTP is refused", b"memory.bytes-max" in web.getresponse().read())
+        native = node.waybill.begin("publish", "q2", "--attempts", "1", stdin=subprocess.PIPE)
+        native.stdin.write(b"x" * len(MESSAGE))
+        native.stdin.close()
+        connection.process_data_events()
         channel = confirming(connection)
         channel.basic_publish("", "q3", "small messages and acks get by")
         channel.basic_ack(channel.basic_get("q3")[0].delivery_tag)
         channel.basic_publish("", "q2", MESSAGE)
         until("it was told", lambda: connection.process_data_events(0.05) or heard == ["low on memory", "unblocked"])
+        must("a native publisher uses up no attempts meanwhile", native.wait(PATIENCE) == 0)
         must("there is an alarm", "ALARM memory-full" in pathlib.Path(node.log.name).read_text())
         try:
             stalled[0].next_method()
