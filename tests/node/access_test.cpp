@@ -97,8 +97,11 @@ TEST_CASE(
       answered.insert(name);
     if (name == "listTopics" || name == "listUsers")
       CHECK_THAT(told, !Contains("orders") && !Contains("returns"));
+    if (name == "auditEdges")
+      CHECK_THAT(told, !Contains("waybill-1"));
   }
-  CHECK(answered == std::set<std::string>{"close", "listTopics", "listUsers", "ping"});
+  CHECK(answered == std::set<std::string>{"auditEdges", "close", "findNodes", "listTopics",
+                                          "listUsers", "ping"});
 }
 
 TEST_CASE("a user gets what its grants name, and sees no other topic or group") {
