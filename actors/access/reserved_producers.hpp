@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/rules/amqp/names.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
 #include "config/limits.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/request_names.hpp"
@@ -22,11 +23,10 @@ namespace waybill {
 /// The AMQP gateway holds its clients to the limits of size, and then adds headers of its own: a
 /// dead letter gets `x-death`, and a message to a topic has its headers twice. They need room.
 [[nodiscard]] inline net_limits limits_of_producer(const limits& all, std::string_view name) {
-  constexpr std::uint64_t deaths_bytes = 256u << 10;
   auto own = all.net;
   if (name.starts_with(amqp::producer_prefix)) {
-    own.message_bytes_max += all.amqp.frame_max + deaths_bytes;
-    own.batch_bytes_max += all.amqp.frame_max + deaths_bytes;
+    own.message_bytes_max += all.amqp.frame_max + death_headers_bytes_max;
+    own.batch_bytes_max += all.amqp.frame_max + death_headers_bytes_max;
   }
   return own;
 }

@@ -119,8 +119,10 @@ void transfer_desk::enter(parcel p, const std::vector<dead_letter>& letters) {
   auto batch = redriven_batch(terms.topic, terms.partition.number, letters, terms.partition.topic);
   if (!batch)
     return leave(p, batch.error());
-  const auto checked = check_batch(
-      *batch, {bounds.batch_messages_max, bounds.message_bytes_max + redrive_headers_bytes_max});
+  const auto own_headers =
+      redrive_headers_bytes_max + death_headers_bytes_max + context_.bounds().amqp.frame_max;
+  const auto checked =
+      check_batch(*batch, {bounds.batch_messages_max, bounds.message_bytes_max + own_headers});
   if (!checked)
     return leave(p, checked.error());
   p.batch = *std::move(batch);

@@ -172,6 +172,16 @@ def the_largest_messages_survive_their_deaths(node: AmqpNode, connection: Any) -
         channel.basic_reject(next_message(channel, "large")[0].delivery_tag, requeue=False)
         _, properties, arrived = next_message(channel, "large-failed", True)
         must("it arrives whole", arrived == body and properties.headers["own"] == header)
+    copies = pika.BasicProperties(headers={"CC": [f"{number:0200}" for number in range(10)]})  # x-death repeats them
+    channel.exchange_declare("large-letters", "fanout")
+    channel.queue_bind("large-failed", "large-letters")
+    channel.queue_declare("large-copied", arguments={"x-dead-letter-exchange": "large-letters"})
+    channel.basic_publish("", "large-copied", b"x" * (2**20 - 2_200), copies)
+    for queue in "large-copied", "large-failed":
+        channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
+    until("it is a dead letter again", lambda: node.letters("large-failed"))
+    node.waybill.call("dlq", "redrive", "large-failed", "--group", "queue", "--all", "--to", "large")
+    must("it can be redriven to another queue", len(next_message(channel, "large", True)[2]) == 2**20 - 2_200)
 
 
 def a_retry_may_keep_its_headers(node: AmqpNode, connection: Any) -> None:
