@@ -81,7 +81,8 @@ def listed_letters(s: Served) -> None:
     dlq = ("orders", "--group", "billing")
     letters = s.api.items(LETTERS, limit=3)
     same("dlq list, page by page", letters, s.waybill.objects("dlq", "list", *dlq))
-    same("as lines", s.api.ask("GET", LETTERS, {"format": "ndjson"}).body.decode(), s.waybill.call("dlq", "list", *dlq, "--json"))
+    lines = s.api.ask("GET", LETTERS, {"format": "ndjson"}).body.decode().replace("\u202e", "\\u202e")  # as for a terminal
+    same("as lines", lines, s.waybill.call("dlq", "list", *dlq, "--json"))
     same("dlq show --all", s.api.items(LETTERS, bodies=True), s.waybill.objects("dlq", "show", *dlq, "--all"))
     same("dlq show", [s.api.get(f"{LETTERS}/1/0")], s.waybill.objects("dlq", "show", *dlq, "1/0"))
     s.api.refused(404, "not_found", "GET", f"{LETTERS}/1/99")
