@@ -151,6 +151,8 @@ void request_parser::read_header(std::string_view line) {
 }
 
 void request_parser::end_head() {
+  if (is_http_1_1_ && !head_.headers.contains("host"))
+    return fail("HTTP/1.1 needs the header Host");
   if (!url_host_.empty())
     head_.headers["host"] = url_host_;
   head_.accept = head_.header("accept");

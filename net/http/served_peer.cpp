@@ -18,6 +18,7 @@ namespace {
 constexpr auto idle_timeout = 90 * kj::SECONDS;
 constexpr auto head_timeout = 15 * kj::SECONDS;
 constexpr auto body_timeout = 60 * kj::SECONDS;
+constexpr auto stall_timeout = 5 * kj::SECONDS;    ///< for a silent body, while memory is short
 constexpr auto answer_patience = 30 * kj::SECONDS; ///< for a route that has to ask first
 /// For the peer to close after a whole request. One that is still sending gets `body_timeout`,
 /// because most clients read the answer only when they have sent everything.
@@ -136,10 +137,20 @@ kj::Promise<bool> served_peer::fill() {
   });
 }
 
-kj::Promise<bool> served_peer::ends_within(kj::Duration timeout, kj::Promise<void> read) {
-  return read.then([] { return true; }).exclusiveJoin(site_.timer().afterDelay(timeout).then([] {
-    return false;
-  }));
+kj::Promise<bool> served_peer::ends_before(kj::Promise<void> timeout, kj::Promise<void> read) {
+  return read.then([] { return true; }).exclusiveJoin(timeout.then([] { return false; }));
+}
+
+kj::Promise<void> served_peer::await_stall(const held_request& of) {
+  const auto& pool = site_.bodies().pool();
+  return site_.timer()
+      .afterDelay(stall_timeout)
+      .then([this, &of, &pool, size = of.what.body.size(),
+             denials = pool.denials.load()]() -> kj::Promise<void> {
+        if (of.memory.bytes() > 0 && size == of.what.body.size() && denials != pool.denials)
+          return kj::READY_NOW;
+        return await_stall(of);
+      });
 }
 
 /// Some clients send an empty line behind a body. That begins no request.
@@ -183,7 +194,7 @@ kj::Promise<void> served_peer::read_body(held_request& into) {
 // ---- Answering ----------------------------------------------------------------------------------
 
 kj::Promise<answer> served_peer::answer_request() {
-  return ends_within(head_timeout, read_head())
+  return ends_before(site_.timer().afterDelay(head_timeout), read_head())
       .then([this](bool was_in_time) -> kj::Promise<answer> {
         form_.is_head = parser_.head().method == "HEAD";
         if (!parser_.has_head())
@@ -269,10 +280,11 @@ kj::Promise<answer> served_peer::ask_others(request what) {
                            parser_.announced_bytes() <= site_.options().body_bytes_max &&
                            lists_word(what.header("expect"), "100-continue");
   const auto held = std::make_shared<held_request>(
-      held_request{std::move(what), memory_reservation{memory_account{site_.options().bodies}}});
+      held_request{std::move(what), memory_reservation{site_.bodies()}});
   auto invited = is_expected ? line_.write(go_on.data(), go_on.size()) : kj::READY_NOW;
   auto read = invited.then([this, held] { return read_body(*held).attach(kj::cp(held)); });
-  return ends_within(body_timeout, kj::mv(read))
+  auto late = site_.timer().afterDelay(body_timeout).exclusiveJoin(await_stall(*held));
+  return ends_before(late.attach(kj::cp(held)), kj::mv(read))
       .then([this, held](bool was_in_time) -> kj::Promise<answer> {
         if (!parser_.is_complete() && held->what.body_state == body_is::whole)
           return refuse_unreadable(was_in_time);

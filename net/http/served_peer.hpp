@@ -35,8 +35,10 @@ private:
   /// Both end early at an error, or when the peer stops writing.
   kj::Promise<void> read_head();
   kj::Promise<void> read_body(held_request& into);
-  /// @returns whether the read has ended within `timeout`
-  kj::Promise<bool> ends_within(kj::Duration timeout, kj::Promise<void> read);
+  /// Ready when the body holds memory that others have asked for, and nothing more of it comes.
+  kj::Promise<void> await_stall(const held_request& of);
+  /// @returns whether the read has ended first
+  static kj::Promise<bool> ends_before(kj::Promise<void> timeout, kj::Promise<void> read);
 
   kj::Promise<answer> answer_request();
   /// The answer to a request of which less has been read than is needed.

@@ -20,6 +20,9 @@ public:
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] kj::Timer& timer() const { return timer_; }
 
+  /// One for all bodies: they are read before any login, and must leave room for other protocols.
+  [[nodiscard]] const memory_account& bodies() const { return bodies_; }
+
   /// @param ask is given a function, to be called once from any thread, even after the peer has
   ///   gone
   template <class Told, class Ask>
@@ -43,6 +46,7 @@ private:
   const server_options& options_;
   std::shared_ptr<rpc::outbox> out_;
   kj::Timer& timer_;
+  const memory_account bodies_{options_.bodies};
   std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<void>>> waiting_; ///< for an answer
   std::uint64_t asked_ = 0;
 };

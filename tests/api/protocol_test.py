@@ -3,16 +3,17 @@
 
 Example: tests/api/protocol_test.py --bin build/release/apps
 """
+import contextlib
 import json
 import pathlib
 import socket
 import urllib.request
 
-from nodes import Served, a_node, must, parse_bin, say
+from nodes import Served, a_node, must, parse_bin, say, until
 
-PUBLISH = b"POST /v1/topics/orders/messages HTTP/1.1\r\n"
+PUBLISH = b"POST /v1/topics/orders/messages HTTP/1.1\r\nHost: localhost\r\n"
 CHUNKED = PUBLISH + b"Transfer-Encoding: chunked\r\n\r\n"
-LAST = b"GET /health/ready HTTP/1.1\r\nConnection: close\r\n\r\n"
+LAST = b"GET /health/ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
 PASSWORD = "the password of anna"
 
 
@@ -44,14 +45,16 @@ def bodies(s: Served) -> list[str]:
 
 
 def the_connection_ends_when_the_client_says_so(s: Served) -> None:
-    for request in (LAST, b"GET /health/ready HTTP/1.0\r\n\r\n", b"GET /v1/session HTTP/1.1\r\nConnection: TE, Close\r\n\r\n"):
+    for request in (LAST, b"GET /health/ready HTTP/1.0\r\n\r\n",
+                    b"GET /v1/session HTTP/1.1\r\nHost: localhost\r\nConnection: TE, Close\r\n\r\n"):
         answer = exchange(s, request + LAST)
         must(f"{request!r} is the last", statuses(answer) == [200] and b"\r\nConnection: close\r\n" in answer, answer)
     answer = exchange(s, b"GET /health/ready HTTP/1.0\r\nConnection: Keep-Alive\r\n\r\n" + LAST)
     must("HTTP/1.0 may ask to stay", statuses(answer) == [200, 200] and b"Connection: keep-alive" in answer, answer)
     head, _, rows = exchange(s, b"GET /v1/topics?format=ndjson HTTP/1.0\r\nConnection: keep-alive\r\n\r\n").partition(b"\r\n\r\n")
     must("HTTP/1.0 gets no chunks", b"chunked" not in head and all(json.loads(each) for each in rows.splitlines()), rows)
-    must("an owner that has stopped writing is known", b'"by":"owner"' in exchange(s, b"GET /v1/session HTTP/1.1\r\n\r\n", True))
+    must("an owner that has stopped writing is known",
+         b'"by":"owner"' in exchange(s, b"GET /v1/session HTTP/1.1\r\nHost: localhost\r\n\r\n", True))
 
 
 def a_refusal_arrives_behind_a_large_request(s: Served) -> None:
@@ -59,7 +62,8 @@ def a_refusal_arrives_behind_a_large_request(s: Served) -> None:
     sized = b"Content-Length: 8000000\r\n\r\n" + large
     for status, request in ((413, PUBLISH + sized), (413, CHUNKED + b"7a1200\r\n" + large + b"\r\n0\r\n\r\n"),
                             (413, PUBLISH + b"Content-Length: 99999999999999999999999\r\n\r\n"),
-                            (405, b"POST /metrics HTTP/1.1\r\n" + sized), (421, PUBLISH + b"Host: shop.example\r\n" + sized),
+                            (405, b"POST /metrics HTTP/1.0\r\n" + sized),
+                            (421, PUBLISH.replace(b"localhost", b"shop.example") + sized),
                             (431, PUBLISH + b"Cookie: " + large + b"\r\n\r\n"), (414, b"GET /" + large + b" HTTP/1.1\r\n\r\n")):
         must(f"{request[:90]!r} gets {status}", statuses(exchange(s, request)) == [status])
 
@@ -68,9 +72,10 @@ def a_malformed_request_is_refused_and_ends_its_connection(s: Served) -> None:
     headers = (b"Content-Length: x", b"Content-Length: -1", b"Content-Length: +1", b"Content-Length:", b"Content-Length : 1",
                b"Content-Length: 1\r\nContent-Length: 2", b"Content-Length: 1\r\nTransfer-Encoding: chunked",
                b"Transfer-Encoding: gzip", b"no colon", b"A: b\r\n folded", b"A: b\0c", b"A: b\rc",
-               b"Host: localhost\r\nHost: localhost", b"Upgrade: websocket\r\nConnection: close")
+               b"Host: localhost", b"Upgrade: websocket\r\nConnection: close")
     chunks = (b"x\r\n", b"\r\n", b"-1\r\n", b"0x1\r\na\r\n", b"1\r\nab\r\n", b"1\na\n", b"1\r\na\r\n0\r\nno trailer\r\n")
-    lines = (b"GET /", b"GET / HTTP/x", b"GET /a b HTTP/1.1", b"GET v1 HTTP/1.1", b"GET http:///v1 HTTP/1.1", b"\x01")
+    lines = (b"GET /", b"GET / HTTP/1.1", b"GET / HTTP/x", b"GET /a b HTTP/1.1", b"GET v1 HTTP/1.1",
+             b"GET http:///v1 HTTP/1.1", b"\x01")
     for request in ([PUBLISH + each + b"\r\n\r\n" for each in headers] + [CHUNKED + each + b"0\r\n\r\n" for each in chunks]
                     + [each + b"\r\n\r\n" for each in lines]):
         answer = exchange(s, request + LAST)
@@ -99,7 +104,7 @@ def rare_forms_are_understood(s: Served) -> None:
 def a_websocket_is_closed_in_good_order(s: Served) -> None:
     with connect(s) as line, line.makefile("rb") as stream:
         line.sendall(b"GET /v1/live HTTP/1.1\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
-                     b"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n")
+                     b"Host: localhost\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n")
         head = list(iter(stream.readline, b"\r\n"))
         must("the key is answered as in RFC 6455", b"Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n" in head, head)
         line.sendall(b"\x88\x82\0\0\0\0\x03\xe9")
@@ -130,13 +135,26 @@ def only_programs_are_asked_for_a_password(s: Served) -> None:
     must("a browser opens no dialog", asked.get_all("WWW-Authenticate") == ["Bearer"], asked)
 
 
+def unfinished_bodies_leave_memory_for_others(s: Served) -> None:
+    body = b"x" * 1_000_000
+    with contextlib.ExitStack() as open_until_the_end:
+        stalled: list[socket.socket] = []
+        while s.api.ask("POST", "/v1/topics/orders/messages", body=body).status == 200:
+            must("the memory is bounded", len(stalled) < 100)
+            stalled.append(open_until_the_end.enter_context(connect(s)))
+            stalled[-1].sendall(PUBLISH + b"Via: a stranger\r\nContent-Length: 1000001\r\n\r\n" + body)
+        s.waybill.call("publish", "orders", lines=[body.decode()])
+        until("a silent body gives way", lambda: s.api.ask("POST", "/v1/topics/orders/messages", body=body).status == 200, 30)
+        must("and is told so", stalled[0].recv(12) == b"HTTP/1.1 408")
+
+
 def main(binaries: pathlib.Path) -> None:
-    with a_node(binaries) as s:
+    with a_node(binaries, "--memory.bytes-max=256MiB") as s:
         s.waybill.call("topic", "create", "orders", "--partitions", "1")
         for case in (the_connection_ends_when_the_client_says_so, a_refusal_arrives_behind_a_large_request,
                      a_malformed_request_is_refused_and_ends_its_connection, rare_forms_are_understood,
                      a_websocket_is_closed_in_good_order, a_forwarded_request_is_not_local,
-                     only_programs_are_asked_for_a_password):
+                     only_programs_are_asked_for_a_password, unfinished_bodies_leave_memory_for_others):
             case(s)
             say(case.__name__.replace("_", " "))
 

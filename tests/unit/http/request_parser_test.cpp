@@ -10,7 +10,8 @@ TEST_CASE("a request reads the same wherever it is cut, and the next one is left
   const std::string framed = GENERATE(
       "Content-Length: 9\r\n\r\ntwo boxes",
       "Transfer-Encoding: Chunked\r\n\r\n3;a=b\r\ntwo\r\n06\r\n boxes\r\n0\r\nA: z\r\n\r\n");
-  const auto bytes = "\r\nPUT http://depot:7413?q HTTP/1.1\r\nA: x\r\na:\ty \r\n" + framed + next;
+  const auto bytes =
+      "\r\nPUT http://depot:7413?q HTTP/1.1\r\nHost: b\r\nA: x\r\na:\ty \r\n" + framed + next;
   for (std::size_t step = 1; step <= bytes.size(); ++step) {
     http::request_parser parser;
     std::string body;

@@ -118,7 +118,7 @@ TEST_CASE("what is not served is refused with a sentence", "[http]") {
   const auto foreign = h.ask("GET /well", "Host: evil.example\r\n");
   CHECK(foreign.status == 421);
   CHECK(foreign.body.find("http.hosts") != std::string::npos);
-  CHECK(h.ask("GET /well", "").status == 200); // no browser leaves it out
+  CHECK(h.ask("GET /well", "").status == 400);
 }
 
 TEST_CASE("what is no request is answered as such, and others go on", "[http]") {
@@ -161,7 +161,7 @@ TEST_CASE("an answer that breaks off has no last chunk, and a whole one has", "[
   };
   const auto server = begin(std::move(options));
   const http_peer asks{server->port()};
-  asks.send("GET /rows HTTP/1.1\r\n\r\n");
+  asks.send("GET /rows HTTP/1.1\r\nHost: localhost\r\n\r\n");
   const auto answer = asks.rest();
   CHECK(answer.find("3\r\nrow\r\n3\r\nrow\r\n") != std::string::npos);
   CHECK(answer.ends_with("0\r\n\r\n") == (end == last));
@@ -203,7 +203,7 @@ TEST_CASE("a loop that hangs says so, and does not keep its owner from ending", 
         }}}));
   CHECK(server->answers(20s));
   const http_peer asks{server->port()};
-  asks.send("GET /hangs HTTP/1.1\r\n\r\n");
+  asks.send("GET /hangs HTTP/1.1\r\nHost: localhost\r\n\r\n");
   while (server->answers(10ms)) {
   }
   server.reset(); // returns
