@@ -1,7 +1,11 @@
 // Looks at the disk's free space, and tells what has changed.
 #include "actors/node/disk_monitor.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <filesystem>
+#include <utility>
 
 namespace waybill {
 
@@ -14,6 +18,17 @@ std::uint64_t free_bytes_min_of(const node_context& node) {
   return std::max(node.bounds.storage.disk_free_min, node.data->reserved_bytes() / 4 * 5);
 }
 
+/// On the file system of the machine's temporary files, where trials and tests run. Nobody expects
+/// data to last there, so no alarm needs to remain.
+bool is_temporary(const std::string& directory) {
+  std::error_code unknown;
+  const auto temporary = std::filesystem::temp_directory_path(unknown);
+  struct stat own {};
+  struct stat other {};
+  return !unknown && ::stat(directory.c_str(), &own) == 0 &&
+         ::stat(temporary.c_str(), &other) == 0 && own.st_dev == other.st_dev;
+}
+
 } // namespace
 
 disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
@@ -22,12 +37,17 @@ disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
                                                   near_limit::bites::below}},
       watch_{free_bytes_min_of(node)} {
   look();
-  if (node_.data->is_in_memory())
-    raise_alarm(self_, {"data-in-memory", node_.node, alarm_level::notice,
-                        "the data directory " + node_.label.data_dir +
-                            " lies in memory (tmpfs or ramfs): a restart of the machine loses all "
-                            "that this node has confirmed",
-                        true});
+  if (!node_.data->is_in_memory())
+    return;
+  alarm_report report{"data-in-memory", node_.node, alarm_level::notice,
+                      "the data directory " + node_.label.data_dir +
+                          " lies in memory (tmpfs or ramfs): a restart of the machine loses all "
+                          "that this node has confirmed",
+                      true};
+  if (is_temporary(node_.label.data_dir))
+    tell_event(self_, std::move(report));
+  else
+    raise_alarm(self_, std::move(report));
 }
 
 void disk_monitor::tick() {
