@@ -131,9 +131,9 @@ bool topology_sync::is_marked() const {
   return !replica_.has_unmarked() && begun_ <= replica_.marker().number;
 }
 
-bool topology_sync::is_alone(milliseconds steady) const {
-  if (started_ == revision{} || steady - started_at_ >= timeouts_.alone)
-    return started_ == revision{};
+bool topology_sync::is_alone() const {
+  if (started_ == revision{})
+    return true;
   const auto heard = std::ranges::count_if(markers_, [this](const auto& each) {
     return each.first != node_ && revision_in(each.second.covers, node_) >= started_;
   });
@@ -256,8 +256,6 @@ record_changes topology_sync::follow(const sync_time& now) {
   next.started = started_ == revision{} ? next.number : started_;
   next.asked = next.answered = next.settled = settled_;
   next.restored = own.restored;
-  if (started_ == revision{})
-    started_at_ = now.steady;
   replica_.begin_marker(next.number);
   writing_ = next;
   return write_marker(next);

@@ -25,7 +25,6 @@ struct sync_time {
 struct sync_timeouts {
   milliseconds minority{12'000};  ///< a round waits so long for the last nodes
   milliseconds majority{600'000}; ///< and so long for most: they may never come back
-  milliseconds alone{60'000};     ///< a node that starts waits so long to hear of most others
 };
 
 class topology_sync {
@@ -61,7 +60,7 @@ public:
   [[nodiscard]] bool is_recovering() const { return is_recovering_; }
   /// Whether the node has not heard of most others since its start. One of them may know that the
   /// coordinator is back from a backup, which is newer than this node's replica.
-  [[nodiscard]] bool is_alone(milliseconds steady) const;
+  [[nodiscard]] bool is_alone() const;
   /// Whether the coordinator has confirmed a marker for all changes that the replica has.
   [[nodiscard]] bool is_marked() const;
   /// None: no round is open. Otherwise the nodes that have not answered.
@@ -100,7 +99,6 @@ private:
   std::optional<sync_marker> writing_;
   recovery_round settled_{};
   revision started_{}, begun_{}; ///< this process's first marker, and its latest try
-  milliseconds started_at_{};
   bool is_in_step_ = false, is_recovering_ = true, was_interrupted_ = true;
 };
 

@@ -94,7 +94,6 @@ public:
     now_ = {now_.steady + duration, now_.wall + duration};
     run();
   }
-  [[nodiscard]] milliseconds steady() const { return now_.steady; }
 
 private:
   void list_for(topology_sync& node) const {
@@ -134,10 +133,12 @@ TEST_CASE("a node whose replica is older than the backup knows that it has heard
     all.stop(node);
   all.start(2);
   all.run();
-  CHECK(all.at(2).is_alone(all.steady()));
+  CHECK(all.at(2).is_alone());
+  all.wait(sync_timeouts{}.majority); // no time tells it what the others know
+  CHECK(all.at(2).is_alone());
   all.start(0);
   all.run();
-  CHECK_FALSE(all.at(2).is_alone(all.steady()));
+  CHECK_FALSE(all.at(2).is_alone());
 }
 
 TEST_CASE("a node that comes after the recovery brings back nothing that was deleted since") {
