@@ -188,10 +188,16 @@ private:
                                             "its log and its free space, then repeat"};
   }
 
+  /// A record that finds no room on the disk stops the node.
+  [[nodiscard]] bool has_room() const {
+    const auto free = node_->data->disk_free();
+    return free && *free > node_->data->reserved_bytes();
+  }
+
   void save() {
     const auto text =
         std::string{own_version_head} + to_text(version_record{node_->cluster_version});
-    if (is_undecided_ || saved_ == text || node_->disk_full)
+    if (is_undecided_ || saved_ == text || !has_room())
       return;
     saved_ = text;
     caf::anon_send(find_role<storage_writer_actor>(self_->system(), role::storage_writer),
@@ -206,8 +212,9 @@ private:
       wanted.version = std::max(wanted.version, newest_cluster_version);
     else if (!requests_.empty())
       wanted.target = std::max(wanted.target, newest_cluster_version);
-    if (wanted == record || std::exchange(is_writing_, true))
+    if (wanted == record || is_writing_ || (!node_->cluster.is_clustered && !has_room()))
       return;
+    is_writing_ = true;
     when_answered<versioned_record>( // the result also comes as a change
         self_->request(coordinator_, timeout(), atom::put_v, std::string{version_key},
                        record_->version, to_text(wanted)),
