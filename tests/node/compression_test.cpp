@@ -304,20 +304,19 @@ TEST_CASE("messages of compressed batches wait, expire, die, go back and outlive
   constexpr std::size_t count = 100;
   std::vector<receipt> receipts;
   {
-    auto options = compressing();
-    options.linger = 2'000ms;
-    auto to = depot.producer("orders", options);
-    std::vector<std::future<receipt>> asked;
-    for (std::size_t i = 0; i < count; ++i) {
-      outgoing_message m{.key = "k" + std::to_string(i), .body = body_of(i)};
-      if (i == 10)
-        m.delay = 1h;
-      if (i == 20)
-        m.time_to_live = 1ms;
-      asked.push_back(to.send_async(std::move(m)));
-    }
-    for (auto& each : asked)
-      receipts.push_back(each.get());
+    std::vector<outgoing_message> batch; // the producer would keep the delayed message apart
+    batch.reserve(count);
+    for (std::size_t i = 0; i < count; ++i)
+      batch.push_back({.key = "k" + std::to_string(i), .body = body_of(i)});
+    batch[10].delay = 1h;
+    batch[20].time_to_live = 1ms;
+    std::promise<result<std::vector<receipt>>> answer;
+    auto to = depot.producer("orders", compressing());
+    to.send_numbered(0, batch_number{1}, std::move(batch),
+                     [&answer](auto given) { answer.set_value(std::move(given)); });
+    auto confirmed = answer.get_future().get();
+    REQUIRE(confirmed);
+    receipts = *std::move(confirmed);
   }
   CHECK(receipts.front().entry == receipts.back().entry); // one batch
   const auto await_dead = [&](std::uint64_t letters) {

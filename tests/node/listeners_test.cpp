@@ -345,6 +345,6 @@ TEST_CASE("a sink of one's own is told of alarms as the log is") {
   node.start();
   CHECK(notes->has("disk-full storage.disk-free-min"));
   CHECK(quiet_client(node).alarms().raised.size() >= 1);
-  free = 1'000'000;
+  free = 1'000'000'000; // also above the store's own reserve
   CHECK(notes->has("over disk-full storage.disk-free-min"));
 }

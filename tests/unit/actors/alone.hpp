@@ -252,6 +252,7 @@ struct writer_dummy : dummy {
           caf::replies_to<atom::replicate, follower_write>::with<log_index>,
           caf::replies_to<atom::checkpoint, partition_id, checkpoint_ptr>::with<done>,
           caf::replies_to<atom::record, record_list>::with<done>,
+          caf::reacts_to<atom::letters, partition_id>,
           caf::replies_to<atom::copy, partition_id>::with<copy_id>>(
         on.system, [this, &on](auto self) {
           return std::tuple{
@@ -268,6 +269,7 @@ struct writer_dummy : dummy {
               },
               [](atom::checkpoint, partition_id, const checkpoint_ptr&) { return done{}; },
               [](atom::record, const record_list&) { return done{}; },
+              [](atom::letters, partition_id) {},
               [](atom::copy, partition_id) { return here.copy; }};
         });
   }
