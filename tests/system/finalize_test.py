@@ -179,8 +179,8 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     older.cli.environment = cli.environment
     producers = [traffic.Producer(client, work, number) for number, client in enumerate((cluster, older))]
     consumers = [traffic.Consumer(client, work, "workers", number) for number, client in enumerate((cluster, older))]
-    for client in (*producers, *consumers):
-        stack.callback(client.process.kill)
+    for process in [each.process for each in producers] + [each.process for each in consumers]:
+        stack.callback(process.kill)
     await_confirms(producers)
     if previous:
         for build, kills in ((binaries, False), (previous, True), (binaries, True)):
