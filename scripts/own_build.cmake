@@ -1,6 +1,7 @@
 # How Waybill is built by itself: flags, warnings, sanitizers, tools that make it quicker. Another
 # project that has it as a part of its own build reads nothing of this.
 option(WAYBILL_SANITIZE "Build with ASan and UBSan" OFF)
+option(WAYBILL_WERROR "Treat warnings as errors, as ./check does" OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
 set(CMAKE_CXX_FLAGS_DEBUG "-Og -g1")
@@ -22,8 +23,16 @@ if(WAYBILL_LLD)
   add_link_options(-fuse-ld=lld)
 endif()
 
+# ./quickstart and ./check share a build directory and differ in this option. It is in a response
+# file, so that changing it changes no command line and recompiles nothing.
+set(werror_file ${PROJECT_BINARY_DIR}/werror.options)
+if(WAYBILL_WERROR)
+  file(WRITE ${werror_file} "-Werror\n")
+else()
+  file(WRITE ${werror_file} "-Wno-error\n")
+endif()
 target_compile_options(waybill_options INTERFACE
-  "$<BUILD_INTERFACE:-Wall;-Wextra;-Wshadow=local;-Woverloaded-virtual;-Werror>"
+  "$<BUILD_INTERFACE:-Wall;-Wextra;-Wshadow=local;-Woverloaded-virtual;@${werror_file}>"
   $<BUILD_INTERFACE:-fdiagnostics-color=auto>)
 if(WAYBILL_SANITIZE)
   target_compile_options(waybill_options INTERFACE -fsanitize=address,undefined
