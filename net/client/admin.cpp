@@ -132,16 +132,16 @@ void write_policy(wire::Policy::Builder to, const policy_change& from) {
 void check_policy(const policy_change& change) {
   const auto refuse = [](const char* why) { throw client_error{{ec::bad_argument, why}}; };
   if (change.lease && change.lease->count() <= 0)
-    refuse("a lease is longer than 0 ms");
+    refuse("a lease must be longer than 0 ms");
   if (change.attempts_max && *change.attempts_max == 0)
-    refuse("there is at least 1 attempt");
+    refuse("there must be at least 1 attempt");
   if ((change.delay && change.delay->count() < 0) ||
       (change.delay_max && change.delay_max->count() < 0))
-    refuse("a delay is not negative");
+    refuse("a delay must not be negative");
   if (change.factor && !(*change.factor >= 1))
-    refuse("the factor of the delays is 1 or more");
+    refuse("the backoff factor must be 1 or more");
   if (change.jitter && !(*change.jitter >= 0 && *change.jitter <= 1))
-    refuse("the jitter is a share, from 0 to 1");
+    refuse("the jitter must be a fraction from 0 to 1");
 }
 
 group_sums to_sums(wire::GroupSums::Reader from) {
@@ -187,8 +187,9 @@ namespace {
 void check_retention(const retention_change& change) {
   if ((change.keep && change.keep->count() < 0) || (change.age && change.age->count() < 0) ||
       (change.bytes && *change.bytes > INT64_MAX))
-    throw client_error{{ec::bad_argument, "a topic's keep, age and bytes are 0 (off) or more, and "
-                                          "fit 63 bits"}};
+    throw client_error{
+        {ec::bad_argument,
+         "a topic's keep, age and bytes must be 0 (off) or more, and fit in 63 bits"}};
 }
 
 void write_retention(wire::Retention::Builder to, const retention_change& from) {
@@ -238,7 +239,7 @@ void client::set_topic(const std::string& name, const retention_change& change) 
 
 void client::set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single) {
   if (replicas == 0) // the contract reads that as "leave it as it is"
-    throw client_error{{ec::bad_argument, "a partition has one replica at least"}};
+    throw client_error{{ec::bad_argument, "a partition must have at least one replica"}};
   call<void>(impl_->core, "set_topic",
              [name, replicas, allow_single](wire::Session::Client session, bool) {
                auto request = session.setTopicRequest();
@@ -408,10 +409,10 @@ partition_books client::audit(const std::string& topic, std::uint32_t partition,
     if (told)
       told(now.read);
   }
-  throw client_error{{ec::timed_out, "the audit of partition " + std::to_string(partition) +
-                                         " of topic \"" + topic + "\" was broken off " +
-                                         std::to_string(audits_begun_max) +
-                                         " times: its leader changes, or a disk does not answer"}};
+  throw client_error{
+      {ec::timed_out, "the audit of partition " + std::to_string(partition) + " of topic \"" +
+                          topic + "\" was interrupted " + std::to_string(audits_begun_max) +
+                          " times: its leader keeps changing, or a disk does not respond"}};
 }
 
 } // namespace waybill

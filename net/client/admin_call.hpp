@@ -56,7 +56,7 @@ private:
   void begin() {
     auto* net = core_->net();
     if (!net) {
-      settle(failure{ec::stopping, "the client has ended"});
+      settle(failure{ec::stopping, "the client is closed"});
       return;
     }
     const auto span = core_->options.call_timeout;
@@ -71,8 +71,7 @@ private:
   void expire(milliseconds span) {
     auto* net = core_->net();
     if (is_refused_)
-      return settle(
-          failure{last_.code, last_.detail + " (asked again for " + span_text(span) + ")"});
+      return settle(failure{last_.code, last_.detail + " (retried for " + span_text(span) + ")"});
     auto why = last_.detail;
     if (why.empty() && net)
       why = net->trouble();
@@ -80,15 +79,16 @@ private:
                       (why.empty() ? std::string{} : ": " + why);
     if (!was_asked_ || !net)
       return settle(failure{was_asked_ ? ec::timed_out : ec::unreachable, text});
-    net->tasks().add(
-        ask_for_coordinator(*net).then([self = this->shared_from_this(), text](std::string&& lost) {
-          self->settle(failure{ec::timed_out,
-                               lost.empty() ? text
-                                            : text +
-                                                  ": it waits for the coordinator, and may still "
-                                                  "do what was asked for. " +
-                                                  lost});
-        }));
+    net->tasks().add(ask_for_coordinator(*net).then([self = this->shared_from_this(),
+                                                     text](std::string&& lost) {
+      self->settle(failure{
+          ec::timed_out,
+          lost.empty()
+              ? text
+              : text +
+                    ": it is waiting for the coordinator, and may still carry out the request. " +
+                    lost});
+    }));
   }
 
   void send() {
@@ -159,7 +159,7 @@ admin_answer<T> refusal(wire::Error::Reader error) {
 /// An answer that a newer node may give.
 template <class T>
 admin_answer<T> strange() {
-  return {failure{ec::internal, "the node's answer is of a kind that this library does not know"},
+  return {failure{ec::internal, "the node sent a type of response that this library does not know"},
           false};
 }
 

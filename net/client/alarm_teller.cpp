@@ -70,7 +70,7 @@ void alarm_teller::answered(const key& which, std::uint64_t number,
           self->send();
         }));
   if (why && why->code != ec::version_unsupported && !std::exchange(was_refused_, true))
-    core_.log("the node has not taken the alarm " + which.second + ": " + why->detail);
+    core_.log("the node did not accept the alarm " + which.second + ": " + why->detail);
   if (const auto found = untold_.find(which);
       found != untold_.end() && found->second.number == number)
     untold_.erase(found);

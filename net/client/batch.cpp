@@ -84,7 +84,7 @@ auto read_flat(kj::ArrayPtr<const kj::byte> bytes, Read how)
   const auto count = bytes.size() / word_bytes;
   if (count == 0 || bytes.size() % word_bytes != 0)
     return failure{ec::malformed_batch, "the node sent " + std::to_string(bytes.size()) +
-                                            " bytes as a batch: that is none"};
+                                            " bytes that are not a valid batch"};
   kj::Array<capnp::word> copy;
   const auto* words = reinterpret_cast<const capnp::word*>(bytes.begin());
   if (reinterpret_cast<std::uintptr_t>(words) % alignof(std::uint64_t) != 0) {
@@ -137,7 +137,8 @@ result<std::vector<read_message>> read_plain(kj::ArrayPtr<const kj::byte> batch,
     std::vector<read_message> found;
     found.reserve(std::min<std::size_t>(positions.size(), list.size()));
     for (const auto position : positions) {
-      KJ_REQUIRE(position < list.size(), "it has no message at this place", position, list.size());
+      KJ_REQUIRE(position < list.size(), "it has no message at this position", position,
+                 list.size());
       found.push_back(read(list[position]));
     }
     read_times(root.getTimes(), positions, published, found);

@@ -199,8 +199,9 @@ std::uint64_t client::consume_together(const std::string& topic, const std::stri
                                        std::uint32_t most, const together_handler& handler,
                                        consume_options options) {
   if (options.on_request)
-    throw client_error{{ec::bad_argument,
-                        "`consume` would get no message on request: use `subscribe` and `take`"}};
+    throw client_error{
+        {ec::bad_argument,
+         "`consume` does not work with a consumer on request: use `subscribe` and `take`"}};
   if (options.messages_max) {
     if (*options.messages_max == 0)
       return 0;

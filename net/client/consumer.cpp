@@ -100,8 +100,8 @@ consumer::impl::open(std::shared_ptr<core> owner, std::shared_ptr<lifeline> line
       why = refusal;
     if (!why)
       why = failure{trouble.empty() ? ec::timed_out : ec::unreachable,
-                    trouble.empty() ? "the node has not taken the subscription in time"
-                                    : "nobody has answered: " + trouble};
+                    trouble.empty() ? "the node did not accept the subscription in time"
+                                    : "no node responded: " + trouble};
     made->finish();
   });
   if (is_late)
@@ -141,7 +141,7 @@ std::optional<message> consumer::impl::pop(steady_time now) {
 
 std::optional<message> consumer::impl::next(milliseconds patience) {
   if (patience.count() > 0)
-    core_->must_not_be_on_loop("consumer::next with patience");
+    core_->must_not_be_on_loop("consumer::next with a timeout");
   const auto until =
       steady_clock::now() + std::clamp<steady_clock::duration>(patience, milliseconds{0}, for_ever);
   std::unique_lock lock{mutex_};
@@ -254,8 +254,8 @@ void consumer::impl::ack_and_wait(const message& m) {
   auto outcome = answer->get_future();
   add_ack(m, std::move(answer));
   if (outcome.wait_for(core_->options.call_timeout) != std::future_status::ready)
-    throw client_error{
-        late("the ack of " + m.id() + " was not answered in time: it may or may not count")};
+    throw client_error{late("the ack of " + m.id() +
+                            " was not confirmed in time: it may or may not have taken effect")};
   if (const auto settled = outcome.get(); !settled)
     throw client_error{settled.error()};
 }
@@ -311,8 +311,8 @@ void consumer::impl::wait_for_acks(std::unique_lock<std::mutex>& lock, steady_ti
   if (all)
     return;
   lock.unlock(); // the loop has to go on, to learn why
-  throw client_error{late("not all acks were answered in time: those messages may be delivered "
-                          "again")};
+  throw client_error{
+      late("not all acks were confirmed in time: those messages may be delivered again")};
 }
 
 /// A time-out, with the reason if a partition waits for replicas.

@@ -72,7 +72,7 @@ void consumer::impl::send_credit() {
                           [self = shared_from_this(), answered, id = asked_](kj::Exception&& e) {
                             if (client_parts::is_disconnect(e) || id != self->asked_)
                               return; // the next subscription begins with the new credit
-                            self->core_->log("the node gives no more credit for '" + self->topic_ +
+                            self->core_->log("the node refused more credit for '" + self->topic_ +
                                              "': " + client_parts::to_failure(e).detail);
                             {
                               const std::lock_guard lock{self->mutex_};

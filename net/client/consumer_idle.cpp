@@ -42,19 +42,19 @@ bool consumer::impl::is_idle(milliseconds span) {
     if (!is_given_up_ && now - gone_at_ < patience)
       return false;
     throw client_error{{gone_why_.code == ec::none ? ec::unreachable : gone_why_.code,
-                        "nobody has answered for topic '" + topic_ + "' for " +
+                        "no node has responded for topic '" + topic_ + "' for " +
                             client_parts::span_text(now - gone_at_) +
-                            ", so whether messages wait in it is not known" +
+                            ", so it is unknown whether messages are waiting in it" +
                             (gone_why_.detail.empty() ? "" : ": " + gone_why_.detail)}};
   }
   if (!queue_.empty())
     return false;
   const auto since = std::max(*subscribed_at_, last_message_);
   if (l.lacking && now - std::max(since, *l.lacking) >= patience)
-    throw client_error{
-        {ec::partition_offline, "a partition of topic '" + topic_ + "' has had no leader for " +
-                                    client_parts::span_text(now - *l.lacking) +
-                                    ", so whether messages wait in it is not known: " + l.missing}};
+    throw client_error{{ec::partition_offline,
+                        "a partition of topic '" + topic_ + "' has had no leader for " +
+                            client_parts::span_text(now - *l.lacking) +
+                            ", so it is unknown whether messages are waiting in it: " + l.missing}};
   const auto quiet = std::max(since, l.complete.value_or(now));
   const bool is_over = now - quiet >= span;
   if (is_over && l.asked >= quiet + span)
@@ -90,7 +90,7 @@ void consumer::impl::ask_leaders() {
 void consumer::impl::leaders_told(steady_time asked, wire::TopicOutcome::Reader outcome) {
   auto* net = over();
   if (outcome.which() != wire::TopicOutcome::OK || !net)
-    return leaders_known(asked, {}, "the node does not know it now");
+    return leaders_known(asked, {}, "the node has no information about it now");
   std::vector<std::uint64_t> epochs;
   kj::Vector<kj::Promise<std::string>> absent;
   for (const auto each : outcome.getOk().getPartitions()) {

@@ -25,7 +25,7 @@ constexpr std::size_t early_max = 10'000;
 constexpr milliseconds keep_interval_min{10};
 
 failure too_late() {
-  return {ec::lease_lost, "the ack came too late: another consumer has the message by now"};
+  return {ec::lease_lost, "the ack came too late: another consumer has the message now"};
 }
 
 /// How many offsets of `of` lie in `in`; both merged.
@@ -144,8 +144,8 @@ void consumer::impl::ack_answered(std::uint32_t partition, ack_bundle& bundle,
   }
   if (outcome.which() != wire::SettleOutcome::ERROR) {
     settle_acks(bundle, bundle.ranges,
-                {ec::internal, "the node's answer to an ack is of a kind that this library does "
-                               "not know"});
+                {ec::internal,
+                 "the node sent a type of response to an ack that this library does not know"});
     return;
   }
   const auto refusal = client_parts::to_failure(outcome.getError());
@@ -184,7 +184,8 @@ void consumer::impl::forget_settled(std::uint32_t partition, const std::vector<o
 /// Back to the front, for a later call: in this session after a pause, or in the next one.
 void consumer::impl::ack_again(std::uint32_t partition, ack_bundle bundle, bool is_counted) {
   if (is_counted && ++bundle.tries > tries_max) {
-    settle_acks(bundle, bundle.ranges, {ec::internal, "the node fails at this ack, each time"});
+    settle_acks(bundle, bundle.ranges,
+                {ec::internal, "the node repeatedly failed to process this ack"});
     return;
   }
   {
@@ -230,9 +231,9 @@ void consumer::impl::settle_acks(ack_bundle& bundle, const std::vector<offset_ra
   }
   if (missing > 0 &&
       !std::exchange(told_lost_, true)) // a line for each subscription; `flush` counts
-    core_->log(std::to_string(missing) + " ack(s), or more, of group '" + group_ + "' in '" +
-               topic_ + "' did not count (" + why.detail +
-               "): such messages may be delivered again");
+    core_->log("at least " + std::to_string(missing) + " ack(s) of group '" + group_ + "' in '" +
+               topic_ + "' did not take effect (" + why.detail +
+               "): those messages may be delivered again");
   for (auto& each : bundle.waiters)
     each.answer->set_value(contains(all_lost, each.offset) ? result<void>{why} : result<void>{});
   bundle.waiters.clear();
@@ -307,7 +308,7 @@ void consumer::impl::order_failed(settle_order o, const failure& why, bool retry
     return;
   if (!retry || ++o.tries >= tries_max) {
     core_->log("a message of '" + topic_ + "' could not be settled (" + why.detail +
-               "): its lease runs out instead");
+               "): its lease will expire instead");
     return;
   }
   net->tasks().add(

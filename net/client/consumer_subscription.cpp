@@ -25,7 +25,8 @@ std::size_t bytes_of(const client_parts::read_message& m) {
 }
 
 wire_failure unknown_answer() {
-  return {{ec::internal, "the node's answer is of a kind that this library does not know"}, false};
+  return {{ec::internal, "the node sent a type of response that this library does not know"},
+          false};
 }
 
 } // namespace
@@ -386,8 +387,8 @@ void consumer::impl::enqueue(std::vector<queued> fresh) {
   if (excess.empty())
     return;
   if (!std::exchange(told_excess_, true))
-    core_->log("the node delivers more of '" + topic_ + "' than the credit of group '" + group_ +
-               "' allows: the rest is given back");
+    core_->log("the node delivered more messages of '" + topic_ + "' than the credit of group '" +
+               group_ + "' allows: the excess is returned");
   for (auto& [partition, ranges] : excess)
     send_order({.kind = settling::give_back,
                 .partition = partition,

@@ -52,7 +52,7 @@ std::optional<message> consumer::impl::await_taken(std::unique_lock<std::mutex>&
     why = {ec::timed_out, {}};
   throw client_error{{why.code, "no answer for topic '" + topic_ + "' within " +
                                     client_parts::span_text(core_->options.call_timeout) +
-                                    ", so whether a message is ready is not known" +
+                                    ", so it is unknown whether a message is ready" +
                                     (why.detail.empty() ? "" : ": " + why.detail)}};
 }
 
@@ -91,7 +91,8 @@ void consumer::impl::take_answered(wire::TakeOutcome::Reader outcome) {
     return take_failed(client_parts::to_failure(outcome.getError()));
   if (!outcome.isOk() && !outcome.isNone())
     return take_failed(
-        {{ec::internal, "the node's answer is of a kind that this library does not know"}, false});
+        {{ec::internal, "the node sent a type of response that this library does not know"},
+         false});
   const std::lock_guard lock{mutex_};
   takes_.is_asking = false;
   takes_.refusal.reset();

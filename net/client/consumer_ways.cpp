@@ -116,7 +116,7 @@ void consumer::impl::way_up(const way& w) {
     if (id != self->asked_ || self->to_leader_ != there)
       return;
     if (topic != there->topic_id) {
-      self->core_->nodes()->avoid(there->address, "it has not this topic");
+      self->core_->nodes()->avoid(there->address, "it does not have this topic");
       self->leave_way();
     }
     self->begin_session();

@@ -90,8 +90,8 @@ result<std::vector<server_address>> parse_servers(const std::string& text) {
     const auto server = parse_server(rest.substr(0, comma));
     if (!server)
       return failure{ec::bad_argument, "'" + text +
-                                           "' is no list of servers: write HOST or HOST:PORT, "
-                                           "several with commas between, or unix:/PATH"};
+                                           "' is not a valid list of servers: write HOST or "
+                                           "HOST:PORT, separated by commas, or unix:/PATH"};
     found.push_back(*server);
     if (comma == std::string_view::npos)
       break;
@@ -107,7 +107,8 @@ core::core(std::vector<server_address> addresses, client_options chosen, const s
     : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url},
       known{options.cluster} {
   if (!signal_.exists())
-    throw client_error{{ec::internal, "no event descriptor: the limit of open files is reached"}};
+    throw client_error{
+        {ec::internal, "cannot create an event descriptor: the limit of open files is reached"}};
   if (!options.ledger.empty())
     books_ =
         std::make_unique<own_books>(options.ledger, [this](const std::string& line) { log(line); });

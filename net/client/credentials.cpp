@@ -47,7 +47,7 @@ result<server_url> parse_url(const std::string& text) {
     return text.find('@') == std::string::npos
                ? result<server_url>{server_url{text}}
                : failure{ec::bad_argument,
-                         "a server with an @ is a URL, and begins with waybill://"};
+                         "a server address with an @ must be a URL that begins with waybill://"};
   auto rest = std::string_view{text}.substr(url_scheme.size());
   server_url made;
   if (const auto at = rest.rfind('@'); at != std::string_view::npos) {
@@ -65,8 +65,9 @@ result<server_url> parse_url(const std::string& text) {
   constexpr std::string_view key = "?ca=sha256:";
   if (!query.starts_with(key) || query.size() != key.size() + 64 ||
       query.find_first_not_of("0123456789abcdef", key.size()) != std::string::npos)
-    return failure{ec::bad_argument,
-                   "behind the ? of a URL stands ca=sha256: and 64 hex digits: is it cut short?"};
+    return failure{
+        ec::bad_argument,
+        "the ? of a URL must be followed by ca=sha256: and 64 hex digits: is it truncated?"};
   made.fingerprint = query.substr(query.find('=') + 1);
   return made;
 }

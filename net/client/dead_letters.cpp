@@ -171,8 +171,8 @@ void client::list_dead_letters(const std::string& topic, const std::string& grou
     if (!letters.more)
       return;
     if (letters.next <= at)
-      throw client_error{{ec::internal, "the node's list of dead letters does not go on: it says "
-                                        "there are more, and where it was"}};
+      throw client_error{{ec::internal, "the node's list of dead letters does not advance: it "
+                                        "reports more, but returns the same position"}};
     at = letters.next;
   }
 }
@@ -213,8 +213,8 @@ transferred client::transfer_dead_letters(const std::string& topic, const std::s
   transferred t{{}, std::move(m.left)};
   for (std::size_t i = 0; i < m.removed.size(); ++i) {
     if (i >= m.offsets.size() || i >= m.partitions.size())
-      throw client_error{{ec::internal, "the node tells of a dead letter that it has moved, and "
-                                        "not where to"}};
+      throw client_error{
+          {ec::internal, "the node reported a dead letter as moved, but gave no destination"}};
     t.moved.push_back(
         {message_offset{m.removed[i]}, m.partitions[i], message_offset{m.offsets[i]}});
   }

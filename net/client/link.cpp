@@ -280,7 +280,7 @@ void link::look_for_signs() {
       silent_for_ = {};
   if (probing_) {
     if (silent_for_ >= probe_patience)
-      drop("it answers nothing any more");
+      drop("it has stopped responding");
     return;
   }
   const bool is_awaited =

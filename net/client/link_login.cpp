@@ -49,8 +49,8 @@ kj::Promise<void> link::secure(const server_address& server, kj::Own<tls::stream
   if (peer.is_unix || (!tls_is_wanted_ && !shown.wants_tls(place))) {
     if (place == this_machine || !shown.has_secret())
       return log_in(server, kj::mv(stream));
-    turned_away({ec::not_allowed, server.text() + ": no secret is sent to another machine " +
-                                      "without TLS: leave out --plain, or the secret"});
+    turned_away({ec::not_allowed, server.text() + ": refusing to send a secret to another machine "
+                                                  "without TLS: omit --plain, or the secret"});
     return kj::READY_NOW;
   }
   auto session = shown.begin_tls(server.host, to_.node, core_.servers.front().host);
@@ -71,13 +71,13 @@ kj::Promise<void> link::secure(const server_address& server, kj::Own<tls::stream
 void link::tls_failed(const std::string& server, const tls::trouble& why) {
   using enum tls::trouble::kind;
   if (why.what == not_tls && std::exchange(tls_is_wanted_, false))
-    return attempt_failed(server + " does not speak TLS, as another node has asked for");
+    return attempt_failed(server + " does not use TLS, which another node has required");
   if (why.what == not_tls)
     return turned_away(
-        {ec::not_allowed, server + " does not speak TLS: has it certificates? " +
-                              "--plain does without, if this network is yours alone"});
+        {ec::not_allowed, server + " does not use TLS: does it have certificates? On a trusted "
+                                   "network, --plain connects without TLS"});
   if (why.what != refused)
-    return attempt_failed(server + ": in the handshake of TLS, " + why.words);
+    return attempt_failed(server + ": during the TLS handshake, " + why.words);
   const bool lacks_ca = why.words.ends_with("trusts");
   turned_away({ec::not_allowed, server + ": " + why.words +
                                     (lacks_ca ? ": --ca FILE or WAYBILL_CA names the CA" : "")});
@@ -164,8 +164,9 @@ kj::Promise<void> link::judge_login(kj::Own<session_parts> parts,
     login_refused(*parts, outcome);
     break;
   default:
-    attempt_failed(parts->server + ": its answer to the login is of a kind that this library does "
-                                   "not know; is the node newer?");
+    attempt_failed(
+        parts->server +
+        ": it sent a type of login response that this library does not know; is the node newer?");
   }
   // The parts end later, because the answer in use belongs to their connection.
   return kj::evalLater([gone = kj::mv(parts)]() mutable { gone = nullptr; });

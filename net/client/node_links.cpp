@@ -24,7 +24,7 @@ link* node_links::find(const std::string& node, const std::string& address) {
     return nullptr;
   auto servers = parse_servers(address);
   if (!servers || !is_dialable(address)) {
-    avoid(address, servers ? "it is no host with a port" : servers.error().detail);
+    avoid(address, servers ? "it is not of the form HOST:PORT" : servers.error().detail);
     return nullptr;
   }
   destination to{*std::move(servers), node, [this] {
@@ -43,8 +43,8 @@ void node_links::avoid(const std::string& address, const std::string& why) {
   const auto [place, is_new] = avoided_.try_emplace(address);
   place->second = steady_clock::now() + avoid_for;
   if (is_new)
-    core_.log("the node at " + address + " is not reached directly from here (" + why +
-              "): what is for it goes through another one");
+    core_.log("the node at " + address + " cannot be reached directly from here (" + why +
+              "): its traffic goes through another node");
 }
 
 void node_links::end_unused() {

@@ -21,7 +21,7 @@ constexpr const char* first_line = "waybill ledger, version 1";
 constexpr std::chrono::seconds write_interval{1};
 
 failure unreadable(const std::string& what) {
-  return {ec::bad_argument, what + " is not a ledger of Waybill's: name another file"};
+  return {ec::bad_argument, what + " is not a Waybill ledger: name another file"};
 }
 
 /// The file's real, absolute path: writing would replace a symbolic link, and the program may
@@ -41,13 +41,13 @@ own_books::held_file lock_of(const std::string& path) {
   const auto name = path + ".lock";
   own_books::held_file held{std::fopen(name.c_str(), "ae"), &std::fclose};
   if (!held)
-    throw client_error{{ec::not_found, "the ledger `" + path + "` cannot be kept: `" + name +
+    throw client_error{{ec::not_found, "the ledger `" + path + "` cannot be written: `" + name +
                                            "`: " + std::generic_category().message(errno)}};
   // A file system without locks keeps no client out.
   if (::flock(::fileno(held.get()), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
     throw client_error{{ec::bad_argument, "the ledger `" + path +
-                                              "` is in use by another client: each needs a file of "
-                                              "its own, and `waybill audit` takes several"}};
+                                              "` is in use by another client: each client needs "
+                                              "its own file, and `waybill audit` accepts several"}};
   return held;
 }
 

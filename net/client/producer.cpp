@@ -117,10 +117,10 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
   if (m.partition && *m.partition >= lanes_.size())
     return failure{ec::unknown_partition,
                    "topic '" + topic_ + "' has " + std::to_string(lanes_.size()) +
-                       " partitions: there is no number " + std::to_string(*m.partition)};
+                       " partitions: there is no partition " + std::to_string(*m.partition)};
   if (bytes > limits_.message_bytes_max)
     return failure{ec::message_too_large, "a message of " + std::to_string(bytes) +
-                                              " bytes is larger than the node takes (" +
+                                              " bytes is larger than the node accepts (" +
                                               std::to_string(limits_.message_bytes_max) + ")"};
   // Otherwise the node would refuse the whole batch because of this message.
   if (m.has_times())
@@ -128,9 +128,9 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
       return failure{ec::bad_argument, "a message has " + *why};
   const auto words = client_parts::empty_batch_words + client_parts::words_of(m);
   if (words * sizeof(capnp::word) > limits_.batch_bytes_max)
-    return failure{ec::batch_too_large, "a message with so many headers makes a batch larger than "
-                                        "the node takes (" +
-                                            std::to_string(limits_.batch_bytes_max) + " bytes)"};
+    return failure{ec::batch_too_large,
+                   "a message with so many headers makes a batch larger than the node accepts (" +
+                       std::to_string(limits_.batch_bytes_max) + " bytes)"};
   return std::nullopt;
 }
 
@@ -165,8 +165,8 @@ std::optional<failure> producer::impl::wait_for_room(std::unique_lock<std::mutex
   if (has_room())
     return std::nullopt;
   if (core_->on_loop()) // only this thread makes room
-    return failure{ec::overloaded, "there is no room for another message, and a callback cannot "
-                                   "wait for it: raise waiting_messages_max or waiting_bytes_max"};
+    return failure{ec::overloaded, "the producer's buffer is full, and a callback cannot wait for "
+                                   "space: raise waiting_messages_max or waiting_bytes_max"};
   do {
     seal_all(remnants::stay); // lingering batches cannot fill up now
     changed_.wait(lock);
@@ -378,17 +378,15 @@ producer::impl::numbered_objection(std::uint32_t partition, batch_number number,
     return failure{ec::unknown_partition,
                    "topic '" + topic_ + "' has no partition " + std::to_string(partition)};
   if (messages.empty() || number == batch_number{} || numbering_ == numbering::ours)
-    return failure{
-        ec::bad_argument,
-        "a numbered batch has messages and a number above 0, and goes through a producer "
-        "of numbered batches alone"};
+    return failure{ec::bad_argument, "a numbered batch needs messages, a number above 0, and a "
+                                     "producer that sends only numbered batches"};
   if (number <= lanes_[partition].given_last)
-    return failure{ec::bad_argument, "batch numbers grow: " + std::to_string(number.value) +
-                                         " came after " +
-                                         std::to_string(lanes_[partition].given_last.value)};
+    return failure{ec::bad_argument,
+                   "batch numbers must increase: " + std::to_string(number.value) + " came after " +
+                       std::to_string(lanes_[partition].given_last.value)};
   if (messages.size() > limits_.batch_messages_max ||
       words * sizeof(capnp::word) > limits_.batch_bytes_max)
-    return failure{ec::batch_too_large, "the batch is larger than the node takes (" +
+    return failure{ec::batch_too_large, "the batch is larger than the node accepts (" +
                                             std::to_string(limits_.batch_messages_max) +
                                             " messages, " +
                                             std::to_string(limits_.batch_bytes_max) + " bytes)"};
@@ -405,7 +403,8 @@ void producer::impl::submit_numbered(std::uint32_t partition, batch_number numbe
   std::unique_lock lock{mutex_};
   std::optional<failure> why;
   if (!one_at_a_time.owns_lock() && !one_at_a_time.try_lock())
-    why = failure{ec::overloaded, "somebody else waits for room, and a callback cannot"};
+    why = failure{ec::overloaded,
+                  "another thread is waiting for buffer space, and a callback cannot wait"};
   if (!why)
     why = numbered_objection(partition, number, messages, bytes, words);
   if (!why) {
@@ -450,7 +449,7 @@ void producer::impl::flush() {
 
 std::vector<leftover> producer::impl::close(milliseconds patience, left_behind what) {
   if (patience.count() > 0)
-    core_->must_not_be_on_loop("producer::close with patience");
+    core_->must_not_be_on_loop("producer::close with a timeout");
   {
     std::unique_lock lock{mutex_};
     if (std::exchange(is_closing_, true))

@@ -317,7 +317,7 @@ void producer::impl::answered(const batch_handle& b, std::uint64_t send_id,
     return;
   }
   client_parts::wire_failure refusal{
-      {ec::internal, "the node's answer is of a kind that this library does not know"}, true};
+      {ec::internal, "the node sent a type of response that this library does not know"}, true};
   if (outcome.which() == wire::PublishOutcome::ERROR)
     refusal = client_parts::to_failure(outcome.getError());
   if (is_surely_not_taken(refusal.why.code))
@@ -427,7 +427,7 @@ void producer::impl::rewind(lane& l, std::size_t from, steady_time when) {
 void producer::impl::retry_or_give_up(lane& l, const batch_handle& b, steady_time when) {
   if (++b->attempts > options_.retry.retries) {
     auto why = b->last_error;
-    why.detail = "given up after " + std::to_string(b->attempts) + " attempts: " + why.detail;
+    why.detail = "gave up after " + std::to_string(b->attempts) + " attempts: " + why.detail;
     give_up(l, b, std::move(why));
     return;
   }

@@ -169,7 +169,7 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
   }
   if (outcome.which() != wire::OpenProducerOutcome::OK) {
     open_refused(asked,
-                 {ec::internal, "the node's answer is of a kind that this library does not know"},
+                 {ec::internal, "the node sent a type of response that this library does not know"},
                  false);
     return;
   }
@@ -180,10 +180,10 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
   for (const auto told : last)
     is_sane = is_sane && told <= number_max;
   if (!is_sane)
-    fail_all({ec::internal, "the node says that topic '" + topic_ + "' has " +
-                                std::to_string(last.size()) +
-                                " partitions, or numbers in them, that cannot be: was it deleted "
-                                "and made anew?"});
+    fail_all({ec::internal, "the node reports " + std::to_string(last.size()) +
+                                " partitions for topic '" + topic_ +
+                                "', or batch numbers in them, that this producer cannot match: was "
+                                "the topic deleted and created again?"});
   else if (asked.lanes.empty())
     first_opened(asked.over, ok);
   else
@@ -323,7 +323,7 @@ void producer::impl::resume_lane(std::uint32_t partition, batch_number told, bat
         "the node knows " + partition_text(topic_, partition) + " of producer '" + options_.name +
         "' up to batch " + std::to_string(told.value) + ", but " + std::to_string(confirmed.value) +
         " was confirmed: " +
-        (has_lost ? "the partition has lost what came last" : "it has forgotten the producer"));
+        (has_lost ? "the partition has lost its latest batches" : "it has forgotten the producer"));
   l.known = has_forgotten || has_lost ? told : std::max(told, l.confirmed);
   l.last = std::max(l.last, told);
   if (has_forgotten || has_lost)
@@ -340,8 +340,8 @@ void producer::impl::resume_lane(std::uint32_t partition, batch_number told, bat
       continue; // never taken, or known to the node
     std::erase(l.queue, b);
     settle_failed(b,
-                  {ec::too_old_to_know, "the node has forgotten this producer: whether the batch "
-                                        "was committed before cannot be told"},
+                  {ec::too_old_to_know, "the node has forgotten this producer: it is unknown "
+                                        "whether the batch was already committed"},
                   true);
   }
   l.next = 0;
@@ -396,7 +396,7 @@ void producer::impl::tell_given_up(std::size_t messages, const failure& why) {
   if (auto* const teller = core_->alarms())
     teller->tell(topic_,
                  {"producer-gave-up", core_->options.name + " at " + client_parts::process_name() +
-                                          " has given up " + std::to_string(given_up_) +
+                                          " has given up on " + std::to_string(given_up_) +
                                           " message(s) to " + topic_ + ": " + why.detail},
                  gave_up_stays);
 }

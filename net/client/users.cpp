@@ -95,7 +95,7 @@ updated_user change_user(const std::shared_ptr<client_parts::core>& core, const 
             answer.value =
                 failure{answer.value.error().code,
                         answer.value.error().detail +
-                            " (an earlier try, whose answer was lost, may have done it)"};
+                            " (an earlier attempt, whose response was lost, may have succeeded)"};
           return answer;
         });
       });

@@ -16,9 +16,9 @@ std::string text_of(const waiting_partitions& found) {
   if (found.empty())
     return {};
   const auto others = found.size() - 1;
-  return found.begin()->second +
-         (others == 0 ? ""
-                      : " (" + std::to_string(others) + " more of the topic's partitions wait)");
+  return found.begin()->second + (others == 0 ? ""
+                                              : " (" + std::to_string(others) +
+                                                    " more of the topic's partitions are waiting)");
 }
 
 } // namespace

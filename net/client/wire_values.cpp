@@ -21,7 +21,7 @@ wire_failure to_failure(wire::Error::Reader error) {
   const auto code = to_code(error.getCode());
   auto detail = to_text(error.getDetail());
   if (detail.empty())
-    detail = "the node answered '" + std::string{to_string(code)} + "' without a word";
+    detail = "the node returned '" + std::string{to_string(code)} + "' without details";
   return {{code, std::move(detail)}, error.getRetry()};
 }
 
@@ -31,10 +31,10 @@ failure to_failure(const kj::Exception& e) {
     return {ec::unreachable, "the connection was lost: " + text};
   if (e.getType() == kj::Exception::Type::OVERLOADED) // KJ's own time-outs have this type
     return {ec::timed_out,
-            "the node has not answered in time" + (text == "no answer in time" ? "" : ": " + text)};
+            "the node did not respond in time" + (text == "no answer in time" ? "" : ": " + text)};
   if (e.getType() == kj::Exception::Type::UNIMPLEMENTED)
-    return {ec::version_unsupported, "the node is of an older version, which does not know this "
-                                     "call: bring it up to date"};
+    return {ec::version_unsupported,
+            "the node runs an older version, which does not support this call: upgrade it"};
   return {ec::internal, "the node failed in this call: " + text};
 }
 
