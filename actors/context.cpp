@@ -38,19 +38,18 @@ failure to_failure(const caf::error& why) {
     return result;
   }
   if (why == caf::sec::request_timeout)
-    return {ec::timed_out, "a part of the node did not answer in time; the request may have taken "
-                           "effect: repeat it"};
+    return {ec::timed_out, "a component of the node did not respond in time; the request may have "
+                           "taken effect: try again"};
   if (why == caf::sec::request_receiver_down)
-    return {ec::timed_out,
-            "a part of the node ended before it answered; the request may have taken "
-            "effect: repeat it"};
+    return {ec::timed_out, "a component of the node stopped before it responded; the request may "
+                           "have taken effect: try again"};
   if (why == caf::sec::invalid_argument) // an empty handle was asked: no actor has the role
-    return {ec::stopping, "a part of the node is being started again, or the node is stopping; "
-                          "nothing was done: repeat it"};
+    return {ec::stopping, "a component of the node is restarting, or the node is stopping; nothing "
+                          "was done: try again"};
   if (why == caf::sec::unknown_type) // a question that a later version brought
-    return {ec::version_unsupported, "the node that has to answer this is of an older version, "
-                                     "which does not know the call: bring it up to date"};
-  return {ec::internal, "a part of the node failed: " + caf::to_string(why)};
+    return {ec::version_unsupported, "the node that handles this request runs an older version, "
+                                     "which does not support it: upgrade that node"};
+  return {ec::internal, "a component of the node failed: " + caf::to_string(why)};
 }
 
 } // namespace waybill

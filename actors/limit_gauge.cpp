@@ -54,8 +54,8 @@ alarm_report near_alarm(std::string_view key, const std::string& whose, std::uin
   const auto end = line->at_end.substr(0, line->at_end.size() - 1); // the viewer adds the full stop
   return {"limit-near", subject_of(key, whose), alarm_level::warning,
           subject_text(subject_of(key, whose)) + " is " + std::to_string(limit) + " " +
-              std::string{line->unit} + ", and it stands at " + std::to_string(value) +
-              "; what happens at its end: " + std::string{end},
+              std::string{line->unit} + ", and current usage is " + std::to_string(value) +
+              "; at the limit: " + std::string{end},
           true};
 }
 
@@ -69,7 +69,7 @@ void limit_gauge::tell(std::uint64_t value) {
   if (limit_.is_near())
     alarm_.raise(near_alarm(key_, whose_, limit_.limit(), value).detail);
   else
-    alarm_.take_back(alarm_.subject() + " stands at " + std::to_string(value) + " again");
+    alarm_.take_back(alarm_.subject() + " is back at " + std::to_string(value));
 }
 
 } // namespace waybill

@@ -32,7 +32,8 @@ private:
     explicit holder(caf::typed_response_promise<Answer> p) : promise{std::move(p)} {}
     ~holder() {
       if (promise.pending())
-        promise.deliver(to_error({ec::not_leader, "who was asked has ended meanwhile; repeat"}));
+        promise.deliver(to_error(
+            {ec::not_leader, "the component that handled the request has stopped; try again"}));
     }
     holder(const holder&) = delete;
     holder& operator=(const holder&) = delete;

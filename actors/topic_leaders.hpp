@@ -15,7 +15,7 @@ void look_up_topic(Self self, const context_ptr& node, const std::string& topic,
                    std::function<void(topic_ptr, const failure*)> then) {
   const auto partitions =
       find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
-  const failure starting{ec::partition_offline, "the node's partitions are being started; repeat"};
+  const failure starting{ec::partition_offline, "the node's partitions are starting; try again"};
   if (!partitions)
     return then(nullptr, &starting);
   self->request(partitions, node->bounds.storage.request_timeout, atom::resolve_v, topic)

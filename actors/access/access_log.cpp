@@ -31,7 +31,7 @@ public:
     changed_.wait_for(lock, session_patience, [this] { return answer_ || is_ended_; });
     ++asked_;
     if (!answer_)
-      return failure{ec::timed_out, "the node has not answered in time"};
+      return failure{ec::timed_out, "the node did not respond in time"};
     if (const auto* why = std::get_if<failure>(&*answer_))
       return *why;
     return std::get<Answer>(*std::move(answer_));
@@ -216,12 +216,13 @@ struct access_log::impl {
     const auto missing = waiting.size() + dropped;
     if (done && std::exchange(told, 0) > 0)
       options.alarms({"access-log-behind", topic, alarm_level::warning,
-                      "the topic takes lines again; " + std::to_string(std::exchange(dropped, 0)) +
-                          " stand in the node's log alone",
+                      "the topic accepts the access log again; " +
+                          std::to_string(std::exchange(dropped, 0)) +
+                          " lines are only in the node's log",
                       false});
     if (!done && std::exchange(told, missing) != missing)
       options.alarms({"access-log-behind", topic, alarm_level::warning,
-                      "lines that are not in the topic " + topic + ": " + std::to_string(missing) +
+                      "lines missing from the topic " + topic + ": " + std::to_string(missing) +
                           " (" + done.error().detail + ")"});
   }
 };

@@ -22,8 +22,8 @@ milliseconds steady_time() {
 
 login_refused put_off(std::string why) { return {{ec::overloaded, why}, why, false}; }
 
-const std::string too_many_passwords = "too many passwords wait to be checked; repeat, and give "
-                                       "programs tokens";
+const std::string too_many_passwords =
+    "too many password checks are pending; try again, and use tokens for programs";
 
 } // namespace
 
@@ -54,7 +54,7 @@ void login_desk::log_in(login_request what, std::function<void(login_outcome)> t
       pace_.trying(one.guesser, one.mark, steady_time());
   }
   if (wait > milliseconds{0})
-    return one.then(put_off("too many wrong logins have come from this address; repeat in " +
+    return one.then(put_off("too many failed logins from this address; try again in " +
                             std::to_string(std::chrono::ceil<std::chrono::seconds>(wait).count()) +
                             " s"));
   if (!admit_at_once(one, judge(one)))
@@ -83,8 +83,8 @@ void login_desk::judge_again(const attempt& what) {
   if (admit_at_once(what, verdict))
     return;
   if (!users_.knows_users())
-    return what.then(put_off("this node has not heard of any users yet, for it cannot reach the "
-                             "coordinator; repeat"));
+    return what.then(put_off("this node has not loaded the users yet, because it cannot reach the "
+                             "coordinator; try again"));
   if (const auto* why = std::get_if<login_refused>(&verdict))
     return refuse(what, *why);
   const auto& asked = std::get<check_password>(verdict);
@@ -182,7 +182,7 @@ void login_desk::note_use(const identity& who) {
 void login_desk::look_at_certificate(const identity& who, milliseconds lifetime) {
   const auto level = level_of_end(who.ends, lifetime, tls::time_now());
   alarm_report report{"certificate-expires", "user " + who.user, alarm_level::warning,
-                      "it has come with another certificate", false};
+                      "the user has connected with another certificate", false};
   const std::lock_guard lock{guard_};
   const auto told = ending_.find(who.user);
   if (told == ending_.end() ? !level : level == told->second)
@@ -194,7 +194,7 @@ void login_desk::look_at_certificate(const identity& who, milliseconds lifetime)
   if (!level)
     return;
   ending_[who.user] = report.level = *level;
-  report.detail = "the certificate of user " + who.user + " ends on " + iso_time(who.ends);
+  report.detail = "the certificate of user " + who.user + " expires on " + iso_time(who.ends);
   report.raised = true;
   alarms_(report);
 }
@@ -216,7 +216,8 @@ void login_desk::look() {
     const auto* who = users->find(each.first);
     if (who && !who->certificates.empty())
       return false;
-    alarms_({"certificate-expires", "user " + each.first, each.second, "it has none now", false});
+    alarms_({"certificate-expires", "user " + each.first, each.second,
+             "the user no longer has a certificate", false});
     return true;
   });
   const bool is_often =
@@ -224,7 +225,7 @@ void login_desk::look() {
   if (std::exchange(refuses_often_, is_often) != is_often)
     alarms_({"logins-refused", "net.listen", alarm_level::warning,
              is_often ? "100 logins or more were refused within a minute"
-                      : "fewer logins are refused again",
+                      : "the rate of refused logins is back to normal",
              is_often});
 }
 

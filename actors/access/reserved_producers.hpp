@@ -12,11 +12,11 @@ namespace waybill {
 /// Why no client may choose this name; none: it may.
 [[nodiscard]] inline std::optional<failure> reserved_producer(std::string_view name) {
   if (name.starts_with(amqp::producer_prefix))
-    return failure{ec::not_allowed, "nodes publish for AMQP clients under names that begin with " +
-                                        std::string{amqp::producer_prefix} + ": choose another"};
+    return failure{ec::not_allowed, "names that begin with " + std::string{amqp::producer_prefix} +
+                                        " are reserved for AMQP publishers: choose another"};
   if (is_request_producer(name))
-    return failure{ec::not_allowed, "nodes publish requests over HTTP under the name " +
-                                        std::string{name} + ": choose another"};
+    return failure{ec::not_allowed, "the name " + std::string{name} +
+                                        " is reserved for HTTP publishers: choose another"};
   return std::nullopt;
 }
 

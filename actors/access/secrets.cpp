@@ -73,11 +73,12 @@ result<std::string> hash_password(const secret& password) {
   const auto characters =
       std::ranges::count_if(password.reveal(), [](char c) { return (c & 0xc0) != 0x80; });
   if (static_cast<std::size_t>(characters) < password_characters_min || is_token(password))
-    return failure{ec::bad_argument, "a password has 15 characters at least, and does not begin "
-                                     "with wb_: a few words in a row are good"};
+    return failure{ec::bad_argument, "a password must have at least 15 characters, and must not "
+                                     "begin with wb_: a phrase of several words works well"};
   auto made = scrypt(password, tls::random_text(salt_letters));
   if (!made)
-    return failure{ec::overloaded, "the node lacks 128 MiB of memory to hash a password; repeat"};
+    return failure{ec::overloaded,
+                   "the node lacks 128 MiB of memory to hash a password; try again"};
   return *std::move(made);
 }
 

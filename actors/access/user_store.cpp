@@ -124,7 +124,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
   template <class Answer, class... Words>
   result<Answer> ask(milliseconds patience, Words&&... words) {
     const auto coordinator = find_role<coordinator_actor>(*system, role::coordinator);
-    result<Answer> answer = failure{ec::stopping, "the coordinator is started again; repeat"};
+    result<Answer> answer = failure{ec::stopping, "the coordinator is restarting; try again"};
     if (!coordinator)
       return answer;
     caf::scoped_actor asker{*system};
@@ -173,9 +173,9 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
       if (written->value == *text)
         return {};
     }
-    return failure{ec::overloaded, is_up ? "others change the same user at this moment; repeat"
-                                         : "the coordinator, which keeps the users, cannot be "
-                                           "reached; repeat"};
+    return failure{ec::overloaded,
+                   is_up ? "the user is being changed by another request; try again"
+                         : "the coordinator, which stores the users, cannot be reached; try again"};
   }
 
   [[nodiscard]] known_record known_as(const std::string& key) const {
@@ -223,7 +223,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
 };
 
 static failure too_many_changes() {
-  return {ec::overloaded, "too many changes of users wait for the coordinator; repeat later"};
+  return {ec::overloaded, "too many user changes are waiting for the coordinator; try again later"};
 }
 
 user_store::user_store(std::shared_ptr<impl> opened) : impl_{std::move(opened)} {}
@@ -320,7 +320,8 @@ void user_store::change(user_change what, std::function<void(result<user>)> then
 
 void user_store::ban(std::string node, bool is_banned, std::function<void(result<void>)> then) {
   if (!is_valid_name(node))
-    return then(failure{ec::bad_name, "a node's name is 1 to 128 of a-z A-Z 0-9 . _ -"});
+    return then(
+        failure{ec::bad_name, "a node name must be 1 to 128 characters of a-z A-Z 0-9 . _ -"});
   const auto job = [i = impl_.get(), key = std::string{ban_prefix} + node, is_banned, then] {
     then(i->write(key, [&](std::uint64_t) -> result<std::string> {
       return to_text(node_ban{serial_after(i->known_as(key).serial, tls::time_now()), is_banned});

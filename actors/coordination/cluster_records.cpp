@@ -95,7 +95,7 @@ std::string to_text(const partition_record& r) {
 }
 
 result<topic_record> parse_topic_record(std::string_view text) {
-  return parse<topic_record>(text, "topic's record", [](const json& from) {
+  return parse<topic_record>(text, "topic record", [](const json& from) {
     return topic_record{topic_id{from.at("id").get<std::uint64_t>()},
                         from.at("partitions").get<std::uint32_t>(),
                         wall_time{milliseconds{from.at("created").get<std::int64_t>()}},
@@ -112,7 +112,7 @@ result<topic_record> parse_topic_record(std::string_view text) {
 }
 
 result<node_record> parse_node_record(std::string_view text) {
-  return parse<node_record>(text, "node's record", [](const json& from) {
+  return parse<node_record>(text, "node record", [](const json& from) {
     return node_record{process_id{from.at("process").get<std::uint64_t>()},
                        from.at("actors").get<std::string>(),
                        from.at("clients").get<std::string>(),
@@ -128,14 +128,14 @@ result<node_record> parse_node_record(std::string_view text) {
 result<version_record> parse_version_record(std::string_view text) {
   if (text.empty())
     return version_record{};
-  return parse<version_record>(text, "version's record", [](const json& from) {
+  return parse<version_record>(text, "version record", [](const json& from) {
     return version_record{from.at("version").get<std::uint32_t>(),
                           from.value("target", std::uint32_t{0})};
   });
 }
 
 result<partition_record> parse_partition_record(std::string_view text) {
-  return parse<partition_record>(text, "partition's record", [](const json& from) {
+  return parse<partition_record>(text, "partition record", [](const json& from) {
     partition_record r;
     r.current = epoch{from.at("epoch").get<std::uint64_t>()};
     r.leader = member_from(from.at("leader"));

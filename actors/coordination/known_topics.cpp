@@ -34,7 +34,7 @@ std::string to_text(const known_topic& t) {
 
 result<known_topic> parse_known_topic(std::string_view text) {
   const auto damaged = [](const std::string& why) {
-    return failure{ec::damaged, "what the store knows of a topic cannot be read: " + why};
+    return failure{ec::damaged, "a topic's record in the store cannot be read: " + why};
   };
   try {
     const auto from = nlohmann::json::parse(behind_version(text));

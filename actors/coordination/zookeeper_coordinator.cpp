@@ -89,8 +89,8 @@ void zookeeper_coordinator_state::take(std::uint64_t of, const zookeeper_news& n
     down_since = refused_at = now();
     if (!lost->is_raised())
       lost->raise("ZooKeeper (" + options.servers +
-                  ") refuses the login with coordinator.user: its servers have digest "
-                  "authentication switched off");
+                  ") refuses the login with coordinator.user: digest authentication is disabled on "
+                  "its servers");
     break;
   case kind::fired:
     for (const auto& each : readings)
@@ -149,10 +149,9 @@ void zookeeper_coordinator_state::tick() {
   for (const auto& each : asked) {
     if (each->deadline > time)
       break;
-    answer(each, to_error({ec::timed_out,
-                           "ZooKeeper (" + options.servers +
-                               ") did not answer in time; the request may have taken effect, or "
-                               "still will: repeat it"}));
+    answer(each, to_error({ec::timed_out, "ZooKeeper (" + options.servers +
+                                              ") did not answer in time; the request may have "
+                                              "taken effect, or still will: try again"}));
   }
   std::erase_if(asked, [](const auto& each) { return each->over; });
   std::erase_if(readings, [](const auto& each) { return each->once && each->once->over; });
@@ -163,7 +162,7 @@ void zookeeper_coordinator_state::tick() {
       time - down_since >= options.session_timeout)
     lost->raise("none of the ZooKeeper servers " + options.servers + " has answered for " +
                 std::to_string((time - down_since).count()) +
-                " ms: what leads goes on, but nobody is elected");
+                " ms: current leaders keep serving, but no new leader can be elected");
   const bool is_given_up = session && session_id != 0 && now_is == coordinator_session::down &&
                            time - down_since >= timeouts_max * options.session_timeout;
   if (is_given_up || (!session && time - down_since >= again_after))
@@ -173,7 +172,7 @@ void zookeeper_coordinator_state::tick() {
       each();
   if (now_is == coordinator_session::up && lost->is_raised() &&
       time - refused_at >= 2 * again_after)
-    lost->take_back("ZooKeeper answers again");
+    lost->take_back("ZooKeeper is reachable again");
   pump();
 }
 

@@ -28,7 +28,8 @@ auto zookeeper_coordinator_state::ask(caf::response_promise answer_to,
   auto made = std::make_shared<request>(
       request{now() + patience, std::move(answer_to), std::move(attempt)});
   if (++open_requests > requests_max) {
-    answer(made, to_error({ec::overloaded, "too many requests wait for ZooKeeper; repeat later"}));
+    answer(made, to_error({ec::overloaded,
+                           "too many requests are waiting for ZooKeeper; try again later"}));
     return made;
   }
   asked.push_back(made);
@@ -58,10 +59,10 @@ failure zookeeper_coordinator_state::refused(const zookeeper_answer& told,
   if (told.code != zookeeper_code::not_allowed)
     return {ec::bad_argument, "ZooKeeper refused: " + told.detail};
   refused_at = now();
-  const failure why{ec::not_allowed, "ZooKeeper (" + options.servers + ") refuses access below " +
-                                         options.root +
-                                         ": its nodes were made with another coordinator.user or "
-                                         "coordinator.secret (zookeeper.secret in tls.directory)"};
+  const failure why{ec::not_allowed,
+                    "ZooKeeper (" + options.servers + ") refuses access below " + options.root +
+                        ": its znodes were created with another coordinator.user or "
+                        "coordinator.secret (zookeeper.secret in tls.directory)"};
   if (!lost->is_raised())
     lost->raise(why.detail);
   return why;
@@ -81,8 +82,8 @@ caf::result<versioned_record> zookeeper_coordinator_state::get(const std::string
 
 void zookeeper_coordinator_state::end() {
   for (const auto& each : asked)
-    answer(each, to_error({ec::stopping, "the coordinator ended before ZooKeeper answered; the "
-                                         "request may have taken effect: repeat it"}));
+    answer(each, to_error({ec::stopping, "the coordinator stopped before ZooKeeper answered; the "
+                                         "request may have taken effect: try again"}));
 }
 
 // ---- Compare-and-set ----------------------------------------------------------------------------
@@ -92,7 +93,7 @@ caf::result<versioned_record> zookeeper_coordinator_state::put(const std::string
                                                                std::string value) {
   if (value.size() > value_bytes_max)
     return to_error({ec::bad_argument, "the record " + key + " would have " +
-                                           std::to_string(value.size()) + " bytes; allowed are " +
+                                           std::to_string(value.size()) + " bytes; the limit is " +
                                            std::to_string(value_bytes_max)});
   auto promise = self->make_response_promise<versioned_record>();
   const auto what = std::make_shared<record_write>(expected, std::move(value));

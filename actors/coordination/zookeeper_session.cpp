@@ -141,7 +141,7 @@ result<std::unique_ptr<zookeeper_session>> zookeeper_session::open(const zookeep
   std::unique_ptr<zookeeper_session> opened{new zookeeper_session{std::move(made)}};
   if (!options.user.empty() && !opened->log_in(options))
     return failure{ec::unreachable, "the ZooKeeper servers " + options.servers +
-                                        " cannot be reached: the first connection has ended"};
+                                        " cannot be reached: the first connection was closed"};
   return opened;
 }
 

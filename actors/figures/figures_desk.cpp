@@ -23,7 +23,7 @@ struct figures_desk_state {
 
   void tell_part(const group_wish_ptr& wish, const answer_to<group_part_ptr>& answer) {
     if (!wish) // another node can send that
-      answer(failure{ec::bad_argument, "the question names no group"});
+      answer(failure{ec::bad_argument, "the request names no group"});
     else if (wish->what == group_wish::kind::reasons)
       letters.tell_reasons(wish, answer);
     else

@@ -58,36 +58,38 @@ private:
 
   void process() {
     const auto& used = frame_.used;
-    to_.begin("waybill_build_info", gauge, "Which version runs; always 1.");
+    to_.begin("waybill_build_info", gauge, "The version of the node; always 1.");
     to_.add(label("version", frame_.version), std::uint64_t{1});
-    one("process_cpu_seconds", counter, "Processor time that the node has used.",
+    one("process_cpu_seconds", counter, "CPU time used by the node.",
         used.cpu_user + used.cpu_system);
-    one("process_resident_memory_bytes", gauge, "Memory that the node has now.", used.memory_bytes);
-    one("process_start_time_seconds", gauge, "When the node was started.",
+    one("process_resident_memory_bytes", gauge, "Resident memory of the node.", used.memory_bytes);
+    one("process_start_time_seconds", gauge, "Start time of the node, in seconds since 1970.",
         since_1970(board_.started));
-    one("process_open_fds", gauge, "Files and connections that are open.", used.open_files);
-    one("process_max_fds", gauge, "How many may be open.", used.open_files_max);
+    one("process_open_fds", gauge, "Open file descriptors: files and connections.",
+        used.open_files);
+    one("process_max_fds", gauge, "Maximum number of open file descriptors.", used.open_files_max);
   }
 
   void alarms() {
-    to_.begin("waybill_alarms", gauge, "Alarms that stand; waybill alarms tells them in words.");
+    to_.begin("waybill_alarms", gauge, "Active alarms; waybill alarms describes them.");
     for (const auto& [kind, count] : now_.alarms)
       to_.add(label("name", kind.first) + ',' + label("level", to_string(kind.second)), count);
   }
 
   void topics() {
     const auto& rows = sums_.topics;
-    each(rows, "waybill_messages_confirmed", counter, "Messages that were committed.",
+    each(rows, "waybill_messages_confirmed", counter, "Messages committed.",
          [](const auto& t) { return t.messages; });
-    each(rows, "waybill_confirmed_bytes", counter, "What they weigh, as they are kept.",
+    each(rows, "waybill_confirmed_bytes", counter, "Size of the committed messages, as stored.",
          [](const auto& t) { return t.bytes; });
-    each(rows, "waybill_batches_confirmed", counter, "Batches that these messages came in.",
+    each(rows, "waybill_batches_confirmed", counter, "Batches committed.",
          [](const auto& t) { return t.batches; });
     each(rows, "waybill_batches_repeated", counter,
-         "Batches that came again, and were not taken twice.",
+         "Duplicate batches that were recognised and not stored again.",
          [](const auto& t) { return t.repeated; });
     one("waybill_metrics_left_out", gauge,
-        "Topics without series of their own: more are led here than http.metrics-topics-max.",
+        "Topics without their own series, because this node leads more than "
+        "http.metrics-topics-max.",
         sums_.left_out);
   }
 
@@ -97,24 +99,24 @@ private:
 
   void durations() {
     to_.begin("waybill_confirm_duration_seconds", histogram,
-              "From a batch's arrival until its producer was sent the receipts.");
+              "Time from the arrival of a batch until its receipts were sent to the producer.");
     to_.add({}, board_.confirms(), examples_of(stage::confirm));
-    to_.begin(
-        "waybill_commit_duration_seconds", histogram,
-        "From an entry's beginning until the leader's disk had it, and until it was committed.");
+    to_.begin("waybill_commit_duration_seconds", histogram,
+              "Time from the creation of a log entry until it was on the leader's disk, and until "
+              "it was committed.");
     to_.add(label("until", "own_disk"), sums_.took.own_disk);
     to_.add(label("until", "committed"), sums_.took.committed);
     to_.begin("waybill_delivery_duration_seconds", histogram,
-              "From a message's arrival until a group first got it.");
+              "Time from the arrival of a message until its first delivery to a group.");
     to_.add({}, sums_.took.delivered, examples_of(stage::delivery));
     to_.begin("waybill_settle_duration_seconds", histogram,
-              "From a message's arrival until a group's acknowledgement was committed.");
+              "Time from the arrival of a message until a group's acknowledgement was committed.");
     to_.add({}, sums_.took.settled, examples_of(stage::settle));
   }
 
   void deliveries() {
     const auto& rows = sums_.groups;
-    to_.begin("waybill_messages_delivered", counter, "Messages that went to consumers.");
+    to_.begin("waybill_messages_delivered", counter, "Messages delivered to consumers.");
     for (const auto& [labels, g] : rows) {
       to_.add(labels, R"(attempt="first")", g.counted.first);
       to_.add(labels, R"(attempt="again")", g.counted.again);
@@ -122,7 +124,7 @@ private:
     each(rows, "waybill_messages_acknowledged", counter,
          "Messages whose acknowledgement was committed.",
          [](const auto& g) { return g.counted.acknowledged; });
-    to_.begin("waybill_attempts_failed", counter, "Deliveries that settled nothing, and why.");
+    to_.begin("waybill_attempts_failed", counter, "Failed deliveries, by reason.");
     add_reasons(&group_counters::failed, reason_names.size() - 1); // no attempt expires
   }
 
@@ -137,18 +139,16 @@ private:
 
   void groups() {
     const auto& rows = sums_.groups;
-    to_.begin(
-        "waybill_group_messages", gauge,
-        "Messages that the group has not settled: ready, with consumers, or waiting for their "
-        "time.");
+    to_.begin("waybill_group_messages", gauge,
+              "Messages that the group has not settled: ready, unacked or delayed.");
     for (const auto& [labels, g] : rows) {
       to_.add(labels, R"(state="ready")", g.ready);
       to_.add(labels, R"(state="leased")", g.leased);
       to_.add(labels, R"(state="delayed")", g.delayed);
     }
     to_.begin("waybill_group_oldest_timestamp_seconds", gauge,
-              "When the oldest message was published that the group should have settled; absent: "
-              "there is none.");
+              "Publish time of the group's oldest unsettled message that is due; absent if there "
+              "is none.");
     for (const auto& [labels, g] : rows)
       if (g.oldest != wall_time{})
         to_.add(labels, since_1970(g.oldest));
@@ -157,7 +157,7 @@ private:
          "with max, not sum.",
          [](const auto& g) { return g.consumers; });
     each(rows, "waybill_group_held_back", gauge,
-         "Partitions in which the group gets nothing new, for too much of it is stuck.",
+         "Partitions in which the group gets no new messages, because too many are stuck.",
          [](const auto& g) { return g.held_back; });
   }
 
@@ -165,11 +165,11 @@ private:
     const auto& rows = sums_.groups;
     each(rows, "waybill_group_dead_letters", gauge, "Dead letters that the group holds.",
          [](const auto& g) { return g.dead_held; });
-    to_.begin("waybill_dead_letters", counter, "Messages that became dead letters, and why.");
+    to_.begin("waybill_dead_letters", counter, "Messages that became dead letters, by reason.");
     add_reasons(&group_counters::dead, reason_names.size());
-    each(rows, "waybill_letters_redriven", counter, "Dead letters that were sent back to work.",
+    each(rows, "waybill_letters_redriven", counter, "Dead letters redriven.",
          [](const auto& g) { return g.counted.redriven; });
-    each(rows, "waybill_letters_purged", counter, "Dead letters that were removed for good.",
+    each(rows, "waybill_letters_purged", counter, "Dead letters deleted.",
          [](const auto& g) { return g.counted.purged; });
     std::uint64_t under_way = 0, in_doubt = 0;
     for (const auto& row : rows) {
@@ -187,22 +187,23 @@ private:
     to_.add(label("state", "following"), board_.following);
     to_.add(label("state", "offline"), board_.offline);
     one("waybill_partitions_waiting", gauge,
-        "Partitions that confirm nothing now, for too few of their replicas answer.",
+        "Partitions that cannot confirm messages, because too few of their replicas respond.",
         sums_.waiting);
     one("waybill_partitions_under_replicated", gauge,
-        "Partitions with fewer replicas in sync than they should have.", sums_.under_replicated);
+        "Partitions with fewer in-sync replicas than configured.", sums_.under_replicated);
     one("waybill_partitions_at_minimum", gauge,
-        "Partitions that confirm nothing when one more replica fails.", sums_.at_minimum);
-    one("waybill_leader_changes", counter, "Times that this node began to lead a partition.",
+        "Partitions that stop confirming messages if one more replica fails.", sums_.at_minimum);
+    one("waybill_leader_changes", counter, "Times that this node became the leader of a partition.",
         now_.leaderships);
   }
 
   void peers() {
-    to_.begin("waybill_replica_behind_entries", gauge,
-              "Entries that the replicas on another node lack of what is led here.");
+    to_.begin(
+        "waybill_replica_behind_entries", gauge,
+        "Replication lag of another node, in entries, over the partitions that this node leads.");
     for (const auto& [node, entries] : sums_.behind)
       to_.add(label("peer", node), entries);
-    to_.begin("waybill_peer_reachable", gauge, "Whether another node answers this one.");
+    to_.begin("waybill_peer_reachable", gauge, "Whether another node is reachable from this one.");
     for (const auto& [node, peer] : now_.peers)
       to_.add(label("peer", node), std::uint64_t{peer.is_reachable});
     to_.begin("waybill_peer_clock_offset_seconds", gauge,
@@ -210,37 +211,38 @@ private:
     for (const auto& [node, peer] : now_.peers)
       if (peer.clock_ahead)
         to_.add(label("peer", node), static_cast<double>(peer.clock_ahead->count()) / 1'000);
-    one("waybill_coordinator_connected", gauge, "Whether the coordinator answers this node.",
+    one("waybill_coordinator_connected", gauge,
+        "Whether the coordinator is reachable from this node.",
         std::uint64_t{board_.coordinator_up});
   }
 
   void disk() {
-    to_.begin("waybill_sync_duration_seconds", histogram, "How long a synced write took.");
+    to_.begin("waybill_sync_duration_seconds", histogram, "Duration of synced writes.");
     to_.add({}, board_.syncs.read());
     const auto now = now_.disk.value_or(disk_figures{});
     one("waybill_syncs", counter, "Calls of fdatasync and fsync.", now.store.sync_calls);
     one("waybill_written_bytes", counter, "Entries written to the journal.",
         now.store.bytes_written);
-    one("waybill_pending_bytes", gauge, "Entries that wait to be written.", now.pending_bytes);
-    one("waybill_journal_generations", gauge, "Generations of the journal that are kept.",
+    one("waybill_pending_bytes", gauge, "Entries waiting to be written.", now.pending_bytes);
+    one("waybill_journal_generations", gauge, "Journal generations on disk.",
         now.store.generations);
     to_.begin("waybill_disk_free_bytes", gauge, "Free space on the disk of node.data-dir.");
     if (now_.disk)
       to_.add(now.free_bytes);
     one("waybill_disk_free_min_bytes", gauge,
-        "storage.disk-free-min: with less free space publishing is refused.",
+        "storage.disk-free-min: publishing is refused below this much free space.",
         frame_.bounds.storage.disk_free_min);
   }
 
   void books() {
-    to_.begin("waybill_audits", counter, "Audits of a copy's books that ended here, and how.");
+    to_.begin("waybill_audits", counter, "Replica audits completed on this node, by result.");
     for (std::size_t i = 0; i < verdict_names.size(); ++i)
       to_.add(label("verdict", verdict_names[i]), board_.audits[i]);
     to_.begin("waybill_books_oldest_check_timestamp_seconds", gauge,
-              "Of the partitions led here: when the books were checked that wait for it longest.");
+              "Time of the least recent audit among the partitions that this node leads.");
     if (sums_.oldest_check != wall_time{})
       to_.add({}, since_1970(sums_.oldest_check));
-    one("waybill_messages_lost", gauge, "Messages that this node's lists of losses name.",
+    one("waybill_messages_lost", gauge, "Messages in this node's lists of lost messages.",
         board_.lost.load());
   }
 
@@ -259,19 +261,19 @@ private:
          "Messages that a gateway confirmed, and that were neither stored nor dropped by rule.",
          [](const auto& g) { return g.missing(); });
     to_.begin("waybill_messages_dropped", counter,
-              "Confirmed messages that were dropped by rule or on request, and why.");
+              "Confirmed messages that were dropped by rule or on request, by reason.");
     for (std::size_t i = 0; i < now.dropped.size(); ++i)
       to_.add(label("reason", drop_reason_names[i]), now.dropped[i]);
   }
 
   void clients() {
-    to_.begin("waybill_connections", gauge, "Connections of clients.");
+    to_.begin("waybill_connections", gauge, "Open client connections.");
     to_.add(label("protocol", "rpc"), board_.connections);
     to_.add(label("protocol", "http"), board_.http_connections);
-    to_.begin("waybill_sessions", gauge, "What clients have open.");
+    to_.begin("waybill_sessions", gauge, "Open client sessions, by kind.");
     to_.add(label("kind", "producer"), board_.producers);
     to_.add(label("kind", "consumer"), board_.consumers);
-    to_.begin("waybill_requests_refused", counter, "Batches that producers were refused, and why.");
+    to_.begin("waybill_requests_refused", counter, "Batches refused, by reason.");
     for (std::size_t code = 0; code < board_.refused.size(); ++code)
       if (const std::uint64_t times = board_.refused[code])
         to_.add(label("code", to_string(static_cast<ec>(code))), times);
@@ -287,25 +289,26 @@ private:
          {"uncommitted", all.uncommitted.get()},
          {"read_ahead", all.read_ahead.get()},
          {"deliveries", all.deliveries.get()}}};
-    one("waybill_memory_max_bytes", gauge, "memory.bytes-max: the bound of all caches and buffers.",
-        frame_.bounds.memory.bytes_max);
-    to_.begin("waybill_memory_pool_used_bytes", gauge, "What one kind of buffer holds.");
+    one("waybill_memory_max_bytes", gauge,
+        "memory.bytes-max: the limit for all caches and buffers.", frame_.bounds.memory.bytes_max);
+    to_.begin("waybill_memory_pool_used_bytes", gauge, "Memory in use, by kind of buffer.");
     for (const auto& [name, pool] : pools)
       to_.add(label("pool", name), pool->used);
-    to_.begin("waybill_memory_pool_max_bytes", gauge, "That kind's share of memory.bytes-max.");
+    to_.begin("waybill_memory_pool_max_bytes", gauge,
+              "Share of memory.bytes-max, by kind of buffer.");
     for (const auto& [name, pool] : pools)
       to_.add(label("pool", name), pool->limit);
-    to_.begin("waybill_memory_pool_denials", counter, "Times that a buffer found no room.");
+    to_.begin("waybill_memory_pool_denials", counter, "Times that a buffer was refused memory.");
     for (const auto& [name, pool] : pools)
       to_.add(label("pool", name), pool->denials);
-    one("waybill_connections_blocked", gauge, "AMQP connections that wait for memory to publish.",
+    one("waybill_connections_blocked", gauge,
+        "AMQP connections that are blocked until there is memory to publish.",
         all.blocked_connections.load());
   }
 
   void limits_used() {
     to_.begin("waybill_limit_used_ratio", gauge,
-              "How full something is that ends at a limit of the configuration: the fullest of its "
-              "kind.");
+              "Usage of a configured limit, for the resource that is closest to it.");
     const auto add = [this](std::string_view key, std::uint64_t value) {
       const auto most = std::get<std::uint64_t>(find_limit(key)->read(frame_.bounds));
       to_.add(label("limit", key), static_cast<double>(value) / static_cast<double>(most));
@@ -320,14 +323,14 @@ private:
   }
 
   void http() {
-    to_.begin("waybill_http_requests", counter, "Requests over HTTP that were answered.");
+    to_.begin("waybill_http_requests", counter, "HTTP requests answered.");
     for (const auto& [what, times] : now_.http_requests)
       to_.add(label("route", what.first) + ',' + label("status", std::to_string(what.second)),
               times);
     to_.begin("waybill_http_duration_seconds", histogram,
-              "From a request over HTTP until its answer was there.");
+              "Time from an HTTP request until its response was ready.");
     to_.add({}, board_.http_answers.read());
-    one("waybill_scrape_duration_seconds", gauge, "How long it took to write the last such page.",
+    one("waybill_scrape_duration_seconds", gauge, "Time taken to render the previous metrics page.",
         microseconds{board_.page_took.load()});
   }
 

@@ -26,26 +26,26 @@ partition_rows rows_of(const board_view& board, std::string_view topic) {
 
 void add_flow(metrics_text& to, const partition_rows& rows) {
   to.begin("waybill_partition_messages_confirmed", metric_kind::counter,
-           "Messages that were committed since this node began to lead.");
+           "Messages committed since this node became the leader.");
   for (const auto& [labels, here] : rows)
     to.add(labels, here->counted.messages);
   to.begin("waybill_partition_confirmed_bytes", metric_kind::counter,
-           "What they weigh, as they are kept.");
+           "Size of the committed messages, as stored.");
   for (const auto& [labels, here] : rows)
     to.add(labels, here->counted.bytes);
 }
 
 void add_replicas(metrics_text& to, const partition_rows& rows) {
-  to.begin(
-      "waybill_partition_trouble", metric_kind::gauge,
-      "Whether the partition confirms nothing, is one failure away from that, lacks replicas.");
+  to.begin("waybill_partition_trouble", metric_kind::gauge,
+           "Whether the partition cannot confirm messages, is one failure away from that, or is "
+           "under-replicated.");
   for (const auto& [labels, here] : rows) {
     to.add(labels, R"(kind="waiting")", std::uint64_t{here->is_waiting});
     to.add(labels, R"(kind="at_minimum")", std::uint64_t{here->is_at_minimum});
     to.add(labels, R"(kind="under_replicated")", std::uint64_t{here->is_under_replicated});
   }
   to.begin("waybill_partition_replica_behind_entries", metric_kind::gauge,
-           "Entries that the replica on another node lacks.");
+           "Replication lag of the replica on another node, in entries.");
   for (const auto& [labels, here] : rows)
     for (const auto& [node, entries] : here->behind)
       to.add(labels, label("peer", node), entries);
@@ -61,8 +61,9 @@ void add_backlog(metrics_text& to, const partition_rows& rows) {
       to.add(whose, R"(state="leased")", each.leased);
       to.add(whose, R"(state="delayed")", each.delayed);
     }
-  to.begin("waybill_partition_group_oldest_timestamp_seconds", metric_kind::gauge,
-           "When the oldest of them was published that is due; absent: there is none.");
+  to.begin(
+      "waybill_partition_group_oldest_timestamp_seconds", metric_kind::gauge,
+      "Publish time of the group's oldest unsettled message that is due; absent if there is none.");
   for (const auto& [labels, here] : rows)
     for (const auto& [group, each] : here->groups)
       if (each.oldest != wall_time{})

@@ -21,7 +21,7 @@ struct stop_survey_state {
   /// The caller gets an answer, however the survey ends.
   ~stop_survey_state() {
     if (then)
-      then({false, "Not known: the node is stopping, or a part of it failed. Ask again.\n"});
+      then({false, "Unknown: the node is stopping, or one of its components failed. Try again.\n"});
   }
 
   void answer(stop_verdict what) {
@@ -30,7 +30,7 @@ struct stop_survey_state {
   }
   void fail(const caf::error& why) {
     if (then)
-      answer({false, "Not known: " + to_failure(why).detail + ".\n"});
+      answer({false, "Unknown: " + to_failure(why).detail + ".\n"});
   }
 
   void start() {

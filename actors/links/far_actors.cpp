@@ -177,21 +177,22 @@ bool far_actors::send(caf::mailbox_element_ptr& what, caf::actor_id to, caf::err
   };
   const auto& from = what->sender;
   if (!what->stages.empty() || (from && from->nid != system_.node()))
-    return refuse(ec::internal, "a message of another node's actor cannot be passed on to a third");
+    return refuse(ec::internal,
+                  "a message from another node's actor cannot be forwarded to a third node");
   link_message made;
   head first{kind::message, to, from ? from->aid : 0, what->mid.integer_value()};
   {
     far_writer writer{&context_, made, version()};
     if (auto failed = writer(first);
         failed || (failed = caf::message::save(writer, what->content())))
-      return refuse(ec::internal, "a message could not be written: " + caf::to_string(failed));
+      return refuse(ec::internal, "a message could not be serialized: " + caf::to_string(failed));
     give_all_within(made.bytes, writer.handles());
   }
   if (made.size() > options_.message_bytes_max)
-    return refuse(ec::message_too_large, "a message of " + std::to_string(made.size()) +
-                                             " bytes is not sent to another node: " +
-                                             std::to_string(options_.message_bytes_max) +
-                                             " are allowed (links.message-bytes-max)");
+    return refuse(ec::message_too_large,
+                  "a message of " + std::to_string(made.size()) +
+                      " bytes cannot be sent to another node: the limit is " +
+                      std::to_string(options_.message_bytes_max) + " (links.message-bytes-max)");
   if (from)
     give(from);
   const question key{first.from, what->mid.response_id().integer_value()};
@@ -283,7 +284,7 @@ std::optional<std::string> far_actors::take(std::string_view message, const shar
   caf::binary_deserializer from{&context_, message.data(), message.size()};
   head what;
   if (from(what))
-    return "what came is no message between actors";
+    return "received data that is not an actor message";
   switch (what.what) {
   case kind::watch:
     if (!was_given(what.to)) {
@@ -294,14 +295,14 @@ std::optional<std::string> far_actors::take(std::string_view message, const shar
   case kind::down: {
     caf::error why;
     if (far_reader rest{&context_, *this, rest_of(from)}; rest(why))
-      return "what came is no message between actors";
+      return "received data that is not an actor message";
     down(what.to, std::move(why));
     return std::nullopt;
   }
   case kind::message:
     return deliver(what, from, owner);
   }
-  return "what came is no message between actors";
+  return "received data that is not an actor message";
 }
 
 /// The actor's answers have all arrived before this.
@@ -333,7 +334,7 @@ std::optional<std::string> far_actors::deliver(const head& what, caf::binary_des
                                                const shared_bytes& owner) {
   const caf::message_id id{what.id};
   if (id.is_stream_message())
-    return "a message of a kind came that nodes do not send";
+    return "received a type of message that nodes do not send";
   if (id.is_response() && !was_asked(what))
     return std::nullopt; // it was answered, or its asker has ended
   const auto receiver = given(what.to);
@@ -351,8 +352,8 @@ std::optional<std::string> far_actors::deliver(const head& what, caf::binary_des
       options_.refused("a message was refused: " + caf::to_string(why));
   }
   if (known_ > options_.actors_max)
-    return "it has made more than " + std::to_string(options_.actors_max) +
-           " of its actors known here (links.actors-max)";
+    return "it has registered more than " + std::to_string(options_.actors_max) +
+           " of its actors here (links.actors-max)";
   if (!why) {
     receiver->enqueue(sender, id, std::move(content), &context_);
     return std::nullopt;

@@ -130,7 +130,7 @@ std::optional<std::string> link::greeted(std::string_view message) {
     other = decode_greeting(message, own_.protocol);
   }
   if (!other)
-    return "what came is no greeting of another node's";
+    return "received data that is not a node's handshake";
   if (auto why = hub_.terms.why_not(*line_, other->node))
     return why;
   if (!by_us_)
@@ -141,7 +141,7 @@ std::optional<std::string> link::greeted(std::string_view message) {
   if (auto why = by_us_ ? hub_.terms.why_unknown(*line_) : std::nullopt)
     return why;
   if (by_us_ && !system_.assignable(other->interface, by_us_->interface))
-    return "node " + other->node + " understands other messages: run the same version of Waybill";
+    return "node " + other->node + " uses different message types: run the same version of Waybill";
   peer_ = other->node;
   actors_ = far_actors::make(
       system_, other->actors,
@@ -158,7 +158,7 @@ std::optional<std::string> link::greeted(std::string_view message) {
        .waiting_bytes_max = hub_.bounds.waiting_bytes_max,
        .version = own_.protocol});
   if (!actors_)
-    return "node " + peer_ + " has a name for its actors that cannot be read";
+    return "node " + peer_ + " sent an invalid identifier for its actors";
   outlet_->begin(other->gathered_bytes_max);
   gathering_.widen({hub_.bounds.message_bytes_max, hub_.bounds.gathered_bytes_max});
   waiting_.emplace(hub_.alarms, "links.waiting-bytes-max", "node " + peer_,
@@ -177,7 +177,7 @@ std::optional<std::string> link::take(std::string_view message) {
 bool link::line_ended() {
   auto words = line_->refusal();
   if (words.empty())
-    return break_off(peer_.empty() ? "" : "the connection has ended");
+    return break_off(peer_.empty() ? "" : "the connection was closed");
   is_heard_ = true;
   return refuse(by_us_ ? "node " + by_us_->wanted + ": " + words : std::move(words));
 }
@@ -225,7 +225,7 @@ bool link::write(milliseconds now) {
     }
     const auto taken = line_->write(batch_.rest());
     if (!taken)
-      return break_off("the connection has ended");
+      return break_off("the connection was closed");
     is_blocked_ = line_->has_output() || (*taken == 0 && !batch_.is_done());
     if (*taken == 0)
       continue;
@@ -243,7 +243,7 @@ bool link::write_little(milliseconds now) {
 
 bool link::look(milliseconds now, milliseconds polled) {
   if (!actors_)
-    return now - began_ < hub_.bounds.greeting_timeout || refuse("nobody has greeted in time");
+    return now - began_ < hub_.bounds.greeting_timeout || refuse("the handshake timed out");
   if (now - checked_ >= check_again) {
     checked_ = now;
     if (auto why = hub_.terms.why_not(*line_, peer_))
@@ -252,16 +252,15 @@ bool link::look(milliseconds now, milliseconds polled) {
   const auto waiting = outlet_->bytes();
   waiting_->look(waiting);
   if (waiting > hub_.bounds.waiting_bytes_max)
-    return refuse(std::to_string(waiting) + " bytes wait to be sent, and " +
-                  std::to_string(hub_.bounds.waiting_bytes_max) +
-                  " are allowed (links.waiting-bytes-max)");
+    return refuse(std::to_string(waiting) + " bytes are waiting to be sent, and the limit is " +
+                  std::to_string(hub_.bounds.waiting_bytes_max) + " (links.waiting-bytes-max)");
   if (silence_.owes_sign(now) && !has_output())
     outlet_->push(urgent_lane, {});
   switch (silence_.judge(polled)) {
   case link_silence::verdict::fine:
     return true;
   case link_silence::verdict::silent:
-    return break_off("nothing was heard of it");
+    return break_off("nothing was received from it");
   case link_silence::verdict::stuck:
     return break_off("nothing could be sent to it");
   }
@@ -277,7 +276,7 @@ void link::end() {
   if (by_us_)
     by_us_->greeted.set_value(
         failure{why_.is_refusal && is_heard_ ? ec::version_unsupported : ec::unreachable,
-                why_.words.empty() ? "the connection has ended" : why_.words});
+                why_.words.empty() ? "the connection was closed" : why_.words});
   by_us_.reset();
 }
 

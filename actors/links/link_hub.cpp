@@ -26,7 +26,7 @@ bool is_shortage(int error) {
   return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
-const failure is_ending{ec::stopping, "the node's links are ending"};
+const failure is_ending{ec::stopping, "the node is closing its links"};
 
 milliseconds steady_now() {
   return std::chrono::duration_cast<milliseconds>(
@@ -222,17 +222,16 @@ private:
           connections_.rose(links_.size()); // warns before one is refused
         } else
           options_.alarms({"link-refused", "links.connections-max", alarm_level::warning,
-                           "a connection was closed at once: there are " +
-                               std::to_string(links_.size()) + " (links.connections-max)"});
+                           "a connection was refused: " + std::to_string(links_.size()) +
+                               " are open (links.connections-max)"});
       }
   }
 
   void rest_door(int error) {
     door_rests_until_ = steady_now() + door_rest;
-    options_.alarms(
-        {"link-refused", "node.actor-listen", alarm_level::warning,
-         "connections between nodes have to wait: " + std::string{std::strerror(error)} +
-             "; let the process have more open files (ulimit -n)"});
+    options_.alarms({"link-refused", "node.actor-listen", alarm_level::warning,
+                     "connections between nodes are delayed: " + std::string{std::strerror(error)} +
+                         "; raise the limit of open files (ulimit -n)"});
   }
 
   std::list<link>::iterator end(std::list<link>::iterator which) {

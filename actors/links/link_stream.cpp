@@ -129,7 +129,7 @@ bool link_stream::has_found_no_tls() const {
 
 std::string link_stream::refusal() const {
   if (is_told_to_use_tls_)
-    return "it takes nobody without a certificate: give this node one (`waybill certs new`)";
+    return "it requires a certificate: give this node one (`waybill certs new`)";
   if (!tls_ || !secured()->ended() || secured()->ended()->what == tls::trouble::kind::closed)
     return {};
   return has_found_no_tls() ? "it has no certificate: give it one (`waybill certs new`)"

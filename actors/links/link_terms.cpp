@@ -19,14 +19,14 @@ std::optional<std::string> link_terms::why_unknown(const link_stream& line) cons
     return std::nullopt;
   const auto peer = tls::peer_of(line.socket());
   if (peer.is_here && !peer.may_be_forwarder && trusts_system_user)
-    return "it has no certificate, and is no process of this node's system user";
-  return peer.address + " has come without TLS: give that node certificates (`waybill certs new`)";
+    return "it has no certificate, and does not run as this node's system user";
+  return peer.address + " connected without TLS: give that node certificates (`waybill certs new`)";
 }
 
 std::optional<std::string> link_terms::why_banned(const std::string& node) const {
   if (!is_banned(node))
     return std::nullopt;
-  return "node " + node + " is banned; `waybill node unban " + node + "` ends that";
+  return "node " + node + " is banned; `waybill node unban " + node + "` lifts the ban";
 }
 
 std::optional<std::string> link_terms::why_not(const link_stream& line,
@@ -36,9 +36,9 @@ std::optional<std::string> link_terms::why_not(const link_stream& line,
     return why_banned(node);
   const auto& shown = *secured->peer();
   if (!shown.is_of_node(node))
-    return "node " + node + " has shown the certificate of " + shown.names_text();
+    return "node " + node + " presented the certificate of " + shown.names_text();
   if (const auto now = context(); !now || !now->trusts(secured->anchor()))
-    return "the CA of the certificate of node " + node + " has left ca.crt";
+    return "the CA that signed the certificate of node " + node + " is no longer in ca.crt";
   for (const auto& each : shown.hosts)
     if (auto why = why_banned(each))
       return why;

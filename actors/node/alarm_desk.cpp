@@ -67,15 +67,15 @@ struct alarm_desk_state {
         .behind =
             [this, &sink](std::uint64_t lost, const failure& why) {
               tell_later({sink_behind, sink.name, alarm_level::warning,
-                          "the alarm sink " + sink.name + " was not told of " +
-                              std::to_string(lost) + " alarms: " + why.detail,
+                          "the alarm sink " + sink.name + " missed " + std::to_string(lost) +
+                              " alarms: " + why.detail,
                           true});
             },
         .caught_up =
             [this, &sink](std::uint64_t lost) {
               tell_later({sink_behind, sink.name, alarm_level::warning,
-                          "the alarm sink " + sink.name + " is told of alarms again; of " +
-                              std::to_string(lost) + " it was not",
+                          "the alarm sink " + sink.name + " receives alarms again; it missed " +
+                              std::to_string(lost),
                           false});
             },
         .later = [this] { arm_tick(); },
@@ -123,8 +123,8 @@ struct alarm_desk_state {
   caf::result<alarm_news_ptr> follow(std::uint64_t after, milliseconds patience) {
     if (args.book->last() <= after && patience > milliseconds{0} &&
         followers.size() >= followers_max)
-      return to_error({ec::overloaded, "as many wait for news of alarms as the node allows (" +
-                                           std::to_string(followers_max) + "); ask later"});
+      return to_error({ec::overloaded, "too many clients are watching alarms (the limit is " +
+                                           std::to_string(followers_max) + "); try again later"});
     follower who{after, now_of(*self).steady + patience,
                  self->make_response_promise<alarm_news_ptr>()};
     const auto promised = who.answer;

@@ -29,7 +29,7 @@ std::string first_fault(const audited_partition& books) {
                      std::to_string(books.live.count) + " there and " +
                      std::to_string(books.dropped.count) + " dropped";
   return books.confirmed == (books.live + books.dropped).count
-             ? found + ": as many, but not the same ones"
+             ? found + ": the counts match, but the messages differ"
              : found;
 }
 
@@ -55,7 +55,8 @@ audit_walks::ask(partition_id partition, const caf::strong_actor_ptr& copy, std:
     return w.partition == partition && caf::actor_cast<caf::strong_actor_ptr>(w.copy) == copy;
   };
   if (found == all_.end() || !is_same(*found->second))
-    return to_error({ec::not_leader, "this audit is not under way here any more; begin it anew"});
+    return to_error(
+        {ec::not_leader, "this audit is no longer running on this node; start it again"});
   const auto w = found->second;
   if (w->outcome) {
     all_.erase(found);
@@ -111,7 +112,7 @@ result<audit_walks::walk_ptr> audit_walks::begin(partition_id partition,
   const auto asked = caf::actor_cast<audited_actor>(copy);
   const auto writer = find_role<storage_writer_actor>(self_->system(), role::storage_writer);
   if (!asked || !writer)
-    return failure{ec::not_leader, "the partition has no leader at this moment: try again"};
+    return failure{ec::not_leader, "the partition has no leader now: try again"};
   const auto w = std::make_shared<walk>(
       walk{++newest_, partition, asked, node_->data->pin(), now_of(*self_).steady});
   all_.emplace(w->number, w);
@@ -154,10 +155,11 @@ void audit_walks::go_on(const walk_ptr& w) {
   if (w->next > w->last && w->groups.empty())
     return close(w);
   if (++w->pieces > pieces_without_room_max && !has_room())
-    return end(w, failure{ec::limit_reached,
-                          "the disk of node " + node_->node +
-                              " has less room than twice storage.disk-free-min, and an audit keeps "
-                              "what could go there: one of a long log has to wait for more"});
+    return end(
+        w, failure{ec::limit_reached,
+                   "the disk of node " + node_->node +
+                       " has less free space than twice storage.disk-free-min, and an audit delays "
+                       "the deletion of old data: free some space before auditing a long log"});
   if (const auto read = w->next <= w->last ? read_piece(*w) : read_letters(*w); !read)
     return end(w, read.error());
   reading_.push_back(w);

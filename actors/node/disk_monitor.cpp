@@ -41,8 +41,8 @@ disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
     return;
   alarm_report report{"data-in-memory", node_.node, alarm_level::notice,
                       "the data directory " + node_.label.data_dir +
-                          " lies in memory (tmpfs or ramfs): a restart of the machine loses all "
-                          "that this node has confirmed",
+                          " is in memory (tmpfs or ramfs): a restart of the machine loses every "
+                          "message that this node has confirmed",
                       true};
   if (is_temporary(node_.label.data_dir))
     tell_event(self_, std::move(report));
@@ -80,7 +80,7 @@ void disk_monitor::look() {
   const bool is_configured = watch_.minimum() == node_.bounds.storage.disk_free_min;
   announce("free space on the data directory's disk (" + std::to_string(free_bytes_) +
            " bytes) is below " +
-           (is_configured ? "storage.disk-free-min" : "what the store needs for itself") + " (" +
+           (is_configured ? "storage.disk-free-min" : "the store's own reserve") + " (" +
            std::to_string(watch_.minimum()) + " bytes)");
 }
 
@@ -89,8 +89,8 @@ void disk_monitor::announce(const std::string& cause) {
   if (node_.disk_full.exchange(is_full) == is_full)
     return;
   raise_alarm(self_, {"disk-full", "storage.disk-free-min", alarm_level::critical,
-                      is_full ? cause + ": publishing is refused until there is more"
-                              : "there is free space again: publishing goes on",
+                      is_full ? cause + ": publishing is refused until space is freed"
+                              : "there is free space again: publishing has resumed",
                       is_full});
 }
 
@@ -99,10 +99,10 @@ void disk_monitor::watch_pending() {
   const auto pending = node_.pending_bytes.load();
   const near_limit most{node_.bounds.storage.pending_bytes_max};
   if (node_.pending_near && most.is_roomy(pending) && node_.pending_near.exchange(false))
-    raise_alarm(
-        self_, {"limit-near", "storage.pending-bytes-max", alarm_level::warning,
-                "no more than " + std::to_string(pending) + " bytes wait for the node's disk again",
-                false});
+    raise_alarm(self_, {"limit-near", "storage.pending-bytes-max", alarm_level::warning,
+                        "the node's pending disk writes are back at " + std::to_string(pending) +
+                            " bytes or less",
+                        false});
 }
 
 } // namespace waybill

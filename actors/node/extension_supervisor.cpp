@@ -68,7 +68,7 @@ struct extension_supervisor_state {
         arm_tick();
         return;
       }
-      failed(place, "its function has started nothing");
+      failed(place, "its factory function started no actor");
     } catch (const std::exception& e) { // the program's own function may throw anything
       failed(place, e.what());
     }
@@ -89,15 +89,15 @@ struct extension_supervisor_state {
     const bool may_restart = c.intensity.may_restart(now);
     c.failed_at = now;
     tell_event(*self, {"extension-restarted", title, alarm_level::warning,
-                       title + " ended and is started again: " + why});
+                       title + " stopped and is being restarted: " + why});
     auto wait = c.intensity.delay();
     if (!may_restart) {
       wait = node->bounds.supervision.restarts_within;
       if (!c.failing.is_raised())
         c.failing.raise(title +
-                        " fails more often than supervision.restarts-max allows, and is "
-                        "started again every " +
-                        to_string(limit_value{wait}) + " only; the last: " + why);
+                        " fails more often than supervision.restarts-max allows, and is now "
+                        "restarted only every " +
+                        to_string(limit_value{wait}) + "; last error: " + why);
     }
     self->delayed_send(self, wait, atom::create_v, std::uint64_t{place});
     arm_tick();
@@ -123,13 +123,13 @@ struct extension_supervisor_state {
             },
         .behind =
             [tell, title = slot.title()](std::uint64_t lost, const failure& why) {
-              tell(true, title + " was not told of " + std::to_string(lost) +
-                             " dead letters: " + why.detail);
+              tell(true,
+                   title + " missed " + std::to_string(lost) + " dead letters: " + why.detail);
             },
         .caught_up =
             [tell, title = slot.title()](std::uint64_t lost) {
-              tell(false, title + " is told of dead letters again; of " + std::to_string(lost) +
-                              " it was not");
+              tell(false,
+                   title + " receives dead letters again; it missed " + std::to_string(lost));
             },
         .later = [this] { arm_tick(); },
     };
@@ -144,9 +144,8 @@ struct extension_supervisor_state {
     if (auto held = slots()[place]->in_hand.hold(what, weight))
       queue.push(std::move(held));
     else
-      queue.lose({ec::overloaded, "those that it has in hand or that wait for it weigh " +
-                                      std::to_string(extension_bytes_max >> 20) +
-                                      " MiB, as much as they may"});
+      queue.lose({ec::overloaded, "its pending notifications have reached the limit of " +
+                                      std::to_string(extension_bytes_max >> 20) + " MiB"});
     arm_tick();
   }
 

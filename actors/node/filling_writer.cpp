@@ -37,7 +37,7 @@ result<void> filling_writer::retry(milliseconds now) {
 
 void filling_writer::abandon(partition_id partition) {
   if (auto stale = waiting_.extract(partition))
-    stale.mapped().answer.deliver(to_error({ec::disk_full, "the disk had no room for a replica"}));
+    stale.mapped().answer.deliver(to_error({ec::disk_full, "the disk had no space for a replica"}));
 }
 
 result<void> filling_writer::attempt(partition_id partition, milliseconds now) {

@@ -50,9 +50,8 @@ struct link_supervisor_state {
     hub = link_hub::open(self->system(), at, options_of_hub());
     if (!hub)
       return self->quit(to_error(
-          {ec::bad_argument, "node.actor-listen = " + args.record.actors +
-                                 " cannot be listened at: the port is in use, or the address is "
-                                 "not this machine's"}));
+          {ec::bad_argument, "cannot listen on node.actor-listen = " + args.record.actors +
+                                 ": the port is in use, or the address is not this machine's"}));
     tick();
   }
 
@@ -137,7 +136,7 @@ struct link_supervisor_state {
   caf::result<node_greeting> hello(const node_greeting& from) {
     // Both are empty if the connection broke meanwhile.
     if (!self->current_sender() || !from.partitions)
-      return to_error({ec::unreachable, "there is no way back to node " + from.node + " yet"});
+      return to_error({ec::unreachable, "there is no link back to node " + from.node + " yet"});
     const auto guest = caf::actor_cast<caf::actor_addr>(self->current_sender());
     if (guests.insert_or_assign(guest, from.node).second)
       self->monitor(guest);
@@ -151,7 +150,8 @@ struct link_supervisor_state {
   /// has forgotten the guest, which greets again.
   caf::result<std::int64_t> ping() {
     if (!guests.contains(caf::actor_cast<caf::actor_addr>(self->current_sender())))
-      return to_error({ec::unreachable, "node " + args.node->node + " was not greeted; greet it"});
+      return to_error({ec::unreachable, "node " + args.node->node +
+                                            " has not received a handshake; send one first"});
     return static_cast<std::int64_t>(now_of(*self).wall.time_since_epoch().count());
   }
 

@@ -69,10 +69,10 @@ struct node_link_state {
     if (called.state == port_state::refused && !is_gone)
       tell(peer_news::state::gone);
     if (!version()) // both nodes see this, whichever would connect
-      refuse("node " + args.node->node + " speaks version " +
-             std::to_string(args.node->cluster_version) + " with other nodes, and node " +
-             args.peer + " version " + std::to_string(args.record.protocol) +
-             ": upgrade the older one to a release that has its cluster's version");
+      refuse("node " + args.node->node + " uses cluster version " +
+             std::to_string(args.node->cluster_version) + ", and node " + args.peer + " version " +
+             std::to_string(args.record.protocol) +
+             ": upgrade the older one to a release that supports its cluster's version");
     else if (auto why = args.terms.why_banned(args.peer))
       refuse(*std::move(why));
     else if (called.state == port_state::open && connects_to(args.node->node, args.peer))
@@ -190,7 +190,7 @@ struct node_link_state {
     pause = pause_min;
     args.record.process = other.process;
     if (refused->is_raised())
-      refused->take_back("node " + args.peer + " and this one understand each other now");
+      refused->take_back("node " + args.peer + " and this node are compatible now");
     if (is_plain && args.terms.takes_plain && !plain->is_raised())
       plain->raise("the link to node " + args.peer + " has no TLS");
     else if (!is_plain && plain->is_raised())

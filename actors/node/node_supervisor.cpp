@@ -130,12 +130,14 @@ struct node_supervisor_state {
     if (what == role::storage_writer)
       return fail({ec::storage_failed, why.detail});
     if (!intensity->may_restart(now_of(*self).steady))
-      return fail({ec::internal, "\"" + to_string(what) +
-                                     "\" and its like fail too often "
-                                     "(supervision.restarts-max); the last: " +
-                                     why.detail});
-    tell_event(*self, {"actor-restarted", to_string(what), alarm_level::warning,
-                       "\"" + to_string(what) + "\" ended and is started again: " + why.detail});
+      return fail(
+          {ec::internal,
+           "\"" + to_string(what) +
+               "\" and similar components fail too often (supervision.restarts-max); last error: " +
+               why.detail});
+    tell_event(*self,
+               {"actor-restarted", to_string(what), alarm_level::warning,
+                "\"" + to_string(what) + "\" stopped and is being restarted: " + why.detail});
     self->delayed_send(self, intensity->delay(), atom::create_v, what);
   }
 

@@ -9,7 +9,7 @@ namespace waybill {
   if (why == caf::sec::request_timeout)
     return {ec::timed_out, "it did not answer within extensions.listener-timeout"};
   if (why == caf::sec::request_receiver_down)
-    return {ec::timed_out, "it ended before it answered"};
+    return {ec::timed_out, "it stopped before it answered"};
   return to_failure(why);
 }
 

@@ -38,7 +38,7 @@ public:
 
   void push(What what) {
     if (waiting_.size() >= most_)
-      return lose({ec::overloaded, "as many wait for it as there is room for"});
+      return lose({ec::overloaded, "its queue of notifications is full"});
     waiting_.push_back(std::move(what));
     ask();
   }

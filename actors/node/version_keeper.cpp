@@ -106,7 +106,7 @@ private:
     if (!node_->cluster.is_clustered)
       return answer(node_names{});
     if (!running_ || !node_->coordinator_up)
-      return answer(failure{ec::overloaded, "ZooKeeper cannot be reached; repeat"});
+      return answer(failure{ec::overloaded, "ZooKeeper cannot be reached; try again"});
     when_answered<versioned_list>(
         self_->request(coordinator_, timeout(), atom::list_v, std::string{"partitions/"}),
         [this, answer](const result<versioned_list>& listed) {
@@ -182,10 +182,10 @@ private:
       return std::nullopt;
     const auto late = nodes_that_can_go_back(running());
     return failure{ec::timed_out, late.empty()
-                                      ? "ZooKeeper has not taken the new version; repeat"
+                                      ? "ZooKeeper has not stored the new version; try again"
                                       : "node " + late.front() +
-                                            " has not changed its data directory's format: see "
-                                            "its log and its free space, then repeat"};
+                                            " has not upgraded its data directory's format: check "
+                                            "its log and its free space, then try again"};
   }
 
   /// A record that finds no room on the disk stops the node.

@@ -59,7 +59,7 @@ public:
     scope_.self->set_exit_handler([this](const caf::exit_msg& exit) {
       lead().step_down(exit.reason.category() == caf::atom("waybill")
                            ? to_failure(exit.reason)
-                           : failure{ec::not_leader, "the leader was ended"});
+                           : failure{ec::not_leader, "the leader was stopped"});
     });
     scope_.self->set_down_handler([this](const caf::down_msg& down) { lose(down); });
     lead().start(now());
@@ -97,7 +97,7 @@ private:
 
   caf::result<milliseconds> join(const receiver_actor& session, const join_request& request) {
     if (!session) // a handle arrives empty if the connection to its node broke meanwhile
-      return to_error({ec::timed_out, "the consumer's node cannot be reached; repeat"});
+      return to_error({ec::timed_out, "the consumer's node cannot be reached; try again"});
     return answer_surely<milliseconds>(scope_.self, [&](answer_to<milliseconds> answer) {
       served_.consumers(now()).join(request, [this, session, who = request.consumer,
                                               answer](const result<milliseconds>& lease) {

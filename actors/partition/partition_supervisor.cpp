@@ -70,7 +70,7 @@ void look_at_partition(supervisor& all, partition_id id) {
 caf::result<following> follow_here(supervisor& all, const follow_request& call) {
   if (auto* const copy = all.topics.copy_of(call.partition))
     return copy->follow(call);
-  return to_error({ec::partition_offline, "this node has no copy of the partition; repeat"});
+  return to_error({ec::partition_offline, "this node has no replica of the partition; repeat"});
 }
 
 caf::result<done> claim_here(supervisor& all, partition_id id, epoch in) {
@@ -85,7 +85,8 @@ caf::result<done> claim_here(supervisor& all, partition_id id, epoch in) {
 caf::result<replica_end> end_of_log(supervisor& all, partition_id id) {
   const auto* const copy = all.topics.copy_of(id);
   if (!copy)
-    return to_error({ec::partition_offline, "this node has no copy of the partition yet; repeat"});
+    return to_error(
+        {ec::partition_offline, "this node has no replica of the partition yet; repeat"});
   const auto end = copy->keeper().end_of_log();
   if (!end)
     return to_error(end.error());

@@ -132,8 +132,9 @@ private:
       return write(piece, nullptr);
     const auto whole = parts_.add(piece);
     if (!whole)
-      return to_error({whole.error().code, "a part of the checkpoint of " + rules_.subject() +
-                                               " is missing; it is sent from its beginning"});
+      return to_error(
+          {whole.error().code, "a part of the checkpoint of " + rules_.subject() +
+                                   " is missing; it is being sent again from the beginning"});
     if (!*whole)
       return done{};
     const auto up_to = decode_checkpoint((*whole)->bytes.view());
@@ -164,7 +165,7 @@ private:
   caf::result<basis_ptr> basis() const {
     if (!rules_.state())
       return to_error({ec::partition_offline, "this replica of " + rules_.subject() +
-                                                  " does not follow a leader yet; repeat"});
+                                                  " does not follow a leader yet; try again"});
     auto made = std::make_shared<audit_basis>();
     made->topic = args_.topic;
     made->partition = args_.partition;

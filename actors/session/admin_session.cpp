@@ -63,8 +63,9 @@ struct admin_session_state : admin_letter_calls {
     with_leader(call, what.topic, what.partition,
                 [this, call, what](partition_id id, const partition_leader_actor& leader) {
                   if (what.id != topic_id{} && what.id != id.topic)
-                    return answer(call, failure{ec::unknown_topic, "the topic \"" + what.topic +
-                                                                       "\" is another one by now"});
+                    return answer(
+                        call, failure{ec::unknown_topic, "the topic \"" + what.topic +
+                                                             "\" was deleted and created again"});
                   self->request(leader, patience(), atom::close_v, what.wish)
                       .then([this, call](const close_result& result) { answer(call, result); },
                             [this, call](const caf::error& why) { refuse(call, why); });
@@ -188,10 +189,10 @@ struct admin_session_state : admin_letter_calls {
 
   void operator()(call_id call, const set_group_call& what) {
     if (!is_valid_name(what.group))
-      return answer(call,
-                    failure{ec::bad_name, "\"" + what.group +
-                                              "\" is no group's name: 1 to 128 "
-                                              "of a-z A-Z 0-9 . _ -, not beginning with a dot"});
+      return answer(
+          call, failure{ec::bad_name, "\"" + what.group +
+                                          "\" is not a valid group name: use 1 to 128 characters "
+                                          "of a-z A-Z 0-9 . _ -, not beginning with a dot"});
     at_every_leader(call, what.topic, [this, what](const partition_leader_actor& leader) {
       return self->request(leader, patience(), atom::group_v, what.group, what.change);
     });
@@ -246,7 +247,7 @@ struct admin_session_state : admin_letter_calls {
                     ++g->strangers;
                     g->unknown = std::move(reason);
                     told(at, {finding::cause::nothing,
-                              "Nothing is stuck: the group has not begun here."});
+                              "Nothing is stuck: the group has not started in this partition."});
                   });
       }
     });
@@ -342,7 +343,8 @@ struct admin_session_state : admin_letter_calls {
     watched.erase(which);
     for (auto each = audits.begin(); each != audits.end();)
       if (each->second == which) {
-        answer(each->first, failure{ec::not_leader, "the partition's leader has ended; repeat"});
+        answer(each->first,
+               failure{ec::not_leader, "the partition's leader has stopped; try again"});
         each = audits.erase(each);
       } else {
         ++each;

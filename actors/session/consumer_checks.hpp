@@ -12,13 +12,14 @@ namespace waybill {
 [[nodiscard]] inline std::optional<failure> bad_credit(std::uint32_t messages, std::uint64_t bytes,
                                                        const delivery_limits& limits) {
   if (messages < 1 || bytes < 1)
-    return failure{ec::bad_argument, "a consumer's credit is 1 message and 1 byte at least"};
+    return failure{ec::bad_argument,
+                   "a consumer's credit (prefetch) must be at least 1 message and 1 byte"};
   if (messages > limits.credit_messages_max || bytes > limits.credit_bytes_max)
-    return failure{ec::limit_reached, "a consumer's credit is " +
+    return failure{ec::limit_reached, "a consumer's credit (prefetch) must be at most " +
                                           std::to_string(limits.credit_messages_max) +
                                           " messages (delivery.credit-messages-max) and " +
                                           std::to_string(limits.credit_bytes_max) +
-                                          " bytes (delivery.credit-bytes-max) at most"};
+                                          " bytes (delivery.credit-bytes-max)"};
   return std::nullopt;
 }
 
@@ -28,10 +29,10 @@ namespace waybill {
   for (const auto& each : {what.topic, what.group})
     if (!is_valid_name(each))
       return failure{ec::bad_name, "\"" + each +
-                                       "\" is no name: 1 to 128 of a-z A-Z 0-9 . _ -, "
-                                       "not beginning with a dot"};
+                                       "\" is not a valid name: use 1 to 128 characters of a-z A-Z "
+                                       "0-9 . _ -, not beginning with a dot"};
   if (what.consumer.size() > consumer_name_bytes_max)
-    return failure{ec::bad_name, "a consumer's name has 256 bytes at most"};
+    return failure{ec::bad_name, "a consumer name must have at most 256 bytes"};
   if (what.is_paused && what.is_sole)
     return failure{ec::bad_argument,
                    "a consumer on request cannot be exclusive: set one of the two"};
@@ -44,7 +45,7 @@ namespace waybill {
     if (range.end <= range.first)
       return failure{ec::bad_argument, "a range of offsets is empty"};
   if (request.span && *request.span > limits.lease_max)
-    return failure{ec::bad_argument, "no lease and no delay is longer than " +
+    return failure{ec::bad_argument, "a lease or delay cannot be longer than " +
                                          to_string(limit_value{limits.lease_max}) +
                                          " (delivery.lease-max): ask for less"};
   return std::nullopt;

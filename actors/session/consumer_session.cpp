@@ -282,8 +282,8 @@ struct consumer_session_state {
     const auto& p = places[number];
     if (!p.joined || ending)
       return take(call, left - 1,
-                  failure{ec::not_leader, "a partition of \"" + what().topic +
-                                              "\" has no leader at this moment; repeat"});
+                  failure{ec::not_leader,
+                          "a partition of \"" + what().topic + "\" has no leader now; try again"});
     self->request(p.leader, patience(), atom::take_v, args.consumer)
         .then(
             [this, call, left, none](const taken_message& told) {
@@ -344,7 +344,7 @@ struct consumer_session_state {
       opens_by.reset();
       if (opening && joined_count == 0)
         return refuse(last_refusal.value_or(
-            failure{ec::not_leader, "no leader of \"" + what().topic + "\" answers; repeat"}));
+            failure{ec::not_leader, "no leader of \"" + what().topic + "\" responds; try again"}));
       open();
     }
     if (looks_at && *looks_at <= now) {
@@ -477,7 +477,7 @@ struct consumer_session_state {
       return;
     if (closing)
       args.port->answer(*closing, done{});
-    const failure stops{ec::stopping, "the node is stopping; repeat elsewhere or later"};
+    const failure stops{ec::stopping, "the node is stopping; try another node, or try again later"};
     self->quit(closing ? caf::error{} : to_error(stops));
   }
 
@@ -485,14 +485,14 @@ struct consumer_session_state {
   void vanish() {
     leave(leaving::vanished, [this] {
       for (const auto& [question, each] : unanswered)
-        args.port->answer(each.call, failure{ec::timed_out, "the consumer has gone meanwhile"});
+        args.port->answer(each.call, failure{ec::timed_out, "the consumer has disconnected"});
       self->quit();
     });
   }
 
   void stop() {
     if (opening)
-      return refuse({ec::stopping, "the node is stopping; repeat elsewhere or later"});
+      return refuse({ec::stopping, "the node is stopping; try another node, or try again later"});
     leave_closed();
   }
 };

@@ -45,7 +45,7 @@ void ask_for_edges(const std::shared_ptr<edge_survey>& survey, const node_view& 
             survey->one_less();
           },
           [survey, at](const caf::error& /*why*/) {
-            survey->all[at].why_unknown = "it does not answer";
+            survey->all[at].why_unknown = "it does not respond";
             survey->one_less();
           });
 }

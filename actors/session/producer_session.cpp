@@ -66,12 +66,12 @@ struct producer_session_state {
     for (const auto& each : {args.producer.topic, args.producer.name})
       if (!is_valid_name(each))
         return refuse({ec::bad_name, "\"" + each +
-                                         "\" is no name: 1 to 128 of a-z A-Z 0-9 . _ -, "
-                                         "not beginning with a dot"});
+                                         "\" is not a valid name: use 1 to 128 characters of a-z "
+                                         "A-Z 0-9 . _ -, not beginning with a dot"});
     if (is_transfer_producer(args.producer.name))
-      return refuse({ec::not_allowed, "\"" + args.producer.name +
-                                          "\" is a name under which nodes redrive dead letters: "
-                                          "choose another"});
+      return refuse(
+          {ec::not_allowed, "\"" + args.producer.name +
+                                "\" is reserved for redriving dead letters: choose another name"});
     look_up_topic(self, args.node, topic_name(),
                   [this](const topic_ptr& found, const failure* why) {
                     if (why)
@@ -95,7 +95,7 @@ struct producer_session_state {
     places.resize(found.partitions.size());
     if (args.producer.id != topic_id{} && args.producer.id != topic)
       return refuse({ec::unknown_topic, "the topic \"" + topic_name() +
-                                            "\" of this node is another one than was asked for"});
+                                            "\" on this node is not the one that was requested"});
     if (!choose_places())
       return refuse({ec::unknown_partition, "topic \"" + topic_name() + "\" has partitions 0 to " +
                                                 std::to_string(places.size() - 1) + " only"});
@@ -169,14 +169,13 @@ struct producer_session_state {
   }
 
   [[nodiscard]] failure without_leader(std::uint32_t number) const {
-    return {ec::not_leader,
-            partition_text(topic_name(), number) + " has no leader at this moment; repeat"};
+    return {ec::not_leader, partition_text(topic_name(), number) + " has no leader now; try again"};
   }
 
   [[nodiscard]] failure without_answer(std::uint32_t number) const {
     return {ec::not_leader, partition_text(topic_name(), number) +
-                                " confirms nothing at this moment: are too few of its replicas in "
-                                "sync? Repeat"};
+                                " cannot confirm messages now: check that enough of its replicas "
+                                "are in sync, and try again"};
   }
 
   /// The other partitions are open all the same, and the client asks for this one again.
@@ -237,7 +236,7 @@ struct producer_session_state {
                                                const shared_bytes& batch) const {
     const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
     if (ending)
-      return failure{ec::stopping, "the node is stopping; repeat elsewhere or later"};
+      return failure{ec::stopping, "the node is stopping; try another node, or try again later"};
     if (partition >= places.size())
       return failure{ec::unknown_partition, "topic \"" + topic_name() + "\" has partitions 0 to " +
                                                 std::to_string(places.size() - 1) + ", not " +
@@ -247,17 +246,18 @@ struct producer_session_state {
     if (!places[partition].leader && places[partition].elsewhere)
       return places[partition].elsewhere;
     if (!places[partition].leader)
-      return failure{ec::partition_offline, partition_text(topic_name(), partition) +
-                                                " has no leader at this moment; repeat"};
+      return failure{ec::partition_offline,
+                     partition_text(topic_name(), partition) + " has no leader now; try again"};
     if (unanswered.size() >= limits.in_flight_max)
-      return failure{ec::overloaded, "this producer has as many batches without an answer as "
-                                     "net.in-flight-max (" +
-                                         std::to_string(limits.in_flight_max) + ") allows"};
+      return failure{
+          ec::overloaded,
+          "this producer has reached the number of unconfirmed batches that net.in-flight-max (" +
+              std::to_string(limits.in_flight_max) + ") allows"};
     if (batch.size() > limits.batch_bytes_max)
       return failure{ec::batch_too_large, "the batch has " + std::to_string(batch.size()) +
-                                              " bytes, more than " + "net.batch-bytes-max (" +
+                                              " bytes, more than net.batch-bytes-max (" +
                                               std::to_string(limits.batch_bytes_max) +
-                                              ") allows: send fewer messages in one"};
+                                              ") allows: send smaller batches"};
     return std::nullopt;
   }
 
@@ -287,9 +287,9 @@ struct producer_session_state {
     if (interceptor &&
         offered_bytes + plain_bytes_of(batch.view()) > args.node->bounds.net.connection_bytes_max)
       return turn_away(call,
-                       {ec::overloaded, "the batches that wait for the " + interceptor->title() +
-                                            " weigh as much as net.connection-bytes-max allows; "
-                                            "repeat later"});
+                       {ec::overloaded,
+                        "the batches that are waiting for the " + interceptor->title() +
+                            " have reached what net.connection-bytes-max allows; try again later"});
     const auto question = next_question++;
     unanswered.emplace(question, asked{call, partition, checked->messages});
     publish_request request{question,
@@ -340,7 +340,7 @@ struct producer_session_state {
     offers[partition].push_back({std::move(request), batch, *plain, what});
     const auto judge = interceptor->find<interceptor_actor>();
     if (!judge)
-      return judged(partition, question, unjudged("is being started again"));
+      return judged(partition, question, unjudged("is restarting"));
     self->request(judge, args.node->bounds.extensions.interceptor_timeout, atom::intercept_v, what)
         .then(
             [this, partition, question](interception& answer) {
@@ -368,16 +368,16 @@ struct producer_session_state {
   /// The batch is not even shown: an interceptor that hangs keeps the batches that it was asked
   /// about.
   [[nodiscard]] failure no_room() const {
-    return {ec::overloaded, "the " + interceptor->title() + " of topic \"" + topic_name() +
-                                "\" has " + std::to_string(extension_bytes_max >> 20) +
-                                " MiB of batches in hand, as much as it may, so the batch was not "
-                                "taken; repeat later"};
+    return {ec::overloaded,
+            "the " + interceptor->title() + " of topic \"" + topic_name() +
+                "\" has reached its limit of " + std::to_string(extension_bytes_max >> 20) +
+                " MiB of pending batches, so the batch was not accepted; try again later"};
   }
 
   /// No batch passes unjudged: it is refused, and may come again.
   [[nodiscard]] failure unjudged(const std::string& why) const {
     return {ec::extension_failed, "the " + interceptor->title() + " of topic \"" + topic_name() +
-                                      "\" " + why + ", so the batch was not taken; repeat"};
+                                      "\" " + why + ", so the batch was not accepted; try again"};
   }
 
   /// Every session of the topic sees the delay; people are told once.
@@ -426,8 +426,8 @@ struct producer_session_state {
       const auto asked = unanswered.extract(what.request.question);
       return args.port->answer(
           asked.mapped().call,
-          failure{ec::partition_offline, partition_text(topic_name(), partition) +
-                                             " has no leader at this moment; repeat"});
+          failure{ec::partition_offline,
+                  partition_text(topic_name(), partition) + " has no leader now; try again"});
     }
     if (what.request.refused.code == ec::none)
       what.request.refused = carry_out(what);
@@ -465,8 +465,8 @@ struct producer_session_state {
   /// The change gave an invalid batch. That is the interceptor's fault, and a repeat would fail
   /// too.
   [[nodiscard]] failure not_allowed(const failure& why) const {
-    return {ec::rejected, "what the " + interceptor->title() + " of topic \"" + topic_name() +
-                              "\" made of the batch cannot be taken: " + why.detail};
+    return {ec::rejected, "the batch that the " + interceptor->title() + " of topic \"" +
+                              topic_name() + "\" returned cannot be accepted: " + why.detail};
   }
 
   void count(const publish_outcome& outcome, const asked& what) const {
@@ -509,7 +509,7 @@ struct producer_session_state {
         continue;
       }
       answer_for(number, {ec::not_leader, "the leader of " + partition_text(topic_name(), number) +
-                                              " ended before it answered; repeat"});
+                                              " stopped before it responded; try again"});
     }
     end_if_idle();
     look_up_later();
@@ -569,7 +569,7 @@ struct producer_session_state {
   /// The batches that leaders have are still answered; then the session ends.
   void end() {
     if (opening)
-      return refuse({ec::stopping, "the node is stopping; repeat elsewhere or later"});
+      return refuse({ec::stopping, "the node is stopping; try another node, or try again later"});
     ending = true;
     end_if_idle();
   }
@@ -586,7 +586,7 @@ struct producer_session_state {
       return;
     if (closing)
       args.port->answer(*closing, done{});
-    const failure stops{ec::stopping, "the node is stopping; repeat elsewhere or later"};
+    const failure stops{ec::stopping, "the node is stopping; try another node, or try again later"};
     self->quit(closing ? caf::error{} : to_error(stops));
   }
 };

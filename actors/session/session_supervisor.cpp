@@ -36,7 +36,7 @@ struct session_supervisor_state {
   /// Sessions end with their supervisor, however it ends, and their connections are told.
   ~session_supervisor_state() {
     for (const auto& [address, each] : children) {
-      const std::string why = "the node's sessions are started again; repeat";
+      const std::string why = "the node's sessions are restarting; try again";
       each.port->answer(each.opening, failure{ec::stopping, why});
       each.port->session_ended(address, {each.failed, why});
       caf::anon_send_exit(each.session, caf::exit_reason::user_shutdown);
@@ -57,7 +57,8 @@ struct session_supervisor_state {
 
   [[nodiscard]] bool refuses(const port_ptr& port, call_id call) const {
     if (stopper)
-      port->answer(call, failure{ec::stopping, "the node is stopping; repeat elsewhere or later"});
+      port->answer(call, failure{ec::stopping,
+                                 "the node is stopping; try another node, or try again later"});
     return stopper.has_value();
   }
 
@@ -96,7 +97,8 @@ struct session_supervisor_state {
       auto why = to_failure(down.reason);
       auto unopened = why; // not `unknown_producer`: that would mean its batches are forgotten
       if (why.code == ec::internal) {
-        why = {gone.failed, "the session failed and is gone (" + why.detail + "): open it again"};
+        why = {gone.failed,
+               "the session failed and was closed (" + why.detail + "): open it again"};
         unopened = {ec::stopping, why.detail};
       }
       // The connection waits for at most one of these two, and ignores the other.

@@ -108,7 +108,7 @@ void figures_gatherer::end_round() {
       each.answer(picture_);
     else
       each.answer(failure{ec::timed_out, "node " + scope_.node->node +
-                                             " is too busy to list its topics now; repeat"});
+                                             " is too busy to list its topics now; try again"});
   if (!waiting_.empty())
     begin_round();
 }

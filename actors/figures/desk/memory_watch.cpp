@@ -29,12 +29,13 @@ void memory_watch::look() {
   if (std::exchange(denials_, denials) != denials) {
     denied_at_ = now;
     if (!alarm_.is_raised())
-      alarm_.raise("publishers are held back: " + std::to_string(memory.publishes->used) +
-                   " bytes of messages wait for their answer and " +
-                   std::to_string(memory.uncommitted->used) + " for their commit, under a " +
-                   "memory.bytes-max of " + std::to_string(scope_.node->bounds.memory.bytes_max));
+      alarm_.raise("publishers are blocked: " + std::to_string(memory.publishes->used) +
+                   " bytes of messages are waiting for a response and " +
+                   std::to_string(memory.uncommitted->used) +
+                   " for their commit, and memory.bytes-max is " +
+                   std::to_string(scope_.node->bounds.memory.bytes_max));
   } else if (alarm_.is_raised() && now - denied_at_ >= memory_alarm_lasts) {
-    alarm_.take_back("no publisher is held back any more");
+    alarm_.take_back("publishers are no longer blocked");
   }
   scope_.after(memory_look_every, [this] { look(); });
 }

@@ -12,8 +12,10 @@ void client_lines::publish(publish_desk& to, const publisher_actor& session,
   if (request.refused.code != ec::none || memory->try_resize(request.body.size()))
     return to.publish(request, std::move(answer));
   auto refused = request;
-  refused.refused = {ec::overloaded, "as many bytes wait for their commit in " + scope_.name() +
-                                         " as its leader's memory.bytes-max allows; repeat later"};
+  refused.refused = {
+      ec::overloaded,
+      "the uncommitted messages of " + scope_.name() +
+          " have reached what its leader's memory.bytes-max allows; try again later"};
   to.publish(refused, std::move(answer));
 }
 

@@ -30,14 +30,14 @@ void group_gauges::rose(const group_fill& now) {
     held_back.raise(held_back.subject() +
                     " gets no new messages: " + std::to_string(now.settled_ranges) +
                     " ranges of settled messages, " + std::to_string(now.waiting) +
-                    " messages that have failed before or " + std::to_string(now.behind) +
-                    " messages behind another of their key are more than "
-                    "delivery.settled-ranges-max, delivery.waiting-max or delivery.behind-max "
-                    "allows");
+                    " messages awaiting a retry or " + std::to_string(now.behind) +
+                    " messages blocked by an earlier one with the same key exceed "
+                    "delivery.settled-ranges-max, delivery.waiting-max or delivery.behind-max");
   if (now.in_doubt > 0 && !in_doubt.is_raised())
-    in_doubt.raise(in_doubt.subject() + " has " + std::to_string(now.in_doubt) +
-                   " redrives of which nobody knows whether they arrived: `waybill dlq list` shows "
-                   "the dead letters, `waybill dlq redrive` with --again or --give-up decides");
+    in_doubt.raise(
+        in_doubt.subject() + " has " + std::to_string(now.in_doubt) +
+        " redrives in doubt, which may or may not have arrived: list the dead letters with "
+        "`waybill dlq list`, then run `waybill dlq redrive` with --again or --give-up");
 }
 
 void group_gauges::look(const group_fill& now, milliseconds at) {
@@ -56,7 +56,7 @@ void group_gauges::look(const group_fill& now, milliseconds at) {
   if (!now.held_back && held_back.is_raised())
     held_back.take_back(held_back.subject() + " gets new messages again");
   if (now.in_doubt == 0 && in_doubt.is_raised())
-    in_doubt.take_back(in_doubt.subject() + " has no redrive in doubt any more");
+    in_doubt.take_back(in_doubt.subject() + " no longer has redrives in doubt");
 }
 
 void group_gauges::looked(const group_fill& now) {
@@ -68,26 +68,26 @@ void group_gauges::tell_stuck(const group_fill& now, milliseconds at) {
   if (!settling.is_stuck())
     return stuck.take_back(stuck.subject() + " settles messages again, or has none to settle");
   const auto span = std::chrono::floor<std::chrono::seconds>(at - settling.since());
-  stuck.raise("nothing of " + stuck.subject() + " was settled for " + to_string(limit_value{span}) +
-              ", though of its " + std::to_string(now.unsettled) + " unsettled messages " +
-              std::to_string(now.due - now.leased) + " are ready and " +
-              std::to_string(now.leased) + " with consumers, of which there are " +
-              std::to_string(now.consumers));
+  stuck.raise(stuck.subject() + " has settled nothing for " + to_string(limit_value{span}) +
+              "; unsettled messages: " + std::to_string(now.unsettled) + " (" +
+              std::to_string(now.due - now.leased) + " ready, " + std::to_string(now.leased) +
+              " unacked), consumers: " + std::to_string(now.consumers));
 }
 
 void group_gauges::tell_silent(milliseconds at) {
   constexpr std::size_t names_max = 10;
   const auto& all = answering.told();
   if (all.empty())
-    return silent.take_back("every consumer of " + silent.subject() + " answers again, or is gone");
+    return silent.take_back("every consumer of " + silent.subject() +
+                            " responds again, or has disconnected");
   std::string names;
   for (std::size_t i = 0; i < std::min(all.size(), names_max); ++i) {
     const auto span = std::chrono::floor<std::chrono::seconds>(at - all[i].since);
     names += (i == 0 ? "" : ", ") + all[i].name + " (for " + to_string(limit_value{span}) + ")";
   }
-  silent.raise("of " + silent.subject() + " there answer nothing since a lease ran out: " + names +
-               (all.size() > names_max ? " and others" : "") +
-               ". They get no messages, and their keys go to others");
+  silent.raise("consumers of " + silent.subject() + " have not responded since a lease expired: " +
+               names + (all.size() > names_max ? " and others" : "") +
+               ". They get no messages, and their keys are assigned to other consumers");
 }
 
 std::optional<milliseconds> group_gauges::next() const {
@@ -100,11 +100,11 @@ std::optional<milliseconds> group_gauges::next() const {
 void group_gauges::tell_growing(const group_fill& now) {
   if (letters.is_growing())
     growing.raise(growing.subject() + " has " + std::to_string(letters.more()) +
-                  " more dead letters than when somebody looked last, and holds " +
+                  " more dead letters than when they were last listed, and holds " +
                   std::to_string(now.dead_held));
   else
-    growing.take_back("somebody has looked at the dead letters of " + growing.subject() +
-                      ", or most of the new ones are gone");
+    growing.take_back("the dead letters of " + growing.subject() +
+                      " were listed, or most of the new ones are gone");
 }
 
 } // namespace waybill

@@ -139,9 +139,8 @@ caf::result<story_ptr> lookup_desk::trace(message_offset offset) const {
   const auto& state = leader_.state();
   if (offset >= state.next_offset())
     return to_error({ec::not_found, leader_.subject() + " has messages up to offset " +
-                                        std::to_string(state.next_offset().value) +
-                                        ": there is none yet with offset " +
-                                        std::to_string(offset.value)});
+                                        std::to_string(state.next_offset().value) + ": offset " +
+                                        std::to_string(offset.value) + " does not exist yet"});
   return ask_auditor<story_ptr>(
       atom::trace_v, std::make_shared<const story_question>(story_question{
                          scope_.partition, scope_.topic, offset, state.at().index,

@@ -87,8 +87,7 @@ void partition_gauges::missing(message_offset offset) {
   raise_alarm(*scope_.self,
               {"message-missing", message_id(scope_.topic, scope_.partition.number, offset),
                alarm_level::critical,
-               "a message that is not settled is not in the store: audit " + leader_.subject(),
-               true});
+               "an unsettled message is missing from the store: audit " + leader_.subject(), true});
 }
 
 void partition_gauges::turned() {
@@ -150,18 +149,19 @@ void partition_gauges::warn(const std::string& group, message_offset endangered_
   if (dropped > 0) {
     const auto why = "the topic's retention has dropped " + std::to_string(dropped) +
                      " messages that " + alarm.subject() + " had not read" +
-                     (unread > 0 ? ", and " + std::to_string(unread) + " more go soon" : "");
+                     (unread > 0 ? ", and will soon drop " + std::to_string(unread) + " more" : "");
     if (news == dropped_watch::news::none)
       alarm.raise(why);
     else
       alarm.raise_anew(why);
   } else if (unread > 0) {
     alarm.raise(alarm.subject() + " has not read " + std::to_string(unread) +
-                " messages that the topic's retention drops soon");
+                " messages that the topic's retention will soon drop");
   } else if (alarm.is_raised()) {
     alarm.take_back(
-        alarm.subject() + " has nothing unread that the topic's retention drops next" +
-        (counts->dropped_unread.count > 0 ? ", and a person knows what was dropped" : ""));
+        alarm.subject() + " has no unread messages that the topic's retention will soon drop" +
+        (counts->dropped_unread.count > 0 ? ", and an operator has acknowledged the dropped ones"
+                                          : ""));
   }
 }
 
@@ -170,11 +170,13 @@ void partition_gauges::warn_of_unclaimed(message_offset endangered_below) {
   const auto needed = groups().group_count() == 0 ? groups().needed() : std::vector<offset_range>{};
   const bool is_endangered = !needed.empty() && needed.front().first < endangered_below;
   if (is_endangered && !unclaimed_.is_raised())
-    unclaimed_.raise(unclaimed_.subject() +
-                     " has no group, and the topic's retention drops its messages before " +
-                     std::to_string(endangered_below.value) + " soon");
+    unclaimed_.raise(
+        unclaimed_.subject() +
+        " has no group, and the topic's retention will soon drop its messages before offset " +
+        std::to_string(endangered_below.value));
   else if (!is_endangered && unclaimed_.is_raised())
-    unclaimed_.take_back(unclaimed_.subject() + " has nothing without a group that goes next");
+    unclaimed_.take_back(unclaimed_.subject() +
+                         " is no longer about to drop messages for lack of a group");
 }
 
 } // namespace waybill

@@ -13,7 +13,7 @@ void tell_late(caf::local_actor& self, extension_slot& policy, bool late) {
     return;
   raise_alarm(self, {"policy-late", policy.title(), alarm_level::warning,
                      "the " + policy.title() +
-                         (late ? " did not answer in time: its groups' own policies count"
+                         (late ? " did not answer in time: the groups' own policies apply"
                                : " answers in time again"),
                      late});
 }

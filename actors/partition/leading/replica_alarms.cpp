@@ -26,31 +26,31 @@ void replica_alarms::set_changed(const set_health& health) {
         "only " + count +
         (health.placed == health.wanted
              ? ""
-             : ", and only " + std::to_string(health.placed) + " nodes are to have one"));
+             : ", and only " + std::to_string(health.placed) + " nodes are assigned one"));
   else if (!is_short && under_replicated_.is_raised())
     under_replicated_.take_back(count + " again");
   const auto least = leader_.terms().min_in_sync;
   const bool is_at_minimum = is_short && health.members <= least && !health.is_held_up;
   if (is_at_minimum && !at_minimum_.is_raised())
-    at_minimum_.raise(count + ", and it takes " + std::to_string(least) +
-                      " to confirm anything: one more that fails stops " + subject);
+    at_minimum_.raise(count + ", and " + std::to_string(least) +
+                      " are required to confirm messages: one more failure stops " + subject);
   else if (!is_at_minimum && at_minimum_.is_raised())
     at_minimum_.take_back(count);
 }
 
 void replica_alarms::held_up(const std::string& why) {
   if (why.empty())
-    waits_.take_back(leader_.subject() + " confirms again");
+    waits_.take_back(leader_.subject() + " confirms messages again");
   else
     waits_.raise(why);
 }
 
 void replica_alarms::replica_differs(const std::string& node, log_index committed) {
-  raise_alarm(*scope_.self, {"replica-differs", scope_.name(), alarm_level::critical,
-                             "the replica of " + leader_.subject() + " on node " + node +
-                                 " knows entry " + std::to_string(committed.value) +
-                                 " as committed, and the leader's log has not got it",
-                             true});
+  raise_alarm(*scope_.self,
+              {"replica-differs", scope_.name(), alarm_level::critical,
+               "the replica of " + leader_.subject() + " on node " + node + " has entry " +
+                   std::to_string(committed.value) + " as committed, but the leader's log lacks it",
+               true});
 }
 
 } // namespace waybill

@@ -39,9 +39,10 @@ caf::result<audit_answer> replica_books::audit(const std::string& on, std::uint6
     return audit_own(number);
   const auto& followers = leader_.followers().all();
   if (const auto found = followers.find(on); found == followers.end() || !found->second.follows)
-    return to_error({ec::partition_offline,
-                     "node " + on + " has no replica of " + leader_.subject() +
-                         " that follows its leader now; `waybill partition list` shows who has"});
+    return to_error(
+        {ec::partition_offline,
+         "node " + on + " has no replica of " + leader_.subject() +
+             " that currently follows its leader; `waybill partition list` shows the replicas"});
   const auto promise = scope_.self->make_response_promise<audit_answer>();
   auto& audits = replicas_[on].audits;
   std::erase_if(audits, [](const auto& each) { return !each.pending(); });
@@ -60,7 +61,7 @@ caf::result<audit_answer> replica_books::audit(const std::string& on, std::uint6
 void replica_books::replica_lost(const std::string& node) {
   for (const auto& each : std::exchange(replicas_[node].audits, {}))
     each.deliver(
-        to_error({ec::partition_offline, "node " + node + " does not follow any more; repeat"}));
+        to_error({ec::partition_offline, "node " + node + " is no longer a follower; try again"}));
 }
 
 /// The asker hears of damage before the leader steps down for it.
@@ -97,13 +98,13 @@ books_ptr replica_books::compared(const std::string& on, audited_partition their
       found.push_back(in_words(difference) + " at entry " +
                       std::to_string(theirs.mark.at.index.value));
     if (verdict == recent_marks::verdict::unknown)
-      theirs.not_compared = "it stood at entry " + std::to_string(theirs.at.index.value) +
+      theirs.not_compared = "it was at entry " + std::to_string(theirs.at.index.value) +
                             " and its leader at " + std::to_string(state.at().index.value) +
-                            ", and there is no mark yet at which both told their books";
+                            ", and there is no common entry yet at which to compare their books";
   }
   if (const auto here = leader_.position_at(theirs.at.index); here && *here != theirs.at)
     found.push_back("entry " + std::to_string(theirs.at.index.value) +
-                    " is another one than its leader has there");
+                    " differs from its leader's");
   if (!found.empty())
     differs(on, found.front());
   theirs.balances = theirs.balances && found.empty();
@@ -133,13 +134,13 @@ void replica_books::marked(const replica_mark& theirs) {
   case recent_marks::verdict::same:
     known.agreed = at;
     if (known.differing)
-      known.differing->take_back("its books are those of its leader again, at entry " +
+      known.differing->take_back("its books match its leader's again, at entry " +
                                  std::to_string(at.value));
     return;
   case recent_marks::verdict::different:
     break;
   }
-  differs(f->node, in_words(difference) + "; what made the difference lies in entries " +
+  differs(f->node, in_words(difference) + "; the difference arose in entries " +
                        std::to_string(known.agreed.value + 1) + " to " + std::to_string(at.value));
 }
 
@@ -163,7 +164,8 @@ caf::result<verify_result> replica_books::verify(message_offset offset, const lo
   for (const auto& [node, f] : leader_.followers().all()) {
     if (f.is_let_go)
       continue;
-    survey->all.push_back({node, false, verify_finding::unknown, "it does not follow now"});
+    survey->all.push_back(
+        {node, false, verify_finding::unknown, "it is not following the leader now"});
     if (!f.follows)
       continue;
     ++survey->left;

@@ -63,7 +63,7 @@ std::optional<failure> transfer_lines::defect_in(const caf::down_msg& down) cons
   if (!down.reason || down.reason == caf::exit_reason::user_shutdown ||
       std::ranges::none_of(couriers_, is_it))
     return std::nullopt;
-  return failure{ec::internal, "a courier of " +
+  return failure{ec::internal, "a redrive worker of " +
                                    partition_text(scope_.topic, scope_.partition.number) +
                                    " failed: " + caf::to_string(down.reason)};
 }

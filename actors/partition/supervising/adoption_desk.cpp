@@ -91,12 +91,13 @@ struct adoption_desk::adopting {
 void adoption_desk::adopt(const adopt_wish& wish, answer_to<adoption_ptr> answer) {
   const auto& scope = all_.scope;
   if (scope.is_stopping() || !all_.topics.is_listed())
-    return answer(failure{ec::partition_offline, "the node is starting or stopping; repeat"});
+    return answer(failure{ec::partition_offline, "the node is starting or stopping; try again"});
   for (const auto& [by, name] : wish.names)
     if (!is_valid_name(name))
-      return answer(failure{ec::bad_name, "\"" + name +
-                                              "\" is no topic's name: 1 to 128 of a-z A-Z 0-9 . _ "
-                                              "-, not beginning with a dot"});
+      return answer(
+          failure{ec::bad_name, "\"" + name +
+                                    "\" is not a valid topic name: use 1 to 128 characters of a-z "
+                                    "A-Z 0-9 . _ -, not beginning with a dot"});
   const auto run = std::make_shared<adopting>();
   run->wish = wish;
   run->answer = std::move(answer);
@@ -240,7 +241,7 @@ void adoption_desk::write_partitions(const adopting_ptr& run, std::size_t which)
           if (!after)
             hindrance = after.error().detail;
           else if (after->value != asked)
-            hindrance = "somebody else has just changed its records";
+            hindrance = "another request has just changed its records";
           one_less();
         });
   }
@@ -286,7 +287,7 @@ void adoption_desk::write_topic(const adopting_ptr& run, std::size_t which) {
                    if (!after)
                      hindrance = after.error().detail;
                    else if (after->value != asked)
-                     hindrance = "somebody has just made a topic of that name";
+                     hindrance = "a topic with that name has just been created";
                    adopted(run);
                  });
 }

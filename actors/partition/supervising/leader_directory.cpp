@@ -37,7 +37,7 @@ void leader_directory::hear(const std::string& from, const std::vector<led_parti
     else if (known && known->node == from)
       lose(each.partition,
            {ec::partition_offline,
-            "the leader of " + all_.topics.subject_of(each.partition) + " has ended; repeat"});
+            "the leader of " + all_.topics.subject_of(each.partition) + " has stopped; repeat"});
   }
 }
 

@@ -17,7 +17,8 @@ result<partition_id> move_desk::find(const std::string& topic, std::uint32_t num
                                               std::to_string(t->record.partitions - 1) + ", not " +
                                               std::to_string(number)};
   if (!all_.scope.is_clustered())
-    return failure{ec::bad_argument, "this is a single node: its partitions have nowhere to go"};
+    return failure{ec::bad_argument,
+                   "this is a single node: there is no other node to move partitions to"};
   return partition_id{t->record.id, number};
 }
 
@@ -27,17 +28,18 @@ std::optional<failure> move_desk::check(const move_wish& wish, const topic_recor
                                         const partition_record& before) const {
   const auto subject = partition_text(wish.topic, wish.partition);
   if (std::set<std::string>(wish.nodes.begin(), wish.nodes.end()).size() != wish.nodes.size())
-    return failure{ec::bad_argument, "a node has one replica of " + subject + ", not several"};
+    return failure{ec::bad_argument, "a node can hold only one replica of " + subject};
   for (const auto& each : wish.nodes)
     if (!has_node(before.replicas, each) && !all_.peers.listed().contains(each))
       return failure{ec::not_found, "the cluster has no live node \"" + each +
-                                        "\" that could get a replica of " + subject +
+                                        "\" that could hold a replica of " + subject +
                                         "; `waybill node list` shows its nodes"};
   if (wish.nodes.size() < topic.min_in_sync)
-    return failure{ec::bad_argument, subject + " needs " + std::to_string(topic.min_in_sync) +
-                                         " replicas in sync to confirm anything: name as many "
-                                         "nodes at least, not " +
-                                         std::to_string(wish.nodes.size())};
+    return failure{
+        ec::bad_argument,
+        subject + " needs " + std::to_string(topic.min_in_sync) +
+            " replicas in sync to confirm messages: name at least that many nodes, not " +
+            std::to_string(wish.nodes.size())};
   return std::nullopt;
 }
 
@@ -138,14 +140,14 @@ void move_desk::force(const std::string& topic, std::uint32_t number, const std:
     return answer(id.error());
   if (const auto* const led = all_.leaders.find(*id))
     return answer(failure{ec::not_allowed, all_.topics.subject_of(*id) + " is led by node " +
-                                               led->node + ": nothing is gained by force"});
+                                               led->node + ": there is no need to force a leader"});
   if (on == scope.node->node)
     return force_here(*id, answer);
   const auto peer = all_.peers.reach(on);
   if (!peer)
     return answer(failure{ec::not_found, "node \"" + on + "\" cannot be reached from node " +
                                              scope.node->node +
-                                             "; `waybill node list` shows who can"});
+                                             "; `waybill node list` shows which nodes are up"});
   when_answered<forced_leader>(scope.self->request(peer, scope.patience() * 2, atom::force_v, *id),
                                answer);
 }

@@ -21,8 +21,8 @@ failure offline_for_good(const std::string& subject, const failure& why,
   if (!missing.empty())
     words += "; missing: " + missing;
   if (why.code == ec::damaged)
-    words += "; the other partitions go on: restore the data directory from a copy, or delete the "
-             "topic";
+    words += "; other partitions are not affected: restore the data directory from a backup, or "
+             "delete the topic";
   return {ec::partition_offline, std::move(words)};
 }
 
@@ -201,8 +201,8 @@ void own_copy::leader_ended(const failure& why) {
   all_.audits.end(id_);
   if (const auto* const known = all_.leaders.find(id_);
       !known || known->node == scope_.node->node) {
-    all_.leaders.lose(
-        id_, {ec::partition_offline, "the leader of " + keeper_.subject() + " has ended; repeat"});
+    all_.leaders.lose(id_, {ec::partition_offline,
+                            "the leader of " + keeper_.subject() + " has stopped; repeat"});
     all_.leaders.announce({id_, keeper_.record()->current, nullptr});
   }
   keeper_.leader_ended(why, scope_.now());
@@ -253,7 +253,7 @@ topic_view::place own_copy::place() const {
     return {partition_leader_actor{}, why_, is_out_of_service_};
   return {partition_leader_actor{},
           {ec::unreachable, "node " + scope_.node->node +
-                                " reaches no other node of its cluster; repeat at another one"}};
+                                " cannot reach any other node of its cluster; try another node"}};
 }
 
 void own_copy::has_leader(const std::string& node) {
@@ -322,11 +322,11 @@ void own_copy::tell_leaderless(const seen_record& found) {
     std::string missing;
     for (const auto& each : members)
       missing += (missing.empty() ? "node " : " or node ") + each.node;
-    all_.leaders.lose(id_,
-                      {ec::partition_offline,
-                       keeper_.subject() +
-                           " has no leader, for no node can be reached that has all of it: start " +
-                           missing});
+    all_.leaders.lose(
+        id_, {ec::partition_offline,
+              keeper_.subject() +
+                  " has no leader, because no node with a complete replica can be reached: start " +
+                  missing});
   }
   tell_offline();
 }
@@ -366,7 +366,7 @@ void own_copy::ask_replicas(const partition_record& record) {
       return;
     auto why = older_than_record(topic_.name, id_.number, record, *ends);
     if (why && !given_up_because_.empty())
-      *why += ". This node's replica is given up: " + given_up_because_;
+      *why += ". This node's replica was discarded: " + given_up_because_;
     if (why && *why != why_.detail)
       change_reason({ec::partition_offline, *why});
   };
@@ -400,7 +400,7 @@ void own_copy::tell(copy_trouble trouble, const failure& why) {
   case copy_trouble::failed:
     tell_event(*scope_.self, {"leader-restarted", name(), alarm_level::warning,
                               "the leader of " + keeper_.subject() +
-                                  " ended and is started again: " + why.detail});
+                                  " stopped and is being restarted: " + why.detail});
     if (why.code ==
         ec::disk_full) { // the node must serve meanwhile, so that a person can make room
       has_begun_ = true;
@@ -444,24 +444,27 @@ void own_copy::go_offline(const failure& why) {
 
 void own_copy::tell_given_up(const failure& why) {
   given_up_because_ = why.detail;
-  tell_event(*scope_.self, {"copy-renewed", name(), alarm_level::warning,
-                            "this node's copy of " + keeper_.subject() +
-                                " is given up, and begun anew from its leader: " + why.detail});
+  tell_event(*scope_.self,
+             {"copy-renewed", name(), alarm_level::warning,
+              "this node's replica of " + keeper_.subject() +
+                  " was discarded, and is being rebuilt from its leader: " + why.detail});
   if (!knows_leader())
     change_reason({ec::partition_offline, keeper_.subject() + " has no leader, and node " +
                                               scope_.node->node +
-                                              "'s copy is given up: " + why.detail});
+                                              "'s replica was discarded: " + why.detail});
 }
 
 /// After a restore no other copy may know what is gone, so it is listed here. A person waits for
 /// this command, so the supervisor may wait for the disk. The reader of the lists raises the alarm.
 void own_copy::forced(const forced_leader& how) {
   const auto& node = scope_.node->node;
-  tell_event(*scope_.self, {"leader-forced", name(), alarm_level::critical,
-                            "node " + node + " is made the leader of " + keeper_.subject() +
-                                " by force, in epoch " + std::to_string(how.leading.value) +
-                                ": what was confirmed without it is lost, and all from offset " +
-                                std::to_string(how.next_offset.value) + " on"});
+  tell_event(
+      *scope_.self,
+      {"leader-forced", name(), alarm_level::critical,
+       "node " + node + " was made the leader of " + keeper_.subject() + " by force, in epoch " +
+           std::to_string(how.leading.value) +
+           ": messages that were confirmed without it are lost, as is everything from offset " +
+           std::to_string(how.next_offset.value) + " on"});
   if (how.has_committed)
     return;
   lost_list list{topic_.name, id_.number, lost_list::kind::forced};

@@ -67,7 +67,7 @@ void supervisor_scope::restart(partition_id id, const failure& why) {
   else
     self->quit(
         to_error({ec::internal,
-                  "leaders fail too often (supervision.restarts-max); the last: " + why.detail}));
+                  "leaders fail too often (supervision.restarts-max); last error: " + why.detail}));
 }
 
 } // namespace waybill

@@ -76,20 +76,20 @@ std::optional<failure> topic_desk::check_create(const std::string& name,
   const auto partitions = wish.partitions;
   if (!is_valid_name(name))
     return failure{ec::bad_name, "\"" + name +
-                                     "\" is no topic's name: 1 to 128 of a-z A-Z 0-9 . _ -, not "
-                                     "beginning with a dot"};
+                                     "\" is not a valid topic name: use 1 to 128 characters of a-z "
+                                     "A-Z 0-9 . _ -, not beginning with a dot"};
   if (all_.scope.is_stopping() || !all_.topics.is_listed())
-    return failure{ec::partition_offline, "the node is starting or stopping; repeat"};
+    return failure{ec::partition_offline, "the node is starting or stopping; try again"};
   if (all_.topics.all().contains(name))
-    return failure{ec::topic_exists, "there is a topic \"" + name + "\" already"};
+    return failure{ec::topic_exists, "topic \"" + name + "\" already exists"};
   if (partitions < 1 || partitions > most.partitions_max)
     return failure{partitions < 1 ? ec::bad_argument : ec::limit_reached,
-                   "a topic has 1 to " + std::to_string(most.partitions_max) +
+                   "a topic must have 1 to " + std::to_string(most.partitions_max) +
                        " partitions (partitions.partitions-max), not " +
                        std::to_string(partitions)};
   if (all_.topics.all().size() >= most.topics_max)
     return failure{ec::limit_reached, "there are " + std::to_string(all_.topics.all().size()) +
-                                          " topics, as many as partitions.topics-max allows"};
+                                          " topics, the most that partitions.topics-max allows"};
   const auto total = all_.topics.partitions_in_all() + partitions;
   if (total > most.partitions_total_max)
     return failure{ec::limit_reached, "the node would have " + std::to_string(total) +
@@ -106,14 +106,14 @@ std::optional<failure> topic_desk::check_replicas(const topic_wish& wish) const 
     return failure{ec::bad_argument, "a single node keeps one replica, not " + count +
                                          ": more need a cluster (coordinator.servers)"};
   if (wish.min_in_sync < 1 || wish.min_in_sync > wish.replicas)
-    return failure{ec::bad_argument, "of " + count + " replicas 1 to " + count +
-                                         " can be the least that are in sync, not " +
-                                         std::to_string(wish.min_in_sync)};
+    return failure{ec::bad_argument, "with " + count +
+                                         " replicas, the minimum in sync must be 1 to " + count +
+                                         ", not " + std::to_string(wish.min_in_sync)};
   if (!all_.scope.is_clustered())
     return std::nullopt;
   if (wish.replicas == 1 && !wish.allow_single_replica)
     return failure{ec::bad_argument, "one replica does not survive the loss of its node: ask for "
-                                     "more, or say --allow-single-replica"};
+                                     "more, or pass --allow-single-replica"};
   const auto live = all_.peers.listed().size();
   const auto there = "the cluster has " + std::to_string(live) + " live nodes, too few for ";
   if (wish.replicas > live && wish.replicas > live + awaited_nodes().size())
@@ -122,7 +122,7 @@ std::optional<failure> topic_desk::check_replicas(const topic_wish& wish) const 
   if (wish.min_in_sync > live)
     return failure{ec::limit_reached,
                    there + "the " + std::to_string(wish.min_in_sync) +
-                       " replicas without which nothing is confirmed: start more"};
+                       " replicas that are required to confirm messages: start more"};
   return std::nullopt;
 }
 
@@ -195,16 +195,16 @@ void topic_desk::write_partitions(const std::string& name, const topic_record& r
 }
 
 void topic_desk::write_topic(const std::string& name, const topic_record& record) {
-  all_.scope.put(topic_key(name), 0, to_text(record),
-                 [this, name, record](const result<versioned_record>& after) {
-                   if (!after)
-                     answer_creator(name, after.error());
-                   else if (after->value == to_text(record))
-                     all_.topics.take(name, record);
-                   else
-                     answer_creator(name, failure{ec::topic_exists,
-                                                  "there is a topic \"" + name + "\" already"});
-                 });
+  all_.scope.put(
+      topic_key(name), 0, to_text(record),
+      [this, name, record](const result<versioned_record>& after) {
+        if (!after)
+          answer_creator(name, after.error());
+        else if (after->value == to_text(record))
+          all_.topics.take(name, record);
+        else
+          answer_creator(name, failure{ec::topic_exists, "topic \"" + name + "\" already exists"});
+      });
 }
 
 void topic_desk::partition_begun(known_topic_state& t) {
@@ -252,17 +252,17 @@ void topic_desk::change_record(const std::string& name, topic_id id,
 std::optional<failure> topic_desk::check_change(const known_topic_state& t,
                                                 const topic_update& change) const {
   if (t.partitions.empty())
-    return failure{ec::overloaded, "the topic is being changed; repeat"};
+    return failure{ec::overloaded, "the topic is being changed; try again"};
   if (auto why = objection_to(changed_retention(t.record.retention, change.retention)))
     return failure{ec::bad_argument, *std::move(why)};
   if (change.replicas == 0)
     return std::nullopt;
   if (all_.scope.is_clustered() && change.replicas < t.record.min_in_sync)
-    return failure{ec::bad_argument, "topic \"" + t.name + "\" was made to confirm what " +
-                                         std::to_string(t.record.min_in_sync) +
-                                         " replicas have stored (--min-in-sync): it needs as many "
-                                         "at least, not " +
-                                         std::to_string(change.replicas)};
+    return failure{
+        ec::bad_argument,
+        "topic \"" + t.name + "\" requires " + std::to_string(t.record.min_in_sync) +
+            " replicas to confirm a message (--min-in-sync): it needs at least that many, not " +
+            std::to_string(change.replicas)};
   return check_replicas({.partitions = t.record.partitions,
                          .replicas = change.replicas,
                          .min_in_sync = 1, // the topic goes on, however few nodes live
@@ -297,7 +297,7 @@ void topic_desk::remove(const std::string& name, answer_to<void> answer) {
     return answer(all_.topics.unknown(name));
   auto& t = found->second;
   if (t.partitions.empty())
-    return answer(failure{ec::overloaded, "the topic is being changed; repeat"});
+    return answer(failure{ec::overloaded, "the topic is being changed; try again"});
   removers_[name].push_back(std::move(answer));
   if (std::exchange(t.is_ours_to_forget, true))
     return;

@@ -97,11 +97,10 @@ void topic_recall::tell_stranger(topic_id id, const std::string& known_as) {
   raise_alarm(
       *all_.scope.self,
       {"unknown-copy", std::to_string(id.value), alarm_level::critical,
-       "the store holds copies of " +
-           (known_as.empty() ? "a topic whose name nobody knows" : "topic \"" + known_as + "\"") +
+       "the store holds replicas of " +
+           (known_as.empty() ? "a topic whose name is unknown" : "topic \"" + known_as + "\"") +
            " (id " + std::to_string(id.value) +
-           "), which the coordinator does not know; they are kept, and nothing of them is "
-           "served",
+           "), which the coordinator does not know; they are kept, but not served",
        true});
 }
 
@@ -189,7 +188,7 @@ void topic_recall::lose_name(known_topic_state& t, const topic_record& other) {
     all_.audits.end({id, number});
     if (copy.leader())
       all_.leaders.announce({{id, number}, copy.keeper().record()->current, nullptr});
-    copy.end_children({ec::unknown_topic, "another topic \"" + name + "\" was made"});
+    copy.end_children({ec::unknown_topic, "another topic \"" + name + "\" was created"});
   }
   t.next = other;
   all_.topics.forget(t);

@@ -44,13 +44,13 @@ std::string topic_table::subject_of(partition_id id) {
 
 failure topic_table::unknown(const std::string& name) const {
   if (!is_listed_)
-    return {ec::partition_offline, "the node is starting and does not know its topics yet; repeat"};
-  return {ec::unknown_topic,
-          "there is no topic \"" + name + "\"" +
-              (all_.recall.has_strangers()
-                   ? ", but this node has copies of topics that the cluster has no record of: "
-                     "`waybill cluster adopt` takes them in again"
-                   : "; `waybill topic create` makes one")};
+    return {ec::partition_offline,
+            "the node is starting and does not know its topics yet; try again"};
+  return {ec::unknown_topic, "there is no topic \"" + name + "\"" +
+                                 (all_.recall.has_strangers()
+                                      ? ", but this node has replicas of topics that the cluster "
+                                        "has no record of: `waybill cluster adopt` restores them"
+                                      : "; `waybill topic create` creates one")};
 }
 
 topic_ptr topic_table::view_of(topic& t) {
@@ -303,8 +303,8 @@ void topic_table::gone(const std::string& name) {
   raise_alarm(*all_.scope.self,
               {"unknown-copy", std::to_string(t.record.id.value), alarm_level::critical,
                "the record of topic \"" + name +
-                   "\" has vanished from the coordinator without a word that it was deleted; what "
-                   "this node has of it is kept, and not served",
+                   "\" has disappeared from the coordinator, although the topic was not deleted; "
+                   "this node's data of it is kept, but not served",
                true});
   for (auto& each : t.partitions)
     each.end_children({ec::unknown_topic, "the topic's record is gone"});

@@ -72,14 +72,14 @@ std::string deed_of(const need& what) {
   case read:
     return "read the messages of " + topic;
   case see_group:
-    return "look at group " + group + " of " + topic;
+    return "monitor group " + group + " of " + topic;
   case know:
   case look:
-    return "look at " + topic;
+    return "monitor " + topic;
   case manage:
     return "manage " + topic;
   case oversee:
-    return "look at nodes and alarms";
+    return "monitor nodes and alarms";
   case administer:
     break;
   }
@@ -93,22 +93,25 @@ result<grant> parse_grant(std::string_view text) {
   const auto* const known = std::ranges::find(verb_names, text.substr(0, space));
   if (known == verb_names.end())
     return failure{ec::bad_argument,
-                   "a grant begins with publish, consume, look, manage or administer"};
+                   "a grant must begin with publish, consume, monitor, manage or administer"};
   grant made{static_cast<verb>(known - verb_names.begin())};
   const auto rest = text.substr(std::min(space + 1, text.size()));
   if (made.what == verb::administer)
     return rest.empty() ? result<grant>{made}
-                        : failure{ec::bad_argument, "administer holds for all, and names no topic"};
+                        : failure{ec::bad_argument,
+                                  "administer applies to the whole cluster, and takes no topic"};
   const auto slash = made.what == verb::consume ? rest.find('/') : std::string_view::npos;
   made.topic = rest.substr(0, slash);
   if (slash != std::string_view::npos)
     made.group = rest.substr(slash + 1);
   if (made.what == verb::consume && !(is_name_pattern(made.topic) && is_name_pattern(made.group)))
-    return failure{ec::bad_argument, "consume wants TOPIC/GROUP, such as invoices/billing or "
-                                     "invoices/*, where * stands for any letters"};
+    return failure{ec::bad_argument, "consume needs TOPIC/GROUP, such as invoices/billing or "
+                                     "invoices/*, where * matches any characters"};
   if (!is_name_pattern(made.topic))
-    return failure{ec::bad_argument, std::string{*known} + " wants one topic, such as orders or " +
-                                         "orders*, where * stands for any letters"};
+    return failure{
+        ec::bad_argument,
+        std::string{*known} +
+            " needs one topic, such as orders or orders*, where * matches any characters"};
   return made;
 }
 

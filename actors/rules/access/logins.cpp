@@ -42,22 +42,22 @@ const user* anonymous_at(const user_table& table, openness how, bool is_here) {
 login_verdict judge_token(const user_table& table, const login_claim& claim, wall_time now) {
   const auto* who = table.with_token(claim.token_id);
   if (!who)
-    return wrong_login("no user has that token: it is mistyped, has ended, or was revoked");
+    return wrong_login("no user has that token: it is mistyped, has expired, or was revoked");
   const auto& token = *std::ranges::find(who->tokens, claim.token_id, &user_token::id);
   const auto which = "token " + token.name + " of " + who->name;
   if (!is_same_hash(token.hash, claim.token_hash))
-    return wrong_login(which + " was not given as it is");
+    return wrong_login(which + " does not match");
   if (!claim.user.empty() && claim.user != who->name)
-    return wrong_login(which + " came with the name of another user");
+    return wrong_login(which + " was presented with the name of another user");
   if (has_ended(token.ends, now))
-    return wrong_login(which + " ended on " + iso_time(token.ends));
+    return wrong_login(which + " expired on " + iso_time(token.ends));
   const auto is_within = [&claim](const std::string& network) {
     const auto parsed = ip_network::parse(network);
     return parsed &&
            parsed->contains(claim.from.address.empty() ? "127.0.0.1" : claim.from.address);
   };
   if (!token.from.empty() && std::ranges::none_of(token.from, is_within))
-    return wrong_login(which + " does not hold in that network");
+    return wrong_login(which + " is not valid from that network");
   auto made = known_as(*who, identity::kind::token, claim.from);
   made.proof = token.id;
   made.ends = token.ends;
@@ -88,13 +88,13 @@ login_verdict judge_nameless(const user_table& table, openness how, const visito
     return known_as(*who, identity::kind::system_user, from);
   if (const auto* who = anonymous_at(table, how, from.is_here))
     return known_as(*who, identity::kind::nothing, from);
-  const auto words =
-      is_valid_name(from.system_user)
-          ? "the system user " + from.system_user + " is not known to this node; its " +
-                "administrator can change that: waybill user add " + from.system_user +
-                " --local --administer"
-          : "this node takes nobody without a name: log in with `waybill login HOST --user NAME`, "
-            "or give a program a token of `waybill user add NAME --token`";
+  const auto words = is_valid_name(from.system_user)
+                         ? "the system user " + from.system_user +
+                               " is not known to this node; its " +
+                               "administrator can change that: waybill user add " +
+                               from.system_user + " --local --administer"
+                         : "this node requires a login: log in with `waybill login HOST --user "
+                           "NAME`, or give a program a token from `waybill user add NAME --token`";
   return login_refused{{ec::not_allowed, words}, words, false};
 }
 
@@ -126,7 +126,7 @@ login_verdict judge_login(const user_table& table, openness how, const login_cla
   if (named && named->is_local && named->name == claim.from.system_user)
     return known_as(*named, identity::kind::system_user, claim.from);
   if (named)
-    return wrong_login(named->name + " came without a secret");
+    return wrong_login(named->name + " gave no password or token");
   auto nameless = judge_nameless(table, how, claim.from);
   const bool takes_any = table.named() == 0 || anonymous_at(table, how, claim.from.is_here);
   if ((claim.user.empty() && claim.shows == nothing) ||

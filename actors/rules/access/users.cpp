@@ -37,10 +37,10 @@ result<void> change_certificates(const user_table& table, user& who, const user_
                                         who.name + "` lists them"};
   for (const auto& each : change.certified) {
     if (each.empty() || std::ranges::any_of(each, is_odd))
-      return failure{ec::bad_argument, "a certificate is named by one of its DNS names, e-mail "
-                                       "addresses or URIs, such as shop.example.org"};
+      return failure{ec::bad_argument, "a certificate is identified by one of its DNS names, "
+                                       "e-mail addresses or URIs, such as shop.example.org"};
     if (const auto* other = table.with_certificate(each); other && other->name != who.name)
-      return failure{ec::bad_argument, "the certificate " + each + " is that of " + other->name};
+      return failure{ec::bad_argument, "the certificate " + each + " belongs to " + other->name};
   }
   add_once(who.certificates, change.certified);
   return {};
@@ -61,10 +61,10 @@ result<void> change_tokens(user& who, const user_change& change, wall_time now) 
   if (!change.token)
     return {};
   if (!is_valid_name(change.token->name))
-    return failure{ec::bad_name, "a token's name is 1 to 128 of a-z A-Z 0-9 . _ -"};
+    return failure{ec::bad_name, "a token name must be 1 to 128 characters of a-z A-Z 0-9 . _ -"};
   if (std::ranges::any_of(who.tokens, is_called(change.token->name)))
-    return failure{ec::bad_argument, who.name + " has a token " + change.token->name +
-                                         " already: revoke it, or choose another name"};
+    return failure{ec::bad_argument, who.name + " already has a token " + change.token->name +
+                                         ": revoke it, or choose another name"};
   if (change.token->from.size() > user_items_max ||
       !std::ranges::all_of(change.token->from,
                            [](const auto& each) { return ip_network::parse(each).has_value(); }))
@@ -75,14 +75,15 @@ result<void> change_tokens(user& who, const user_change& change, wall_time now) 
 
 result<void> look_at_name(const user_table& table, const user* before, const user_change& change) {
   if (!is_valid_name(change.name))
-    return failure{ec::bad_name,
-                   "a user's name is 1 to 128 of a-z A-Z 0-9 . _ -, not beginning with a dot"};
+    return failure{
+        ec::bad_name,
+        "a user name must be 1 to 128 characters of a-z A-Z 0-9 . _ -, not beginning with a dot"};
   if (change.what != user_change::kind::add && !before)
     return failure{ec::not_found,
                    "there is no user " + change.name + "; `waybill user list` shows them"};
   if (change.what == user_change::kind::add && before)
     return failure{ec::bad_argument,
-                   "there is a user " + change.name + " already; `waybill user set` changes it"};
+                   "user " + change.name + " already exists; `waybill user set` changes it"};
   if (!before && table.named() >= users_max)
     return failure{ec::limit_reached, "there are " + std::to_string(users_max) +
                                           " users, and no more are allowed: remove some"};
@@ -91,16 +92,17 @@ result<void> look_at_name(const user_table& table, const user* before, const use
 
 result<void> look_at_outcome(const user_table& table, const user* before, const user& next) {
   if (std::max({next.grants.size(), next.tokens.size(), next.certificates.size()}) > user_items_max)
-    return failure{ec::limit_reached, "a user has " + std::to_string(user_items_max) +
-                                          " grants, tokens and certificates at the most, each"};
+    return failure{ec::limit_reached, "a user can have at most " + std::to_string(user_items_max) +
+                                          " each of grants, tokens and certificates"};
   if (next.name == anonymous && (next.is_local || !next.password.empty() || !next.tokens.empty() ||
                                  !next.certificates.empty()))
-    return failure{ec::bad_argument, "anonymous is whoever comes without a name: it has no secret"};
+    return failure{ec::bad_argument,
+                   "anonymous is the user for clients that do not log in: it cannot have a secret"};
   const auto is_another = [&](const user* each) { return each != before && administers(*each); };
   if (before && administers(*before) && !administers(next) &&
       std::ranges::none_of(table.all(), is_another))
-    return failure{ec::not_allowed, next.name + " is the last administrator: make another one " +
-                                        "first, with `waybill user add NAME --administer`"};
+    return failure{ec::not_allowed, next.name + " is the last administrator: create another one "
+                                                "first, with `waybill user add NAME --administer`"};
   return {};
 }
 

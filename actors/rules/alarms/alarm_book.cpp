@@ -41,7 +41,7 @@ std::vector<alarm_report> alarm_book::take(alarm_report report, const moment& no
     return told;
   if (const auto times = restarts_.restarted(subject, now.steady); times > 0)
     put({"restarts-often", subject, alarm_level::warning,
-         subject_text(subject) + " was started again " + std::to_string(times) +
+         subject_text(subject) + " was restarted " + std::to_string(times) +
              " times within supervision.restarts-within",
          true},
         now, told);
@@ -69,8 +69,7 @@ std::vector<alarm_report> alarm_book::tick(const moment& now) {
     put(std::move(each), now, told);
   for (const auto& subject : restarts_.over(now.steady))
     put({"restarts-often", subject, alarm_level::warning,
-         subject_text(subject) + " has not been started again for supervision.restarts-within",
-         false},
+         subject_text(subject) + " has not been restarted for supervision.restarts-within", false},
         now, told);
   return told;
 }

@@ -18,34 +18,33 @@ constexpr std::array kinds{
                "it is reached."},
     alarm_kind{
         "disk-full",
-        "Less than storage.disk-free-min is free, or the store has found no room: publishing "
-        "is refused, and no dead letters are made, until there is more.",
+        "Less than storage.disk-free-min is free, or the store has run out of space: publishing is "
+        "refused, and no dead letters are created, until space is freed.",
         "Let groups acknowledge what they hold, or use `waybill topic purge`, `waybill dlq "
         "purge` or `waybill topic delete`: the space comes back within a minute, except for "
         "what a topic's --keep holds (`waybill topic list` shows which topics hold most). Or "
         "free other space on the disk of node.data-dir."},
-    alarm_kind{
-        "data-in-memory",
-        "The data directory lies on tmpfs or ramfs, where a sync keeps nothing: a restart of "
-        "the machine loses confirmed messages.",
-        "Nothing, for a trial or a test. Otherwise stop the node, and move node.data-dir to "
-        "a disk."},
+    alarm_kind{"data-in-memory",
+               "The data directory is on tmpfs or ramfs, where a sync does not make data durable: "
+               "a restart of the machine loses confirmed messages.",
+               "No action is needed for a trial or a test. Otherwise stop the node, and move "
+               "node.data-dir to a disk."},
     alarm_kind{
         "memory-full",
-        "Unconfirmed messages fill their share of memory.bytes-max, so publishers are held back.",
+        "Unconfirmed messages fill their share of memory.bytes-max, so publishers are blocked.",
         "Check `waybill cluster status` for a partition that waits for replicas, and check for a "
         "slow disk. Otherwise raise memory.bytes-max."},
     alarm_kind{"storage-failed", "A write or sync has failed, and the node is stopping.",
-               "Check the disk, and start the node again."},
-    alarm_kind{"actor-restarted", "A part of the node failed and was restarted.",
+               "Check the disk (`dmesg`, `df`), and start the node again."},
+    alarm_kind{"actor-restarted", "A component of the node failed and was restarted.",
                "Read the reason in the node's log. A single restart needs no action.", event},
     alarm_kind{"leader-restarted", "A partition's leader failed and was replaced.",
                "Read the reason in the node's log. A single restart needs no action.", event},
     alarm_kind{"extension-restarted", "An extension failed and was restarted.",
                "Read the reason in the node's log, and fix the extension.", event},
     alarm_kind{"restarts-often",
-               "A part of the node was restarted more than supervision.restarts-alarm times within "
-               "supervision.restarts-within.",
+               "A component of the node was restarted more than supervision.restarts-alarm times "
+               "within supervision.restarts-within.",
                "Find the reason in the node's log. Beyond supervision.restarts-max the whole node "
                "can stop."},
     alarm_kind{
@@ -66,16 +65,19 @@ constexpr std::array kinds{
         "replica-differs",
         "A replica has a committed entry that its leader lacks, so one of them has lost messages.",
         "Keep both data directories unchanged, and run `waybill audit --deep`."},
-    alarm_kind{"copy-renewed",
-               "A replica was damaged or had lost entries, and is being rebuilt from its leader.",
-               "Check that node's disk.", event},
+    alarm_kind{
+        "copy-renewed",
+        "A replica was damaged or had lost entries, and is being rebuilt from its leader.",
+        "Check that node's disk. `waybill cluster status` shows when the replica is in sync again.",
+        event},
     alarm_kind{"clock-skew", "The clocks of two nodes differ by more than two seconds.",
-               "Synchronise both with NTP. The leader's clock decides about delays and expiry."},
+               "Synchronise both with NTP (`timedatectl` shows its state). The leader's clock "
+               "decides about delays and expiry."},
     alarm_kind{"peer-refused",
                "Two nodes cannot connect: their versions are incompatible, a certificate is "
                "refused or banned, or another node answers at the address.",
-               "Compare their releases, and give each node its own node.id, node.actor-listen and "
-               "certificate."},
+               "Compare their releases with `waybilld --version`, and give each node its own "
+               "node.id, node.actor-listen and certificate."},
     alarm_kind{"link-refused",
                "A connection between nodes was closed or delayed: it did not come from a node, "
                "exceeded a `links` limit, or needed more file descriptors.",
@@ -125,8 +127,8 @@ constexpr std::array kinds{
     alarm_kind{"consumer-silent",
                "A consumer let a lease expire, and has not responded for five seconds since. It "
                "gets no more messages.",
-               "Check whether its process hangs or its machine is unreachable. Stopping it "
-               "releases its messages."},
+               "Find it with `waybill group why`, and check whether its process hangs or its "
+               "machine is unreachable. Stopping it releases its messages."},
     alarm_kind{
         "dead-letters-growing",
         "A group has delivery.dead-letters-alarm more dead letters in a partition than when they "
@@ -136,8 +138,8 @@ constexpr std::array kinds{
         "books-unbalanced", "An audit of a partition has found a difference.",
         "Keep the data directory unchanged, and run `waybill audit` on the topic for the details."},
     alarm_kind{"confirmed-not-stored",
-               "A gateway has confirmed messages that were neither stored nor dropped by rule, "
-               "until the node is restarted.",
+               "A gateway has confirmed messages that were neither stored nor dropped by rule. The "
+               "alarm stays active until the node is restarted.",
                "Keep the output of `waybill audit` and report it as a bug. Move publishers to "
                "another node, and have them send again what their consumers lack."},
     alarm_kind{"books-unread", "A replica could not be audited three times in a row.",
@@ -197,9 +199,9 @@ constexpr std::array kinds{
                "list` shows them, and `waybill dlq purge` removes them."},
     alarm_kind{"amqp-routes-lost",
                "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
-               "refused until the nodes have written them back.",
-               "Start the nodes that the alarm names. Without most of them it takes ten minutes, "
-               "and routes that only they know are missing."},
+               "refused until the nodes have restored them.",
+               "Start the nodes that the alarm names. Without a majority of the nodes, recovery "
+               "takes ten minutes, and routes that only the missing nodes know are lost."},
     alarm_kind{"producer-gave-up",
                "A producer has given up on messages after its last retry. The alarm clears after "
                "15 minutes.",

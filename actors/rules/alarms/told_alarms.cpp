@@ -38,22 +38,25 @@ std::string subject_of(const told_alarms& told) {
 
 std::optional<failure> told_alarm_list::objection(const told_alarms& told) const {
   if (told.source.empty() || told.source.size() > source_bytes_max)
-    return failure{ec::bad_name, "the source of an alarm has 1 to 128 bytes"};
+    return failure{ec::bad_name, "the source of an alarm must have 1 to 128 bytes"};
   if (told.alarms.size() > told_at_once_max || told.stays <= std::chrono::milliseconds{0})
-    return failure{ec::bad_argument, "tell 32 alarms at the most, and how long they stay"};
+    return failure{ec::bad_argument,
+                   "report at most 32 alarms in one call, and give their duration"};
   std::size_t further = 0;
   for (const auto& each : told.alarms) {
     const auto* const kind = find_alarm_kind(each.name);
     if (!kind || kind->how != alarm_kind::lasts::while_told)
       return failure{ec::bad_name,
-                     "\"" + one_line(each.name) + "\" is no alarm of clients: see docs/alarms.md"};
+                     "\"" + one_line(each.name) +
+                         "\" is not an alarm that clients can raise: see docs/alarms.md"};
     further += each.raised && !standing_.contains({each.name, subject_of(told)}) ? 1 : 0;
   }
   const auto own = static_cast<std::size_t>(std::ranges::count_if(
       standing_, [&told](const auto& each) { return each.second.user == told.user; }));
   if (own + further > told_by_user_max || standing_.size() + further > told_by_all_max)
-    return failure{ec::limit_reached, "this node has as many alarms of clients as it keeps, 100 of "
-                                      "a user and 1,000 of all: look after those"};
+    return failure{ec::limit_reached,
+                   "this node has reached its limit of client alarms, 100 for each user and 1,000 "
+                   "in total: resolve the active ones first"};
   return std::nullopt;
 }
 
@@ -79,9 +82,9 @@ std::vector<alarm_report> told_alarm_list::over(std::chrono::milliseconds now) {
   std::erase_if(standing_, [&](const auto& each) {
     const auto& [name, subject] = each.first;
     if (each.second.until <= now)
-      reports.push_back({name, subject, alarm_level::warning,
-                         subject + " has not told of it again: it is over, or that client is gone",
-                         false});
+      reports.push_back(
+          {name, subject, alarm_level::warning,
+           subject + " has not reported it again: it is resolved, or that client is gone", false});
     return each.second.until <= now;
   });
   return reports;

@@ -58,7 +58,7 @@ public:
     if (value && value->size() <= short_text_max)
       return std::string{*value};
     if (find_field(table_, name))
-      object(name, "give a text of 255 bytes at most");
+      object(name, "give a string of at most 255 bytes");
     return std::nullopt;
   }
   [[nodiscard]] const verdict& objection() const { return why_; }
@@ -128,7 +128,7 @@ verdict read_terms(queue_record& of) {
       given.integer("x-quorum-initial-group-size", {1, replicas_most}).value_or(0));
   for (const auto name : missing_arguments)
     if (const auto found = find_field(of.arguments, name); found && found->shown() != "false")
-      given.object(name, "Waybill does not have this; declare the queue without it");
+      given.object(name, "Waybill does not support this; declare the queue without it");
   const auto type = given.text("x-queue-type").value_or("classic");
   if (type == "stream")
     return refusal{reply::not_implemented,
@@ -156,7 +156,7 @@ verdict check_binding(const exchange_record& source, std::string_view arguments,
                       std::string_view key) {
   if (source.routes == exchange_type::topic && std::ranges::count(key, '#') > hashes_max)
     return refusal{reply::precondition_failed,
-                   "a binding's key has more than " + std::to_string(hashes_max) + " times '#'"};
+                   "a binding key contains '#' more than " + std::to_string(hashes_max) + " times"};
   argument_list given{arguments, "a binding of " + named("exchange", source.name)};
   if (source.routes == exchange_type::headers)
     if (const auto how = given.text("x-match").value_or("all");

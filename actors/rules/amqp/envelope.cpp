@@ -118,9 +118,10 @@ verdict check_properties(const properties& given, std::string_view user) {
     if (const auto found = find_field(given.headers(), name);
         found &&
         (found->type != 'A' || !std::ranges::all_of(items_of(found->value), is_routing_key)))
-      return refusal{reply::precondition_failed,
-                     "invalid message: the header " + std::string{name} +
-                         " must be an array of routing keys, which are texts of 255 bytes at most"};
+      return refusal{
+          reply::precondition_failed,
+          "invalid message: the header " + std::string{name} +
+              " must be an array of routing keys, which are strings of at most 255 bytes"};
   if (!given.headers().empty() && routing_keys({}, given.headers()).size() > 1 + copy_keys_max)
     return refusal{reply::precondition_failed, "the headers CC and BCC have more than " +
                                                    std::to_string(copy_keys_max) + " routing keys"};
@@ -132,7 +133,7 @@ verdict check_key(const properties& given) {
   if (!found || found->type == 'V' || found->text() || found->as_integer())
     return std::nullopt;
   return refusal{reply::precondition_failed, "invalid header waybill-key (" + found->shown() +
-                                                 "): give a text or a whole number"};
+                                                 "): give a string or a whole number"};
 }
 
 verdict check_delay(const properties& given) {

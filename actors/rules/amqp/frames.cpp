@@ -35,7 +35,7 @@ std::variant<frame, partial_frame, refusal> cut_frame(std::string_view& input,
   if (input.size() < size)
     return partial_frame{size};
   if (input[size - 1] != frame_end)
-    return refusal{reply::frame_error, "a frame does not end where its size says"};
+    return refusal{reply::frame_error, "a frame does not end at its declared size"};
   const frame found{type, channel, input.substr(head_bytes, size - frame_overhead)};
   input.remove_prefix(size);
   return found;

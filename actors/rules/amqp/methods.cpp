@@ -127,7 +127,7 @@ method read_method(std::string_view payload) {
   argument_reader in{payload};
   const method_id which{in.u32()};
   if (!in.good())
-    return refusal{reply::frame_error, "a method's frame is too short to say which it is"};
+    return refusal{reply::frame_error, "a method frame is too short to identify the method"};
   for (const auto reader : {read_basic, read_declaring, read_connection, read_other})
     if (auto found = reader(which, in)) {
       if (in.whole())

@@ -30,8 +30,8 @@ void chain_walk::check_dropped() {
   for (const auto& each : dropped_.ranges)
     spanned += tally_of(each.offsets);
   if (spanned.count != dropped_.messages)
-    faults_.add("the dropped ranges span " + std::to_string(spanned.count) + " messages, but " +
-                std::to_string(dropped_.messages) + " were counted as they were dropped");
+    faults_.add("the dropped ranges cover " + std::to_string(spanned.count) + " messages, but " +
+                std::to_string(dropped_.messages) + " were counted when they were dropped");
   dropped = {dropped_.messages, spanned.sum};
   std::erase_if(dropped_.ranges, [&](const dropped_range& each) {
     if (each.entries.first <= end_.index)
@@ -50,9 +50,9 @@ void chain_walk::entry(const waybill::entry& e) {
   }
   go_on_to(e.index, e.first_offset);
   if (e.index < index_) {
-    faults_.add(to_text(index_range{e.index, e.index}) + ", with " + to_text(offsets_of(e)) +
-                ", is in the log although the log is past it: it is there twice, out of order, "
-                "or was dropped");
+    faults_.add(
+        to_text(index_range{e.index, e.index}) + ", with " + to_text(offsets_of(e)) +
+        ", is at the wrong position in the log: it is there twice, out of order, or was dropped");
     return;
   }
   check_link(e);
@@ -87,7 +87,7 @@ void chain_walk::over(const dropped_range& range) {
   const auto name =
       "the dropped range of " + to_text(range.entries) + ", with " + to_text(range.offsets) + ", ";
   if (range.entries.first < index_ || range.entries.last < range.entries.first) {
-    faults_.add(name + "does not begin behind the entry before it");
+    faults_.add(name + "does not begin directly after the previous entry");
     return;
   }
   if (range.entries.last > end_.index)
@@ -123,13 +123,13 @@ void chain_walk::check_link(const waybill::entry& e) {
     faults_.add(name + "does not follow the entry before it: the chain is broken",
                 fault_names::messages);
   if (e.hash != chain_hash(e))
-    faults_.add(name + "is damaged: its bytes do not have its hash", fault_names::messages);
+    faults_.add(name + "is damaged: its bytes do not match its hash", fault_names::messages);
   if (e.index == end_.index && position_of(e) != end_)
     faults_.add(name + "is not the one that the state was built from");
   if (e.written < written_)
     faults_.add(name + "was written in an earlier epoch than an entry before it");
   if (e.stamped < stamped_)
-    faults_.add(name + "has an earlier stamp than an entry before it");
+    faults_.add(name + "has an earlier timestamp than an entry before it");
 }
 
 void chain_walk::check_content(const waybill::entry& e) {
@@ -148,7 +148,7 @@ void chain_walk::take_messages(const waybill::entry& e) {
     faults_.add(name + " has " + to_text(offset_range{there.first, std::min(offset_, there.end)}) +
                 " a second time");
   else if (there.first > offset_)
-    faults_.add(to_text(offset_range{offset_, there.first}) + " should lie before " + name +
+    faults_.add(to_text(offset_range{offset_, there.first}) + " should come before " + name +
                 ", but no entry has them");
   live += tally_of(there);
   // Adds only new offsets: a repeated message is a fault, and is present once.

@@ -12,7 +12,7 @@
 namespace waybill {
 
 /// The prefix of a fault that reports an unreadable place, not a difference in the books.
-inline constexpr std::string_view unread_fault = "the log could not be read on: ";
+inline constexpr std::string_view unread_fault = "the rest of the log could not be read: ";
 
 /// None: the whole log could be read, whether or not the books balance.
 [[nodiscard]] std::optional<failure> damage_in(const audited_partition& books);

@@ -85,10 +85,10 @@ void auditor::impl::check_dead_letters(const group_snapshot& group, const offset
     missing = without(missing, left);
     books.dead += counted(tally_of(left)); // they were there at the basis
   }
-  fault(group.group, missing, "the dead letter is missing in the store");
+  fault(group.group, missing, "the dead letter is missing from the store");
   fault(group.group, extra, "the store has a dead letter that the group does not know");
   if (tally_of(stored_set) != tally_of(stored))
-    faults.add("group '" + group.group + "': the store told a dead letter twice");
+    faults.add("group '" + group.group + "': the store returned a dead letter twice");
   books.dead += counted(tally_of(common(stored_set, expected)) + tally_of(extra));
   const auto became = counted(group.counts.dead);
   const auto became_of = books.dead + books.redriven + books.purged;
@@ -114,7 +114,7 @@ void auditor::impl::check_held(const std::string& group, const offset_ranges& ne
       const auto ranges = to_set(*each);
       if (tally_of(ranges) != tally_of(*each))
         faults.add("group '" + group + "': a message is held twice");
-      fault(group, common(out, ranges), "both out with a consumer and waiting");
+      fault(group, common(out, ranges), "both unacked and waiting for delivery");
       fault(group, without(ranges, needed), "held although it is settled");
       (each == &held.leased ? books.leased : books.delayed) += counted(tally_of(ranges));
       auto all = out;
@@ -142,7 +142,7 @@ audited_group auditor::impl::draw_up(const group_snapshot& group) {
   fault(group.group, without(needed, walk.present), "not settled, and no longer in the log");
   for (const auto& [until, skipped] : group.skipped)
     fault(group.group, without(to_set(skipped), walk.present),
-          "skipped by a seek, to come back, and no longer in the log");
+          "skipped by a reversible seek, and no longer in the log");
   check_held(group.group, needed, books);
   check_dead_letters(group, needed, books);
   const auto came = books.arrived + books.reopened;
@@ -232,7 +232,7 @@ std::vector<std::string> differences(const partition_snapshot& leader,
              !same(c.for_others, theirs->for_others) || !same(c.skipped, theirs->skipped) ||
              !same(c.reopened, theirs->reopened) ||
              !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired)
-      found.push_back("group '" + ours.group + "': its books are others than its leader's");
+      found.push_back("group '" + ours.group + "': its books differ from its leader's");
   }
   for (const auto& theirs : replica.groups)
     if (std::ranges::find(leader.groups, theirs.group, &group_snapshot::group) ==

@@ -120,7 +120,7 @@ std::string lost_list::in_words() const {
 }
 
 std::string lost_list::whereabouts(const std::string& path) const {
-  auto text = path.empty() ? "the disk takes no list of them" : path + " lists them";
+  auto text = path.empty() ? "the list of them could not be written to disk" : path + " lists them";
   const auto gaps = unknown_.ranges();
   for (std::size_t i = 0; i < std::min(gaps.size(), gaps_named_max); ++i)
     text += (i == 0 ? " (no receipts are left of offsets " : ", ") + offsets_text(gaps[i]);
@@ -133,17 +133,17 @@ alarm_report lost_list::alarm(const std::string& node, const std::string& path) 
   const auto whose = partition_name(topic_, partition_);
   if (kind_ == kind::missing)
     return {"messages-lost", whose + ", missing", alarm_level::critical,
-            "node " + node + "'s copy, which nobody can replace, lacks " + in_words() + ": " +
+            "node " + node + "'s replica, which no other can replace, lacks " + in_words() + ": " +
                 whereabouts(path)};
   if (kind_ == kind::forced)
     return {"messages-lost", whose + ", by force", alarm_level::critical,
             "node " + node + " was made the leader, and lacks " + beyond_ +
-                "; copies that have some of it list that on their nodes, and `waybill lost` reads "
-                "a directory that was replaced" +
-                (path.empty() ? "" : ". When it is dealt with, remove " + path)};
+                "; replicas that have some of these messages list them on their nodes, and "
+                "`waybill lost` reads a directory that was replaced" +
+                (path.empty() ? "" : ". When that is resolved, remove " + path)};
   return {"messages-lost", whose, alarm_level::critical,
           in_words() + ", which node " + node +
-              " had, are not in the partition's log any more, and may have been confirmed: " +
+              " had, are no longer in the partition's log, and may have been confirmed: " +
               whereabouts(path)};
 }
 

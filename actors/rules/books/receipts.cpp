@@ -48,10 +48,10 @@ verify_result judge_receipt(const entry& there, message_offset offset,
 verify_result judge_unreadable(const std::optional<log_place>& known, message_offset offset,
                                const log_position& claimed, const std::string& why) {
   if (!known || known->at.index != claimed.index)
-    return {verify_finding::unknown, "nothing can be read in its place: " + why};
+    return {verify_finding::unknown, "nothing can be read at its position: " + why};
   auto found = judge_place(known->at, known->offsets, offset, claimed);
   if (found.found == verify_finding::in_log)
-    found = {verify_finding::lost, "it was in the log, and cannot be read any more: " + why};
+    found = {verify_finding::lost, "it was in the log, and can no longer be read: " + why};
   return found;
 }
 
@@ -64,11 +64,12 @@ verify_result judge_receipt(const dropped_books& dropped, std::span<const epoch_
     return {verify_finding::unknown, "the entry is missing: audit this partition at once"};
   const auto* const writer = writer_of(epochs, claimed.index);
   if (!writer)
-    return {verify_finding::unknown, "its place was dropped so long ago that nobody remembers "
-                                     "which epoch wrote it"};
+    return {
+        verify_finding::unknown,
+        "its position was dropped so long ago that the epoch that wrote it is no longer recorded"};
   if (writer->written != claimed.written)
     return {verify_finding::different, "epoch " + std::to_string(writer->written.value) +
-                                           " wrote that place; the receipt is of epoch " +
+                                           " wrote that position; the receipt is from epoch " +
                                            std::to_string(claimed.written.value) +
                                            ": it was lost when its leader was replaced"};
   const auto first = std::max(range->offsets.first, writer->first_offset);
@@ -77,7 +78,7 @@ verify_result judge_receipt(const dropped_books& dropped, std::span<const epoch_
   if (offset < first || offset >= end)
     return {verify_finding::different, "the entries that were dropped there held other offsets"};
   return {verify_finding::dropped,
-          "settled by every group, or taken by the topic's retention; then dropped"};
+          "settled by every group, or removed by the topic's retention; then dropped"};
 }
 
 namespace {
@@ -122,7 +123,7 @@ verify_result judge_leaderless(std::vector<replica_finding> all) {
   });
   if (all.empty() || !all.front().has_answered)
     return {verify_finding::unknown,
-            "nobody leads the partition now, and no node with a replica of it answers; repeat",
+            "the partition has no leader now, and no node with a replica of it responds; try again",
             std::move(all)};
   const auto first = "node " + all.front().node;
   return judge(std::move(all), first);

@@ -82,9 +82,9 @@ result<void> deliveries::join(const std::string& group, consumer_id who, std::st
   if (!member)
     return failure{ec::unknown_group, "There is no group " + group + ": create it first."};
   if (auto* const other = impl_->of(who); other && other != member)
-    return failure{ec::bad_argument, "This consumer belongs to group " + other->state.name() +
-                                         " already: it has to leave it before it joins " + group +
-                                         "."};
+    return failure{ec::bad_argument,
+                   "This consumer already belongs to group " + other->state.name() +
+                       ": it must leave that group before it joins " + group + "."};
   auto joined =
       member->leading.join(member->state, who, std::move(name), credit_messages, credit_bytes);
   if (joined)

@@ -15,7 +15,7 @@ std::optional<failure> outside(std::string_view field, std::string_view key,
   if (limit->in_range(value))
     return std::nullopt;
   return failure{ec::bad_argument, "The policy's " + std::string{field} + " is " +
-                                       to_string(value) + "; it must lie between " +
+                                       to_string(value) + "; it must be between " +
                                        to_string(limit->low) + " and " + to_string(limit->high) +
                                        "."};
 }

@@ -60,7 +60,7 @@ found no_replicas(const group_facts& f) {
   if (f.waits_for.empty())
     return std::nullopt;
   return finding{cause::waits_for_replicas,
-                 "What is acknowledged cannot be committed: " + f.waits_for + ".",
+                 "Acknowledgements cannot be committed: " + f.waits_for + ".",
                  "waybill cluster status"};
 }
 
@@ -88,9 +88,9 @@ bool holds_on(const consumer_view& c, const group_facts& f) {
 
 std::string about(const consumer_view& c) {
   if (c.held == 0)
-    return c.name + " answers nothing since a lease of it ran out";
-  return c.name + " holds " + counted(c.held, "message") + " since " + iso_time(c.since) +
-         " and has settled none since" + (c.is_silent ? "; it answers nothing" : "");
+    return c.name + " has not responded since one of its leases expired";
+  return c.name + " has held " + counted(c.held, "message") + " since " + iso_time(c.since) +
+         " and has settled none since" + (c.is_silent ? "; it does not respond" : "");
 }
 
 found consumers_hold(const group_facts& f) {
@@ -116,10 +116,10 @@ found consumers_hold(const group_facts& f) {
   if (what.consumers.empty())
     return std::nullopt;
   if (more > 0)
-    what.says += " So do " + std::to_string(more) + " others.";
+    what.says += " The same applies to " + std::to_string(more) + " others.";
   if (what.first) {
-    what.says += " Others get them when the leases end, the first at " + iso_time(until) +
-                 " unless it is extended.";
+    what.says += " The messages are redelivered when their leases expire, the first at " +
+                 iso_time(until) + " unless it is extended.";
     what.command = trace(f, *what.first);
   } else {
     what.command = describe_group(f);
@@ -132,13 +132,13 @@ std::string reason_of(const repeated_failure& each) {
   case failed_because::nack:
     return each.reason.empty() ? "without a reason" : "with \"" + each.reason + "\"";
   case failed_because::lease_expired:
-    return "since the leases of their consumers ran out";
+    return "because their leases expired";
   case failed_because::disconnected:
-    return "since their consumers vanished";
+    return "because their consumers disconnected";
   case failed_because::leader_changed:
     return "when the partition's leader changed";
   case failed_because::expired:
-    return "since their time ran out";
+    return "because they expired";
   }
   return "for an unknown reason";
 }
@@ -153,10 +153,10 @@ found fails(const group_facts& f) {
   if (most.messages * 2 < others || (most.messages == 1 && most.attempts < 2))
     return std::nullopt;
   auto says = counted(most.messages, "message") + " failed " + reason_of(most) + "; the first, " +
-              id_of(f, most.first) + ", " + counted(most.attempts, "time") + " of " +
+              id_of(f, most.first) + ", has failed " + counted(most.attempts, "time") + " out of " +
               std::to_string(g.policy.attempts_max) + ".";
   if (most.next > f.now)
-    says += " It comes again at " + iso_time(most.next) + ".";
+    says += " It will be redelivered at " + iso_time(most.next) + ".";
   return finding{cause::fails,  std::move(says), trace(f, most.first),
                  most.messages, most.first,      g.oldest};
 }
@@ -166,8 +166,9 @@ found behind_key(const group_facts& f) {
   if (g.behind == 0 || g.behind < g.ready || !f.first)
     return std::nullopt;
   return finding{cause::behind_key,
-                 waits(g.behind) + " behind another of their key; the first that is not " +
-                     "settled is " + id_of(f, *f.first) + ".",
+                 waits(g.behind) +
+                     " behind an earlier message with the same key; the first unsettled one is " +
+                     id_of(f, *f.first) + ".",
                  trace(f, *f.first),
                  g.behind,
                  f.first,
@@ -179,7 +180,7 @@ found waits_for_time(const group_facts& f) {
   if (g.delayed == 0 || g.ready + g.leased > 0 || !f.next_delayed)
     return std::nullopt;
   return finding{cause::waits_for_time,
-                 waits(g.delayed) + " for a time of their own; the next one, " +
+                 waits(g.delayed) + " for a scheduled delivery time; the next one, " +
                      id_of(f, *f.next_delayed) + ", is due at " + iso_time(f.delayed_until) + ".",
                  trace(f, *f.next_delayed), g.delayed, f.next_delayed};
 }
@@ -191,8 +192,8 @@ found held_back(const group_facts& f) {
   for (const auto& each : f.passed)
     limits += (limits.empty() ? "" : ", ") + each;
   return finding{cause::held_back,
-                 "Group " + f.state.group + " gets no new messages before less of it is stuck: " +
-                     limits + " is passed. " + waits(f.state.ready) + ".",
+                 "Group " + f.state.group + " gets no new messages until fewer are stuck: " +
+                     limits + " is exceeded. " + waits(f.state.ready) + ".",
                  describe_group(f),
                  f.state.ready,
                  f.first,
@@ -201,16 +202,16 @@ found held_back(const group_facts& f) {
 
 std::string pace_text(const group_facts& f) {
   const auto a_second = [](double rate) {
-    return std::to_string(static_cast<std::uint64_t>(rate + 0.5)) + " a second";
+    return std::to_string(static_cast<std::uint64_t>(rate + 0.5)) + " per second";
   };
   const auto& [coming, settled] = *f.pace;
-  const auto text = " " + a_second(settled) + " are settled and " + a_second(coming) + " come";
+  const auto text = " " + a_second(settled) + " are settled and " + a_second(coming) + " arrive";
   const auto faster = settled - coming;
   if (faster < 0.5)
     return text + ": more consumers are needed.";
   const auto left = static_cast<double>(f.state.ready) / faster;
   const auto end = f.now + milliseconds{static_cast<std::int64_t>(std::min(left, 1e8) * 1'000)};
-  return text + ": all is settled at " + iso_time(end) + ".";
+  return text + ": the backlog will be cleared at " + iso_time(end) + ".";
 }
 
 found slow(const group_facts& f) {
@@ -219,7 +220,7 @@ found slow(const group_facts& f) {
     return std::nullopt;
   return finding{cause::slow,
                  waits(g.ready) + oldest(f) + "; " + counted(g.consumers, "consumer") +
-                     (g.consumers == 1 ? " is" : " are") + " at work." +
+                     (g.consumers == 1 ? " is" : " are") + " active." +
                      (f.pace ? pace_text(f) : ""),
                  describe_group(f),
                  g.ready,
@@ -230,12 +231,12 @@ found slow(const group_facts& f) {
 finding nothing(const group_facts& f) {
   const auto& g = f.state;
   const auto left = g.ready + g.leased + g.delayed;
-  finding what{cause::nothing, left == 0 ? "Nothing is stuck: all is settled."
+  finding what{cause::nothing, left == 0 ? "Nothing is stuck: all messages are settled."
                                          : "Nothing is stuck: " + counted(left, "message") +
-                                               (left == 1 ? " is" : " are") + " on the way."};
+                                               (left == 1 ? " is" : " are") + " in progress."};
   if (g.dead_held > 0) {
     what.says += " " + counted(g.dead_held, "dead letter") +
-                 (g.dead_held == 1 ? " waits" : " wait") + " for a person.";
+                 (g.dead_held == 1 ? " waits" : " wait") + " for an operator.";
     what.command = list_letters(f);
   }
   return what;

@@ -22,7 +22,7 @@ result<void> dispatch::join(const group& g, consumer_id who, std::string name,
                             std::uint32_t messages, std::uint64_t bytes) {
   if (messages > limits_.credit_messages_max || bytes > limits_.credit_bytes_max) {
     return failure{ec::limit_reached,
-                   "A consumer of group " + g.name() + " asks for a credit of " +
+                   "A consumer of group " + g.name() + " asks for a credit (prefetch) of " +
                        std::to_string(messages) + " messages and " + std::to_string(bytes) +
                        " bytes; delivery.credit-messages-max allows " +
                        std::to_string(limits_.credit_messages_max) +
@@ -33,7 +33,7 @@ result<void> dispatch::join(const group& g, consumer_id who, std::string name,
   if (found == consumers_.end() && consumers_.size() >= limits_.consumers_max) {
     return failure{ec::limit_reached, "Group " + g.name() + " has " +
                                           std::to_string(consumers_.size()) +
-                                          " consumers in this partition, which is all that "
+                                          " consumers in this partition, the most that "
                                           "delivery.consumers-max allows: close one first."};
   }
   auto& c = found == consumers_.end() ? consumers_[who] : found->second;

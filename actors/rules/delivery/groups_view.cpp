@@ -14,11 +14,10 @@ result<void> groups_state::check_create(const group_record& r, std::size_t other
   if (content_->groups.size() + others < content_->bounds.groups_max ||
       content_->groups.contains(r.group))
     return {};
-  return failure{ec::limit_reached, "This partition has " +
-                                        std::to_string(content_->groups.size() + others) +
-                                        " groups, which is all that delivery.groups-max allows, "
-                                        "so group " +
-                                        r.group + " cannot be created: remove one first."};
+  return failure{ec::limit_reached,
+                 "This partition has " + std::to_string(content_->groups.size() + others) +
+                     " groups, the most that delivery.groups-max allows, so group " + r.group +
+                     " cannot be created: delete one first."};
 }
 
 std::size_t groups_state::group_count() const { return content_->groups.size(); }

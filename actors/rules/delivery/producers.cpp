@@ -78,8 +78,8 @@ std::string quoted(std::string_view producer) { return "producer '" + std::strin
 
 failure reused(const batch_claim& claim) {
   return {ec::number_reused,
-          quoted(claim.producer) + " has sent batch " + std::to_string(claim.number.value) +
-              " to this partition before, with other bytes: give a new batch a new number"};
+          quoted(claim.producer) + " has already sent batch " + std::to_string(claim.number.value) +
+              " to this partition with different content: give a new batch a new number"};
 }
 
 } // namespace
@@ -313,21 +313,22 @@ batch_verdict producers::impl::judge_repeat(const batch_claim& claim) const {
   return failure{ec::too_old_to_know,
                  "batch " + std::to_string(claim.number.value) + " of " + quoted(claim.producer) +
                      " is older than the " + std::to_string(limits.remembered_batches) +
-                     " batches that this partition remembers (producers.remembered-batches): "
-                     "whether it was committed cannot be told"};
+                     " batches that this partition remembers (producers.remembered-batches): it is "
+                     "unknown whether it was committed"};
 }
 
 batch_verdict producers::judge(const batch_claim& claim) const {
   if (claim.number == batch_number{} || claim.previous >= claim.number)
     return failure{ec::bad_argument, "batch number " + std::to_string(claim.number.value) +
                                          " after " + std::to_string(claim.previous.value) + " of " +
-                                         quoted(claim.producer) + ": numbers begin at 1 and grow"};
+                                         quoted(claim.producer) +
+                                         ": numbers must begin at 1 and increase"};
   const auto holder = impl_->holder(claim.producer);
   if (holder && claim.opened < *holder)
-    return failure{ec::fenced,
-                   quoted(claim.producer) +
-                       " has been opened by somebody else since: only the newest holder "
-                       "may publish"};
+    return failure{
+        ec::fenced,
+        quoted(claim.producer) +
+            " has since been opened by another client: only the newest instance may publish"};
   if (!holder || claim.opened > *holder)
     return failure{ec::unknown_producer,
                    quoted(claim.producer) +
@@ -339,7 +340,7 @@ batch_verdict producers::judge(const batch_claim& claim) const {
     return failure{ec::out_of_order, "batch " + std::to_string(claim.number.value) + " of " +
                                          quoted(claim.producer) + " follows batch " +
                                          std::to_string(claim.previous.value) +
-                                         ", but the last one of it in this partition is " +
+                                         ", but its last batch in this partition is " +
                                          std::to_string(last.value) + ": resend in order"};
   return take_it{};
 }
@@ -382,8 +383,8 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
   if (!impl_->holder(producer))
     return failure{ec::unknown_producer,
                    quoted(producer) +
-                       " is not open in this partition, or was forgotten: open it anew"};
-  return failure{ec::fenced, quoted(producer) + " has been opened by somebody else since"};
+                       " is not open in this partition, or was forgotten: open it again"};
+  return failure{ec::fenced, quoted(producer) + " has since been opened by another client"};
 }
 
 void producers::appended(const producer_record& r) {

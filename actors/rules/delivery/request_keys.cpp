@@ -73,8 +73,8 @@ std::optional<failure> request_keys::no_room(wall_time now) const {
     return std::nullopt;
   return failure{ec::overloaded,
                  "the partition remembers " + std::to_string(keys_max_) +
-                     " idempotency keys (producers.request-keys-max), and none is ten minutes "
-                     "old: repeat later, or send more messages in one request"};
+                     " idempotency keys (producers.request-keys-max), and none is ten minutes old: "
+                     "try again later, or send more messages in each request"};
 }
 
 batch_verdict request_keys::judge(const request_claim& claim, wall_time now) const {

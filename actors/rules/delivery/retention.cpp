@@ -10,9 +10,10 @@ std::optional<std::string> objection_to(const retention_settings& s) {
   const auto day = std::chrono::hours{24};
   const auto longest = 100 * 365 * day; // stamps and spans of this size still add up
   if (s.keep < milliseconds{0} || s.age < milliseconds{0} || s.keep > longest || s.age > longest)
-    return "a topic's keep and retain-age are spans of 0 (off) to 100 years";
+    return "a topic's keep and retain-age must be durations from 0 (off) to 100 years";
   if (s.age > milliseconds{0} && s.keep > s.age)
-    return "a topic cannot keep messages for longer than its retain-age, after which they go";
+    return "a topic cannot keep messages for longer than its retain-age, after which they are "
+           "deleted";
   return std::nullopt;
 }
 
@@ -21,8 +22,8 @@ std::optional<std::string> objection_to(const message_times& times,
   const auto gone = now + settings.age;
   if (settings.age <= milliseconds{0} || times.not_before < gone)
     return std::nullopt;
-  return "a time from which on it may be delivered, " + iso_time(times.not_before) +
-         ", that is not before the topic's retention takes it, " + iso_time(gone) +
+  return "a delivery time, " + iso_time(times.not_before) +
+         ", that is not before the topic's retention deletes it, " + iso_time(gone) +
          ": choose an earlier time, or a longer retain-age";
 }
 

@@ -15,16 +15,17 @@ std::optional<std::string> link_gathering::refuse(const link_frame& head) const 
   // Only a message's last piece may be short, so a sender cannot begin millions of small messages.
   if (head.message == 0 || (there > 0 && head.message != known->second.announced) ||
       head.piece != std::min<std::size_t>(piece_bytes_max, head.message - there))
-    return "what came is no frame of another node's";
+    return "received data that is not a frame from another node";
   if (there > 0)
     return std::nullopt;
   if (head.message > bounds_.message_bytes_max)
-    return "a message of " + std::to_string(head.message) + " bytes was announced, and " +
-           std::to_string(bounds_.message_bytes_max) + " are allowed (links.message-bytes-max)";
+    return "a message of " + std::to_string(head.message) +
+           " bytes was announced, and the limit is " + std::to_string(bounds_.message_bytes_max) +
+           " (links.message-bytes-max)";
   if (head.piece < head.message && gathered_ + head.message > bounds_.gathered_bytes_max)
-    return "messages of " + std::to_string(gathered_ + head.message) +
-           " bytes were begun and not ended, and " + std::to_string(bounds_.gathered_bytes_max) +
-           " are allowed (links.gathered-bytes-max)";
+    return "incomplete messages total " + std::to_string(gathered_ + head.message) +
+           " bytes, and the limit is " + std::to_string(bounds_.gathered_bytes_max) +
+           " (links.gathered-bytes-max)";
   return std::nullopt;
 }
 

@@ -83,18 +83,19 @@ std::optional<link_greeting> decode_greeting(std::string_view bytes, std::uint32
 
 std::optional<std::string> why_refused(const link_greeting& own, const link_greeting& other) {
   if (own.protocol != other.protocol)
-    return "node " + own.node + " speaks version " + std::to_string(own.protocol) +
-           " with other nodes, and node " + other.node + " version " +
-           std::to_string(other.protocol) + ": run versions of Waybill that go together";
+    return "node " + own.node + " uses cluster protocol version " + std::to_string(own.protocol) +
+           ", and node " + other.node + " version " + std::to_string(other.protocol) +
+           ": run compatible versions of Waybill";
   for (const auto& [looks, answers] : {std::pair{&own, &other}, {&other, &own}})
     if (!looks->wanted.empty() && looks->wanted != answers->node)
-      return "node " + looks->node + " looks for node " + looks->wanted + ", and node " +
-             answers->node + " answers there: give each a node.actor-listen of its own";
+      return "node " + looks->node + " tried to connect to node " + looks->wanted + ", but node " +
+             answers->node + " answers at that address: give each its own node.actor-listen";
   if (own.cluster != other.cluster)
     return "node " + own.node + " belongs to the cluster " + own.cluster + ", and node " +
            other.node + " to " + other.cluster + " (coordinator.root)";
   if (own.node == other.node || own.actors == other.actors)
-    return "two nodes are called " + own.node + ", or it has found itself: give each a node.id";
+    return "two nodes are named " + own.node +
+           ", or the node has connected to itself: give each its own node.id";
   return std::nullopt;
 }
 

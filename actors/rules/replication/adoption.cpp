@@ -70,14 +70,12 @@ std::string hindrance(const adoption_question& q, const stray_topic& topic,
                       const adopted_topic& plan) {
   const auto id = std::to_string(plan.id.value);
   if (plan.name.empty())
-    return "nobody knows its name: give it one with --as " + id + "=NAME";
+    return "its name is unknown: give it one with --as " + id + "=NAME";
   if (!topic.is_known && q.names_in_use.contains(plan.name))
-    return "there is another topic \"" + plan.name +
-           "\" by now: give this one another name with "
-           "--as " +
+    return "another topic \"" + plan.name + "\" exists now: give this one another name with --as " +
            (plan.was.empty() ? id : plan.was) + "=NAME";
   if (std::ranges::none_of(plan.partitions, [](const auto& p) { return !p.leader.empty(); }))
-    return "none of its copies is sound";
+    return "none of its replicas is intact";
   return {};
 }
 

@@ -17,20 +17,20 @@ std::string left_of(const waits_without& each) {
   std::string nodes;
   for (const auto& other : each.others)
     nodes += (nodes.empty() ? "" : ", ") + other;
-  return "in sync besides: " + nodes + "; it takes " + std::to_string(each.min_in_sync);
+  return "other replicas in sync: " + nodes + "; required: " + std::to_string(each.min_in_sync);
 }
 
 std::string begin_of(const std::string& node, std::span<const waits_without> waiting) {
   const auto count = std::to_string(waiting.size());
   const bool is_one = waiting.size() == 1;
   if (std::ranges::all_of(waiting, &waits_without::is_alone))
-    return "Not without a break: node " + node + " has the only replica of " + count +
+    return "Not without downtime: node " + node + " has the only replica of " + count +
            (is_one ? " partition.\nIt is" : " partitions.\nThey are") +
-           " away while the node is.\n";
+           " unavailable while the node is down.\n";
   return "Not now: without node " + node + ", " + count +
          (is_one ? " partition confirms" : " partitions confirm") +
-         " nothing. Wait until their other replicas are in sync; `waybill cluster "
-         "status` says what is missing.\n";
+         " nothing. Wait until their other replicas are in sync; `waybill cluster status` shows "
+         "what is missing.\n";
 }
 
 } // namespace
@@ -54,7 +54,7 @@ std::vector<waits_without> waiting_without(const std::string& node,
 
 std::string to_text(const std::string& node, std::span<const waits_without> waiting) {
   if (waiting.empty())
-    return "Node " + node + " can be stopped: every partition goes on without it.\n";
+    return "Node " + node + " can be stopped: every partition stays available without it.\n";
   const auto count = waiting.size();
   auto text = begin_of(node, waiting);
   for (const auto& each : waiting.first(std::min(count, told_max)))

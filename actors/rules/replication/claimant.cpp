@@ -119,7 +119,7 @@ void claimant::judge() {
     if (lacks_a_word(c))
       tell_lacking_word(c);
     return refuse({ec::not_leader, "this replica of " + copy_.subject() +
-                                       " is not in sync, or another one's log is longer"});
+                                       " is not in sync, or another replica's log is longer"});
   }
   if (!turn_ || turn_->first != record_.current)
     turn_ = {record_.current, steady() + *delay};
@@ -133,11 +133,12 @@ void claimant::judge() {
 /// A living leader writes the record back. Without one, a person decides which copy goes on.
 void claimant::await_record() {
   turn_.reset();
-  const failure why{ec::partition_offline,
-                    copy_.subject() + " has no leader, and the coordinator " +
-                        (version_ == 0 ? "has no record of it"
-                                       : "has a record of it that is older than its copy here") +
-                        ", as after a restore: `waybill cluster adopt` has the safest copy lead"};
+  const failure why{
+      ec::partition_offline,
+      copy_.subject() + " has no leader, and the coordinator " +
+          (version_ == 0 ? "has no record of it"
+                         : "has a record of it that is older than its replica here") +
+          ", as after a restore: `waybill cluster adopt` makes the safest replica the leader"};
   refuse(why);
   if (copy_.host_.knows_leader())
     return;
@@ -250,12 +251,11 @@ void claimant::tell_lacking_word(const candidate& c) {
       copy_trouble::lacks_a_word,
       {ec::partition_offline,
        copy_.subject() + " has no leader: node " + node +
-           (c.is_whole ? " has lost its connection with the coordinator for a while"
-                       : " was started again") +
-           ", and only another member of the in-sync set can tell whether its log has all that "
-           "was confirmed. Start node " +
+           (c.is_whole ? " was disconnected from the coordinator for a while" : " was restarted") +
+           ", and only another member of the in-sync set can verify that its log has every "
+           "confirmed message. Start node " +
            others + "; if it never comes back, `waybill partition force-leader` makes node " +
-           node + " the leader as it is"});
+           node + " the leader with the log that it has"});
 }
 
 // ---- A claim ------------------------------------------------------------------------------------
@@ -273,11 +273,11 @@ void claimant::claim() {
     return copy_.give_up(*here->damage);
   const bool is_clustered = copy_.view_.is_clustered();
   if (is_clustered && here->last.index < record_.committed.index)
-    return copy_.give_up(
-        {ec::damaged, "the copy has lost entries " + std::to_string(here->last.index.value + 1) +
-                          " to " + std::to_string(record_.committed.index.value) +
-                          " at least, which were committed: messages from offset " +
-                          std::to_string(here->next_offset.value) + " on"});
+    return copy_.give_up({ec::damaged, "the replica has lost at least entries " +
+                                           std::to_string(here->last.index.value + 1) + " to " +
+                                           std::to_string(record_.committed.index.value) +
+                                           ", which were committed: messages from offset " +
+                                           std::to_string(here->next_offset.value) + " on"});
   auto next = record_;
   next.current = epoch_after(next.current, copy_.time_.wall());
   next.leader = self();
@@ -309,10 +309,11 @@ void claimant::claim_by_force() {
   const auto& node = copy_.view_.node();
   const auto here = copy_.on_disk();
   if (version_ == 0 || !here || here->damage)
-    return refuse({ec::damaged, "node " + node + " has no sound copy of " + copy_.subject()});
+    return refuse({ec::damaged, "node " + node + " has no intact replica of " + copy_.subject()});
   if (contains(names_of(record_.in_sync), name_of(self())) && !lacks_a_word(as_candidate()))
-    return refuse({ec::not_allowed, "node " + node + " is in sync: it leads " + copy_.subject() +
-                                        " without force when the leader is gone"});
+    return refuse({ec::not_allowed, "node " + node + " is in sync: it becomes the leader of " +
+                                        copy_.subject() +
+                                        " without force when the current leader is gone"});
   copy_.take_back(here->copy);
   auto next = record_;
   next.forced = next.current = epoch_after(next.current, copy_.time_.wall());
@@ -387,7 +388,7 @@ void claimant::lead(won_claim won, snapshot_ptr applied) {
   if (copy_.host_.is_wound_up())
     return refuse({ec::stopping, "the node is stopping"});
   if (copy_.name_ != won.self.copy) { // the copy was given up or replaced during the claim
-    refuse({ec::not_leader, "this node's copy of " + copy_.subject() + " is another one by now"});
+    refuse({ec::not_leader, "this node's replica of " + copy_.subject() + " has been replaced"});
     return copy_.look_for_leader();
   }
   WAYBILL_ASSERT(!copy_.leads_ && !copy_.follows_); // a copy has one role

@@ -76,12 +76,11 @@ std::optional<commit_wait> find_wait(const wait_question& q) {
 std::string to_text(const commit_wait& what, const std::string& undone, std::size_t min_in_sync,
                     wall_time since) {
   const auto waits = undone + " since " + utc_text(since) + ": it waits for " +
-                     (what.nodes.empty() ? "a further replica" : whom(what));
+                     (what.nodes.empty() ? "another replica" : whom(what));
   if (what.answering >= min_in_sync)
-    return waits +
-           ", which cannot leave the in-sync set while the coordinator does not record that";
-  return waits + ", since " + std::to_string(min_in_sync) +
-         " replicas have to store a message, and " + std::to_string(what.answering) +
+    return waits + ", which cannot leave the in-sync set until the coordinator records the change";
+  return waits + ", because " + std::to_string(min_in_sync) +
+         " replicas must store a message, and " + std::to_string(what.answering) +
          (what.answering == 1 ? " does" : " do");
 }
 

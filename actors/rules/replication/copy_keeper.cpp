@@ -141,16 +141,16 @@ void copy_keeper::force(answer_to<forced_leader> answer, const moment& now) {
   if (is_given_up_ && !is_short) {
     replace_given_up({}); // no leader will ask for this copy any more
     // The code is one that no client repeats: a person must decide.
-    return answer(
-        failure{ec::not_allowed, node + "'s copy of " + subject() +
-                                     " is damaged: what it had is listed, and it is begun "
-                                     "anew, empty; say it again to lead with nothing"});
+    return answer(failure{ec::not_allowed,
+                          node + "'s replica of " + subject() +
+                              " is damaged: its messages were listed as lost, and it was reset to "
+                              "empty; repeat the command to make the empty replica the leader"});
   }
   if (!claimant_ || (name_ == copy_id{} && !is_short))
     return answer(failure{ec::not_found, node + " has no replica of " + subject()});
   if (leads_ || claimant_->is_claiming() || claimant_->is_forced() || host_.is_wound_up())
     return answer(failure{ec::overloaded,
-                          node + " leads " + subject() + " already, or tries to; look again"});
+                          node + " already leads " + subject() + ", or is trying to; check again"});
   claimant_->force(std::move(answer));
 }
 
@@ -163,7 +163,7 @@ result<replica_end> copy_keeper::end_of_log() const {
     return replica_end{counts_not.who, is_short ? kept->last : log_position{}};
   }
   if (name_ == copy_id{})
-    return not_yet("this node has no copy of the partition yet");
+    return not_yet("this node has no replica of the partition yet");
   const auto here = on_disk();
   const bool is_being_filled = !here && here.error().code == ec::unknown_partition;
   if (!here && !is_being_filled)
@@ -184,7 +184,7 @@ result<void> copy_keeper::called(const follow_wish& wish, const moment& now) {
   time_.set(now);
   if (!claimant_) {
     record_changed(now); // the node may be wanted by now
-    return not_yet("this node has no copy of the partition");
+    return not_yet("this node has no replica of the partition");
   }
   const auto current = claimant_->record().current;
   switch (judge_call({.is_there = name_ != copy_id{},
@@ -196,21 +196,21 @@ result<void> copy_keeper::called(const follow_wish& wish, const moment& now) {
   case follow_call::follows:
     break;
   case follow_call::is_absent:
-    return not_yet("this node has no copy of the partition yet");
+    return not_yet("this node has no replica of the partition yet");
   case follow_call::is_damaged:
     return failure{ec::damaged,
-                   "this node's copy of " + subject() + " has lost something; it is to begin anew"};
+                   "this node's replica of " + subject() + " has lost data, and must be rebuilt"};
   case follow_call::begins_anew:
     begin_anew(wish);
-    return not_yet("its copy is begun anew");
+    return not_yet("its replica is being rebuilt");
   case follow_call::is_outdated:
     return failure{ec::not_leader,
                    "epoch " + std::to_string(current.value) + " of " + subject() + " has begun"};
   case follow_call::leads_itself:
     host_.end_leader({ec::not_leader, "a higher epoch has begun"});
-    return not_yet("its former leader is ending");
+    return not_yet("its former leader is stopping");
   case follow_call::claims_itself:
-    return not_yet("this node claims the partition itself");
+    return not_yet("this node is itself a candidate for leader");
   }
   begin_follower();
   return follows_ ? result<void>{} : not_yet("the node is stopping");
@@ -304,7 +304,7 @@ void copy_keeper::begin_anew(const follow_wish& wish) {
         claimant_->take(*found);
         if (claimant_->record().forced != epoch{} && claimant_->record().current <= leading)
           give_up({ec::damaged,
-                   "another node was made the leader by force, and lacks what this copy has"});
+                   "another node was made the leader by force, and lacks what this replica has"});
       }));
 }
 
@@ -352,7 +352,7 @@ void copy_keeper::take_changed(const seen_record& found) {
 void copy_keeper::end_copy() {
   is_ending_ = true;
   name_ = {};
-  claimant_->refuse({ec::not_leader, "this node's copy of " + subject() + " ends"});
+  claimant_->refuse({ec::not_leader, "this node's replica of " + subject() + " is being removed"});
   if (follows_)
     return host_.end_follower();
   claimant_.reset();
@@ -373,9 +373,9 @@ void copy_keeper::delete_copy(const seen_record& found) {
     return host_.tell(
         copy_trouble::kept,
         {ec::not_allowed,
-         "node " + view_.node() + " keeps its copy of " + subject() +
-             " from before a person chose the leader: it may have messages that are gone there. "
-             "`waybill partition move` with this node among the others lists them"});
+         "node " + view_.node() + " keeps its replica of " + subject() +
+             " from before an operator forced the leader: it may have messages that the leader "
+             "lacks. `waybill partition move` with this node among the targets lists them"});
   const auto written = [this, found](const result<seen_record>& after) {
     if (!after)
       return; // the copy stays until the next start

@@ -153,7 +153,8 @@ result<void> follower::make_way(const partition_snapshot* up_to, const moment& n
   if (up_to && state_ && log_.has(up_to->at, reader())) {
     log_.commit(up_to->at.index);
     apply(); // the leader then finds where the logs match
-    return failure{ec::not_allowed, "this copy has all that the checkpoint stands for"};
+    return failure{ec::not_allowed,
+                   "this replica already has everything that the checkpoint covers"};
   }
   is_replaced_ = true;
   if (up_to && may_be_confirmed(log_.end().written))

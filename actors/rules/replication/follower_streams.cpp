@@ -178,7 +178,7 @@ void follower_streams::match(follower_place& f, const log_position& last,
     return leader_.step_down({ec::damaged, "the log of " + leader_.subject() +
                                                " on this node ends or differs before entry " +
                                                std::to_string(known_committed.index.value) +
-                                               ", which node " + f.node + " knows as committed"});
+                                               ", which node " + f.node + " has as committed"});
   case log_mismatch::is_unknown:
     if (const auto there = data.entry_at(partition, known_committed.index); !there)
       return leader_.cannot_read(there.error());

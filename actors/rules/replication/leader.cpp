@@ -38,10 +38,10 @@ std::optional<failure> leader::loss_in(const recovered_partition& found) const {
     return failure{ec::damaged, found.damage->detail};
   if (found.last.index >= terms_.committed.index)
     return std::nullopt;
-  return failure{ec::damaged, subject() + ": this copy has lost entries " +
+  return failure{ec::damaged, subject() + ": this replica has lost at least entries " +
                                   std::to_string(found.last.index.value + 1) + " to " +
                                   std::to_string(terms_.committed.index.value) +
-                                  " at least, which were committed: messages from offset " +
+                                  ", which were committed: messages from offset " +
                                   std::to_string(found.next_offset.value) + " on"};
 }
 
@@ -95,7 +95,7 @@ void leader::take_replayed(const entries& piece) {
                                        std::to_string(state_->at().index.value + 1)});
   for (const auto& e : piece) {
     if (e.index.value != state_->at().index.value + 1 || e.previous != state_->at().hash)
-      return step_down({ec::damaged, subject() + " has a hole or a broken chain after index " +
+      return step_down({ec::damaged, subject() + " has a gap or a broken chain after index " +
                                          std::to_string(state_->at().index.value)});
     apply(e, {});
     if (e.index.value + 1 == commits_->start().value)
@@ -270,8 +270,8 @@ void leader::tell_committed(answer_to<log_index> answer, const moment& now) {
   time_.set(now);
   const auto tell_asker = [this, answer = std::move(answer)](bool is_read) {
     if (!is_read || recovery_.is_lost() || has_ended())
-      answer(failure{ec::partition_offline, "nobody knows now whether the record of " + subject() +
-                                                " is an old one; repeat"});
+      answer(failure{ec::partition_offline, "it is not yet known whether the record of " +
+                                                subject() + " is out of date; repeat"});
     else
       answer(is_recovering() ? log_index{} : commits_->committed());
   };
@@ -328,8 +328,9 @@ void leader::look_at_replicas() {
   const bool has_others = commits_->recorded().size() > 1;
   // Rule 7: nobody else would tell this leader's clients to look elsewhere.
   if (has_others && !coordinator_.is_up() && followers_.is_cut_off())
-    return step_down({ec::not_leader, "neither the coordinator nor a follower has answered for the "
-                                      "session's time-out"});
+    return step_down(
+        {ec::not_leader,
+         "neither the coordinator nor a follower has responded within the session timeout"});
   if (has_others && (!coordinator_.is_up() || !followers_.can_commit()))
     look_at(time_.steady() + pace().look_interval);
   in_sync_.look_whether_replaced();
@@ -344,12 +345,12 @@ std::optional<failure> leader::refusal() const {
   case phase::leading:
     return std::nullopt;
   case phase::stopping:
-    return failure{ec::stopping,
-                   "the node of " + subject() + " is stopping; repeat elsewhere or later"};
+    return failure{ec::stopping, "the node of " + subject() +
+                                     " is stopping; try another node, or try again later"};
   case phase::ended:
     break;
   }
-  return failure{ec::not_leader, "this leader of " + subject() + " has ended; repeat"};
+  return failure{ec::not_leader, "this leader of " + subject() + " has stopped; repeat"};
 }
 
 void leader::stop(const moment& now) {
@@ -370,7 +371,7 @@ void leader::stop_if_idle() {
     return;
   if (state_->next_checkpoint())
     return checkpoint();
-  end({ec::stopping, "the node is stopping; what has begun goes on when it starts again"},
+  end({ec::stopping, "the node is stopping; work in progress resumes when it restarts"},
       {ec::none, {}});
 }
 
@@ -382,7 +383,7 @@ void leader::step_down(const failure& why) {
 }
 
 void leader::step_down_for_another() {
-  step_down({ec::not_leader, "another replica leads " + subject() + " by now"});
+  step_down({ec::not_leader, "another replica leads " + subject() + " now"});
 }
 
 /// A caller that is not told now would wait for ever.

@@ -58,17 +58,17 @@ std::optional<std::string> older_than_record(const std::string& topic, std::uint
   const auto command = "`waybill partition force-leader " + topic + " " + std::to_string(partition);
   if (!silent.empty())
     return finding + "Start " + listed_nodes(silent, " and ") + ", which may have more; or " +
-           command + " NODE` goes on without";
+           command + " NODE` continues without waiting";
   const auto best = std::ranges::max_element(ends, {}, [](const auto& each) {
     return std::tuple{each.second.last.written, each.second.last.index, each.second.who.copy};
   });
   // A damaged replica tells no end, and forcing it would discard what is left of it.
   if (best->second.last == log_position{} && best->second.who.copy == copy_id{})
     return finding + "Waiting does not help: restore a node, or " + command +
-           " NODE` goes on with what that node has";
+           " NODE` continues with what that node has";
   return finding + "Waiting does not help. " + std::string{advice_words} + best->first + ": " +
          command + " " + best->first +
-         "` goes on with it, and `waybill partition force-leader --all` does so for all such "
+         "` continues with it, and `waybill partition force-leader --all` does so for all such "
          "partitions";
 }
 

@@ -99,7 +99,7 @@ void record_recovery::write_back() {
           return leader_.in_sync_.saw(*found);
         leader_.step_down({ec::not_leader, "the coordinator had lost the record of " +
                                                leader_.subject() +
-                                               ": it is written back, and the next epoch begins"});
+                                               ": it is being restored, and a new epoch begins"});
       }));
 }
 

@@ -22,13 +22,13 @@ std::optional<failure> finalize_obstacle(const versions_by_node& running,
   for (const auto& [node, versions] : running)
     if (versions.highest < newest_cluster_version)
       return failure{ec::version_unsupported,
-                     "node " + node + " still runs an older release: upgrade it, then repeat"};
+                     "node " + node + " still runs an older release: upgrade it, then try again"};
   for (const auto& node : with_replicas)
     if (!running.contains(node))
       return failure{ec::not_allowed, "node " + node +
-                                          " has replicas and is not running: start it, or move "
-                                          "its replicas with `waybill node drain " +
-                                          node + "`, then repeat"};
+                                          " has replicas and is not running: start it, or move its "
+                                          "replicas with `waybill node drain " +
+                                          node + "`, then try again"};
   return std::nullopt;
 }
 

@@ -49,8 +49,8 @@ void close_desk::close(const close_wish& wish, answer_to<close_result> answer) {
   // A seek may open messages again, and a new group gets those that the topic keeps.
   const auto under_way = context_.lead().log().kept_from(log_index{});
   if (std::ranges::find(under_way, entry_kind::group, &entry::kind) != under_way.end())
-    return answer(failure{ec::overloaded, context_.lead().subject() +
-                                              " has a change of a group under way; repeat"});
+    return answer(failure{ec::overloaded, "a change to a group of " + context_.lead().subject() +
+                                              " is in progress; try again"});
   if (const auto verdict = judge(wish); verdict != close_verdict::closed)
     return answer(close_result{verdict});
   const group_record record{group_action::close, {}, {}, {}};

@@ -85,7 +85,7 @@ void consumer_desk::forget(consumer_id who) {
   gatherers_.erase(who);
   std::erase_if(sole_, [who](const auto& each) { return each.second == who; });
   if (const auto waiting = takes_.extract(who))
-    waiting.mapped()(failure{ec::not_leader, "the consumer has left its group; repeat"});
+    waiting.mapped()(failure{ec::not_leader, "the consumer has left its group; try again"});
   context_.tell(&partition_observer::left, who);
 }
 
@@ -112,10 +112,11 @@ void consumer_desk::take(consumer_id who, answer_to<taken_message> answer) {
   if (const auto why = context_.lead().refusal())
     return answer(*why);
   if (!has_joined(who))
-    return answer(failure{ec::not_leader, "the consumer has not joined this leader; repeat"});
+    return answer(failure{ec::not_leader, "the consumer has not joined this leader; try again"});
   if (takes_.contains(who))
-    return answer(failure{ec::bad_argument, "this consumer is taking a message already: wait for "
-                                            "the answer"});
+    return answer(failure{
+        ec::bad_argument,
+        "this consumer already has a request for a message in progress: wait for the response"});
   takes_.emplace(who, std::move(answer));
   context_.leases().set_taking(who, taking::one);
   context_.tell(&partition_observer::used);
@@ -160,7 +161,8 @@ void consumer_desk::lend(const settle_request& request, const settlement_to& ans
   auto& leases = context_.leases();
   const auto to = request.borrower;
   if (has_joined(to))
-    return answer({request.question, {ec::overloaded, "the lease's number is in use; repeat"}, {}});
+    return answer(
+        {request.question, {ec::overloaded, "the lease number is in use; try again"}, {}});
   auto done = leases.lend(request.consumer, request.ranges, to,
                           request.span.value_or(milliseconds{0}), context_.time());
   if (!done)

@@ -19,31 +19,32 @@ bool desk_context::is_disk_full() const {
 
 std::optional<failure> desk_context::no_room() const {
   if (node_.is_disk_full())
-    return failure{ec::disk_full, "the node's disk is nearly full (storage.disk-free-min): make "
-                                  "room; then the same batch is taken"};
+    return failure{ec::disk_full, "the node's disk is nearly full (storage.disk-free-min): free "
+                                  "some space, and the same batch will be accepted"};
   if (const auto* const replica = leader_.followers().needed_with_full_disk())
-    return failure{ec::disk_full, "the disk of node " + replica->node +
-                                      " is nearly full (storage.disk-free-min), and " +
-                                      leader_.subject() +
-                                      " needs its replica there: make room; then the same batch "
-                                      "is taken"};
+    return failure{
+        ec::disk_full,
+        "the disk of node " + replica->node + " is nearly full (storage.disk-free-min), and " +
+            leader_.subject() +
+            " needs its replica there: free some space, and the same batch will be accepted"};
   if (leader_.log().uncommitted() >= bounds_.partitions.waiting_max)
     return failure{ec::overloaded, leader_.subject() +
-                                       " has as many requests waiting as partitions.waiting-max "
-                                       "allows; repeat later"};
+                                       " has reached the number of pending requests that "
+                                       "partitions.waiting-max allows; try again later"};
   if (node_.pending_bytes() >= bounds_.storage.pending_bytes_max)
-    return failure{ec::overloaded, "as many bytes wait for the node's disk as "
-                                   "storage.pending-bytes-max allows; repeat later"};
+    return failure{ec::overloaded, "the node's pending disk writes have reached what "
+                                   "storage.pending-bytes-max allows; try again later"};
   return std::nullopt;
 }
 
 /// Only a committed record makes the refusal final: another leader may never see this one.
 std::optional<failure> desk_context::closed() const {
   if (groups().is_closed())
-    return failure{ec::unknown_topic, leader_.subject() + " was closed to be deleted, and takes "
-                                                          "nothing more: delete the topic"};
+    return failure{ec::unknown_topic,
+                   leader_.subject() +
+                       " was closed for deletion, and accepts no more messages: delete the topic"};
   if (leases().is_closing())
-    return failure{ec::partition_offline, leader_.subject() + " is being closed; repeat"};
+    return failure{ec::partition_offline, leader_.subject() + " is being closed; try again"};
   return std::nullopt;
 }
 

@@ -137,9 +137,9 @@ void group_desk::append_seek(const std::string& group, message_offset place,
         ec::limit_reached,
         "group \"" + group + "\" would have skipped messages in " +
             std::to_string(effect->skipped_ranges) + " separate ranges of " +
-            context_.lead().subject() + ", and delivery.skipped-ranges-max keeps " +
+            context_.lead().subject() + ", and delivery.skipped-ranges-max allows " +
             std::to_string(bounds.skipped_ranges_max) +
-            ": seek back to some of them, or skip for good (`waybill group seek --for-good`)"});
+            ": seek back to some of them, or skip permanently (`waybill group seek --for-good`)"});
   context_.append(
       entry_kind::group, record, [this, group, answer](const result<applied_entry>& outcome) {
         if (!outcome)
@@ -147,7 +147,7 @@ void group_desk::append_seek(const std::string& group, message_offset place,
         else if (const auto done = effect_of(*outcome))
           answer(*done);
         else
-          answer(failure{ec::unknown_group, "group \"" + group + "\" was deleted meanwhile"});
+          answer(failure{ec::unknown_group, "group \"" + group + "\" has been deleted"});
       });
   context_.leases().appended(record);
 }

@@ -14,9 +14,9 @@ failure why_locked(const transfer_state& transfer, const std::string& letter) {
   const auto to = target_name(transfer);
   if (transfer.doubt)
     return {ec::in_doubt, letter + " was sent to " + to +
-                              ", and nobody knows whether it arrived (" + *transfer.doubt +
-                              "): look there, then give it up or send it again"};
-  return {ec::under_way, letter + " is on its way to " + to + ": wait for it, or give it up"};
+                              ", and it is unknown whether it arrived (" + *transfer.doubt +
+                              "): check there, then give it up or send it again"};
+  return {ec::under_way, letter + " is being sent to " + to + ": wait for it, or give it up"};
 }
 
 } // namespace
@@ -44,7 +44,7 @@ letter_desk::offsets letter_desk::take_free(const std::string& group, offsets le
       into.left.emplace_back(offset, why_locked(*found->second, letter));
     else if (!in_hand_.emplace(group, offset).second)
       into.left.emplace_back(
-          offset, failure{ec::under_way, letter + " is being redriven or purged: repeat"});
+          offset, failure{ec::under_way, letter + " is being redriven or purged: try again"});
     else
       free.push_back(offset);
   }

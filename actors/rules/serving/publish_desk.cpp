@@ -163,11 +163,12 @@ std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const
     return std::nullopt;
   return failure{ec::overloaded,
                  context_.lead().subject() + " holds " + std::to_string(held) +
-                     " messages that were published with a time, and delivery.timed-max allows " +
+                     " messages that were published with a delay or an expiry, and "
+                     "delivery.timed-max allows " +
                      std::to_string(most) +
-                     ": repeat when every group has settled some of them (without a group none "
-                     "is; `waybill group list` shows who lags) and the topic keeps them no longer "
-                     "(`waybill topic describe`)"};
+                     ": try again when every group has settled some of them (without a group none "
+                     "is settled; `waybill group list` shows each group's lag) and the topic no "
+                     "longer keeps them (`waybill topic describe`)"};
 }
 
 // ---- Receipts -----------------------------------------------------------------------------------

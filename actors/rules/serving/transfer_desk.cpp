@@ -33,17 +33,16 @@ failure deleted_meanwhile(const std::string& group) {
 std::optional<failure> transfer_desk::no_room() const {
   const auto subject = context_.lead().subject();
   if (calls_.size() >= calls_max)
-    return failure{ec::overloaded, "as many redrives of " + subject +
-                                       " to other partitions as go at once are under way (" +
-                                       std::to_string(calls_max) + "); repeat later"};
+    return failure{ec::overloaded,
+                   subject + " has reached the limit of concurrent redrives to other partitions (" +
+                       std::to_string(calls_max) + "); try again later"};
   std::size_t count = 0;
   for (const auto& group : context_.groups().group_names())
     count += context_.groups().transfers_of(group)->size();
   if (count >= transfers_max)
-    return failure{ec::limit_reached,
-                   subject + " has " + std::to_string(count) +
-                       " redrives that are under way or in doubt, which is all that there may be: "
-                       "decide about those in doubt (`waybill dlq list` shows them)"};
+    return failure{ec::limit_reached, subject + " has " + std::to_string(count) +
+                                          " redrives in progress or in doubt, which is the limit: "
+                                          "resolve those in doubt (`waybill dlq list` shows them)"};
   return std::nullopt;
 }
 
