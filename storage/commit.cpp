@@ -26,7 +26,7 @@ result<void> store_impl::write_active(generation_batch& batch) {
   auto written = active_->write(batch);
   if (written || written.error().code == ec::storage_failed)
     return written;
-  return failure{ec::storage_failed, written.error().detail + "; it takes nothing more"};
+  return failure{ec::storage_failed, written.error().detail + "; it accepts no more writes"};
 }
 
 result<store_impl::sequences> store_impl::commit_to_database(const frame_content& content) {

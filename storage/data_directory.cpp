@@ -68,12 +68,10 @@ result<void> data_directory::look_for_strangers() const {
   std::ranges::sort(names);
   for (const auto& name : names)
     if (name != "." && name != ".." && std::ranges::find(ours, name) == ours.end())
-      return failure{ec::bad_argument, "the directory " + path_ +
-                                           " is not empty and is no data directory of a node: "
-                                           "it holds `" +
-                                           name +
-                                           "` and no FORMAT; give the node a directory of its "
-                                           "own (node.data-dir)"};
+      return failure{ec::bad_argument,
+                     "the directory " + path_ +
+                         " is not empty and is not a node's data directory: it holds `" + name +
+                         "` and no FORMAT; give the node its own directory (node.data-dir)"};
   return {};
 }
 
@@ -87,13 +85,13 @@ result<void> data_directory::take_lock() {
     if (status.ToString().find("lock " + path_) == std::string::npos)
       return failure{ec::storage_failed, "the data directory " + path_ +
                                              " cannot be used: " + status.ToString() +
-                                             "; look at its owner and permissions"};
+                                             "; check its owner and permissions"};
     std::string who;
     if (!leveldb::ReadFileToString(&env, holder, &who).ok() || who.empty())
       who = "another process";
     return failure{ec::directory_held, "the data directory " + path_ + " is in use by " + who +
                                            " (" + status.ToString() +
-                                           "): stop it, or give this node a directory of its own"};
+                                           "): stop it, or give this node its own directory"};
   }
   // For people only: the lock alone decides whether the directory is held.
   leveldb::WriteStringToFile(&env, describe_process(), holder);
@@ -113,16 +111,15 @@ result<void> data_directory::read_format() {
       return {};
     }
   if (text == format_text(2) || text == format_text(3))
-    return failure{
-        ec::version_unsupported,
-        "the data directory " + path_ +
-            " has format version 2 or later, which cannot be "
-            "written through this program's own leveldb::Env: start the node without that"};
+    return failure{ec::version_unsupported,
+                   "the data directory " + path_ +
+                       " has format version 2 or later, which cannot be written through a custom "
+                       "leveldb::Env: start the node without one"};
   if (text.starts_with(format_begins))
-    return failure{ec::version_unsupported, "the data directory " + path_ + " says '" +
-                                                text.substr(0, text.find('\n')) +
-                                                "', which this program does not know: start the "
-                                                "version that wrote it"};
+    return failure{ec::version_unsupported,
+                   "the data directory " + path_ + " has the format '" +
+                       text.substr(0, text.find('\n')) +
+                       "', which this program does not support: start the version that wrote it"};
   return failure{ec::damaged, path_ + "/FORMAT does not say what this directory is"};
 }
 
@@ -175,7 +172,7 @@ result<void> data_directory::write_version(int version) {
     status = env.RenameFile(temporary, path_ + "/FORMAT");
   // Nothing has changed while the new file lacks its name.
   if (!status.ok() && read_failure(status, path_).code == ec::disk_full && version_ > 1)
-    return failure{ec::disk_full, path_ + "/FORMAT cannot be written: make room on the disk"};
+    return failure{ec::disk_full, path_ + "/FORMAT cannot be written: free some disk space"};
   if (!status.ok())
     return write_failure(status, path_ + "/FORMAT");
   if (auto synced = sync_names(); !synced)

@@ -18,7 +18,7 @@ result<filling*> store_impl::filling_of(partition_id partition) {
   const auto found = fillings_.find(partition);
   if (found == fillings_.end())
     return failure{ec::unknown_partition,
-                   "no copy of partition " + name_of(partition) + " is being filled"};
+                   "no replica of partition " + name_of(partition) + " is being filled"};
   return &found->second;
 }
 
@@ -101,7 +101,8 @@ result<void> store_impl::fill_letters(partition_id partition,
     const auto of = put ? put->partition : std::get<dead_letter_removed>(change).partition;
     if (of != partition)
       return failure{ec::damaged, "a dead letter of partition " + name_of(of) +
-                                      " came for a copy of partition " + name_of(partition)};
+                                      " was received for a replica of partition " +
+                                      name_of(partition)};
     if (put && plan.holds(put->group, put->letter.offset))
       stored.push_back(batch.put_dead_letter(record.copy, *put));
   }

@@ -21,7 +21,7 @@ std::optional<std::string> objection_to(const dropped_books& books, const checkp
     if (last && entries.first.value <= last->entries.last.value + 1)
       return "the dropped ranges are not in order, or not merged";
     if (entries.last > up_to.state.at.index)
-      return "entries behind the checkpoint were dropped";
+      return "entries after the checkpoint were dropped";
     const auto needed =
         std::ranges::upper_bound(up_to.needed, offsets.first, {}, &offset_range::end);
     // Entries without messages may be dropped amid needed ones.
@@ -43,7 +43,7 @@ std::optional<std::string> objection_to(const entry& e, const filling_plan::plac
                                         log_index most) {
   const log_index next{at.last.index.value + 1};
   if (next > most)
-    return "it lies behind the checkpoint";
+    return "it comes after the checkpoint";
   if (e.index != next)
     return "entry " + std::to_string(next.value) + " is the next one";
   if (e.previous != at.last.hash)
@@ -66,8 +66,8 @@ filling_plan::filling_plan(partition_id partition, checkpoint up_to, dropped_boo
 }
 
 failure filling_plan::refuse(const std::string& why) const {
-  return {ec::damaged,
-          "a copy of partition " + name_of(partition_) + " cannot be made of what came: " + why};
+  return {ec::damaged, "a replica of partition " + name_of(partition_) +
+                           " cannot be built from the received data: " + why};
 }
 
 result<filling_plan> filling_plan::make(partition_id partition, checkpoint up_to,
@@ -100,7 +100,7 @@ result<filling_plan::place> filling_plan::follow(std::span<const entry> entries)
   auto at = place_;
   for (const auto& e : entries) {
     if (e.partition != partition_)
-      return refuse("an entry is of partition " + name_of(e.partition));
+      return refuse("an entry belongs to partition " + name_of(e.partition));
     if (const auto wrong = objection_to(e, at, up_to_.state.at.index))
       return refuse("entry " + std::to_string(e.index.value) + " does not fit: " + *wrong);
     at.last = position_of(e);
@@ -146,7 +146,7 @@ result<filling_plan::place> filling_plan::end() const {
                   std::to_string(state.at.index.value));
   if (!letters_missing_.empty()) {
     const auto& [group, offset] = *letters_missing_.begin();
-    return refuse("of group " + group + " the dead letter " + std::to_string(offset.value) +
+    return refuse("dead letter " + std::to_string(offset.value) + " of group " + group +
                   " is missing");
   }
   if (ends_dropped)

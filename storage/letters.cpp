@@ -17,7 +17,7 @@ constexpr std::size_t deleted_letters_max = 10'000;
 constexpr std::size_t listed_letters_max = 256;
 
 failure no_replica_of(partition_id partition) {
-  return {ec::unknown_partition, "no copy of partition " + name_of(partition) + " lives here"};
+  return {ec::unknown_partition, "this node has no replica of partition " + name_of(partition)};
 }
 
 partition_id partition_changed_by(const letter_change& change) {

@@ -122,19 +122,18 @@ std::optional<failure> level_context::failed() const {
 }
 
 failure write_failure(const leveldb::Status& status, const std::string& where) {
-  return {ec::storage_failed,
-          "writing to " + where + " failed (" + status.ToString() +
-              "): what is on the disk is unknown, so the node has to stop; look "
-              "at the disk before it starts again"};
+  return {ec::storage_failed, "writing to " + where + " failed (" + status.ToString() +
+                                  "): the state of the disk is unknown, so the node has to stop; "
+                                  "check the disk before restarting it"};
 }
 
 failure read_failure(const leveldb::Status& status, const std::string& where) {
   if (is_any_of(lack_of_room, status)) // opening the database needs space
     return {ec::disk_full,
-            where + " cannot be read (" + status.ToString() + "): make room on the disk"};
+            where + " cannot be read (" + status.ToString() + "): free some disk space"};
   if (is_any_of(shortages, status))
-    return {ec::overloaded, where + " cannot be read at this moment (" + status.ToString() +
-                                "): let the process have more open files or memory"};
+    return {ec::overloaded, where + " cannot be read now (" + status.ToString() +
+                                "): raise the process's limit of open files or memory"};
   if (status.IsIOError())
     return write_failure(status, where);
   return {ec::damaged, where + " is damaged (" + status.ToString() + ")"};

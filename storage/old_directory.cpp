@@ -195,9 +195,10 @@ private:
 result<void> read_guarded(const fs::path& path, const std::function<void()>& read) {
   std::error_code none;
   if (!fs::is_directory(path / "journal", none))
-    return failure{ec::bad_argument, path.string() + " is no data directory of a node"};
+    return failure{ec::bad_argument, path.string() + " is not a node's data directory"};
   if (is_in_use(path))
-    return failure{ec::directory_held, path.string() + " is in use by a node: stop that first"};
+    return failure{ec::directory_held,
+                   path.string() + " is in use by a node: stop that node first"};
   try {
     read();
     return {};

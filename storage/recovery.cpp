@@ -18,8 +18,9 @@ namespace {
 failure refusal(const failure& why) {
   if (why.code == ec::damaged)
     return {why.code,
-            why.detail + ": restore the data directory from a copy; in a cluster whose other nodes "
-                         "are whole, put it aside and start with an empty one, which they fill"};
+            why.detail +
+                ": restore the data directory from a backup; in a cluster whose other nodes are "
+                "intact, move it aside and start with an empty one, which they will fill"};
   return {why.code == ec::overloaded ? ec::storage_failed : why.code, why.detail};
 }
 
@@ -126,7 +127,7 @@ result<void> recovery::finish_destructions() {
     } else if (auto destroyed = destroy_generation(store_.levels_, path); !destroyed) {
       return destroyed;
     } else {
-      store_.log("finished removing " + path + ", in which nothing lived");
+      store_.log("finished removing " + path + ", which held no live data");
     }
     each = state_.generations.erase(each);
   }
@@ -172,8 +173,8 @@ result<void> recovery::remove_prepared(const std::string& path, std::uint64_t nu
   if (holds_something)
     return failure{ec::damaged, "generation " + std::to_string(number) + " of the journal (" +
                                     path +
-                                    ") holds entries, but the small store does not know it: one of "
-                                    "the two is not of this time"};
+                                    ") holds entries, but the state store does not know it: the "
+                                    "two are from different points in time"};
   return destroy_generation(levels, path);
 }
 
@@ -215,8 +216,8 @@ partition_index& recovery::partition_of(partition_id id) {
   if (unheard_of) {
     index.id = id;
     damage(index, {ec::damaged, "partition " + name_of(id) +
-                                    " has entries here, but no copy of it was begun or ended: the "
-                                    "small store has lost its record"});
+                                    " has entries here, but no replica of it was created or "
+                                    "removed: the state store has lost its record"});
   }
   return index;
 }
@@ -235,7 +236,7 @@ void recovery::damage(partition_index& index, failure why) {
   if (index.damage)
     return; // people need the first damage
   index.damage = std::move(why);
-  store_.log("partition " + name_of(index.id) + " does not serve: " + index.damage->detail);
+  store_.log("partition " + name_of(index.id) + " is not served: " + index.damage->detail);
 }
 
 result<void> recovery::load_generations() {
@@ -289,7 +290,7 @@ result<void> recovery::lose_generation(std::uint64_t number, const generation_re
   }
   if (concerns_somebody)
     return {};
-  store_.log("removing a generation that concerns no copy any more: " + why.detail);
+  store_.log("removing a generation that no replica needs any more: " + why.detail);
   state_batch gone;
   gone.put_generation(number,
                       {generation_state::gone, record.first_sequence, record.end_sequence, {}});
@@ -321,8 +322,8 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
       if (entries)
         if (const auto* lost = first_in_gaps(*entries, gaps))
           damage(index, {ec::damaged, "entry " + std::to_string(lost->index.value) +
-                                          " of partition " + name_of(id) + " lay in a segment of " +
-                                          where->name() + " that is missing or cut short"});
+                                          " of partition " + name_of(id) + " was in a segment of " +
+                                          where->name() + " that is missing or truncated"});
       if (entries)
         add_runs(id, *entries);
       else if (entries.error().code == ec::damaged)
@@ -349,7 +350,7 @@ result<void> recovery::end_fillings() {
     store_.letters_of_ended_.emplace(copy_name{id, copy.copy},
                                      std::move(state_.letters[{id, copy.copy}]));
     store_.log("partition " + name_of(id) +
-               ": its copy was not complete when the node stopped, and is begun anew");
+               ": its replica was incomplete when the node stopped, and will be rebuilt");
   }
   return store_.state_->commit(ends);
 }

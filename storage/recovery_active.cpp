@@ -143,7 +143,7 @@ result<void> recovery::begin_writing() {
     return written;
   if (directory.version() != version)
     store_.log("the data directory " + store_.options_.directory.string() +
-               " has format version 2 from now on, which earlier releases do not open");
+               " has format version 2 from now on, which earlier releases cannot open");
   store_.next_sequence_ = std::max(last_sequence_ + 1, next_by_copies());
   if (!store_.active_)
     if (auto begun = begin_active(); !begun)

@@ -120,13 +120,13 @@ result<void> recovery::finish_partition(partition_index& index) {
     return found;
   if (!newest && !index.dropped.ranges.empty())
     return failure{ec::damaged, "the checkpoint of partition " + name_of(index.id) +
-                                    " is missing, though entries were dropped on its word"};
+                                    " is missing, though entries were dropped because of it"};
   if (!newest || index.damage)
     return {};
   const auto& at = newest->state.at;
   if (at.index > last)
     return failure{ec::damaged, "the log of partition " + name_of(index.id) + " ends at entry " +
-                                    std::to_string(last.value) + ", but its checkpoint stands at " +
+                                    std::to_string(last.value) + ", but its checkpoint is at " +
                                     std::to_string(at.index.value) + ": its end is lost"};
   const auto there = locate(index, at.index);
   if (!there)
@@ -137,7 +137,7 @@ result<void> recovery::finish_partition(partition_index& index) {
                            : gone && gone->entries.last == at.index && gone->after != at.hash;
   if (differs)
     return failure{ec::damaged, "the checkpoint of partition " + name_of(index.id) +
-                                    " is of another log: its entry " +
+                                    " belongs to another log: its entry " +
                                     std::to_string(at.index.value) + " has another hash"};
   return {};
 }
@@ -152,8 +152,9 @@ result<void> recovery::find_end(partition_index& index, log_index last) {
     const auto stored = state_.checkpoints.find(index.id);
     if (stored == state_.checkpoints.end() || !stored->second ||
         stored->second->state.at.index != last)
-      return failure{ec::damaged, "the log of partition " + name_of(index.id) +
-                                      " ends in a dropped range, but no checkpoint stands there"};
+      return failure{ec::damaged,
+                     "the log of partition " + name_of(index.id) +
+                         " ends in a dropped range, but there is no checkpoint at that position"};
     const auto& state = stored->second->state;
     index.last = state.at;
     index.next_offset = state.next_offset;

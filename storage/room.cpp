@@ -39,7 +39,7 @@ result<std::uint64_t> store_impl::disk_free() const {
     if (!wrong)
       return static_cast<std::uint64_t>(space.available);
     if (wrong != std::errc::no_such_file_or_directory || where == where.parent_path())
-      return failure{ec::storage_failed, "asking for the free space of " + where.string() +
+      return failure{ec::storage_failed, "checking the free space of " + where.string() +
                                              " failed: " + wrong.message()};
   }
 }
@@ -83,9 +83,9 @@ result<void> store_impl::check_room(std::uint64_t bytes, write_class writes) con
   if (!free)
     return free.error();
   if (*free < reserved_from(writes) + 2 * bytes)
-    return failure{ec::disk_full, "only " + std::to_string(*free >> 20) +
-                                      " MiB are free on the disk of " +
-                                      options_.directory.string() + ": make room, then repeat"};
+    return failure{ec::disk_full,
+                   "only " + std::to_string(*free >> 20) + " MiB are free on the disk of " +
+                       options_.directory.string() + ": free some space, then try again"};
   return {};
 }
 

@@ -152,14 +152,15 @@ result<std::unique_ptr<state_db>> state_db::open(const level_context& levels,
   if (!options.create_if_missing && !levels.has_database(path)) {
     if (const auto listed = levels.children(path); !listed)
       return listed.error(); // an unreadable disk does not mean a lost store
-    return failure{ec::damaged, "the small store (" + path +
-                                    ") is missing, and with it what this node promised"};
+    return failure{ec::damaged,
+                   "the state store (" + path +
+                       ") is missing, and with it the epochs that this node has promised"};
   }
   std::unique_ptr<state_db> opened{new state_db{path}};
   leveldb::DB* database = nullptr;
   const auto status = leveldb::DB::Open(options, path, &database);
   if (!status.ok())
-    return read_failure(status, "the small store (" + path + ")");
+    return read_failure(status, "the state store (" + path + ")");
   opened->database_.reset(database);
   if (auto synced = levels.sync_directory(path); !synced)
     return synced.error();
@@ -167,7 +168,7 @@ result<std::unique_ptr<state_db>> state_db::open(const level_context& levels,
 }
 
 failure state_db::damage_at(const std::string& key) const {
-  return {ec::damaged, "the small store (" + path_ +
+  return {ec::damaged, "the state store (" + path_ +
                            ") holds a damaged record under a key of kind '" + key.substr(0, 1) +
                            "'"};
 }
@@ -183,7 +184,7 @@ result<stored_state> state_db::load() noexcept {
       return loaded.error();
   }
   if (!each->status().ok())
-    return read_failure(each->status(), "the small store (" + path_ + ")");
+    return read_failure(each->status(), "the state store (" + path_ + ")");
   return all;
 }
 
@@ -256,7 +257,7 @@ result<void> state_db::write_synced(leveldb::WriteBatch& batch) noexcept {
   const auto status = database_->Write(options, &batch);
   if (status.ok())
     return {};
-  failed_ = write_failure(status, "the small store (" + path_ + ")");
+  failed_ = write_failure(status, "the state store (" + path_ + ")");
   return *failed_;
 }
 
@@ -405,7 +406,7 @@ result<std::optional<std::string>> state_db::content(const std::string& key,
   if (status.IsNotFound())
     return std::optional<std::string>{};
   if (!status.ok())
-    return read_failure(status, "the small store (" + path_ + ")");
+    return read_failure(status, "the state store (" + path_ + ")");
   std::string_view bytes;
   if (!unframe(key, frame, bytes))
     return damage_at(key);
@@ -442,7 +443,7 @@ state_db::records(const std::string& prefix) const noexcept {
     found.emplace_back(key.substr(1), std::string{bytes});
   }
   if (!each->status().ok())
-    return read_failure(each->status(), "the small store (" + path_ + ")");
+    return read_failure(each->status(), "the state store (" + path_ + ")");
   return found;
 }
 

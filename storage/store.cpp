@@ -75,7 +75,7 @@ result<void> store_impl::check_writable(std::span<const entry> entries) const {
     const auto index = partitions_.find(e.partition);
     if (index == partitions_.end())
       return failure{ec::unknown_partition,
-                     "no copy of partition " + name_of(e.partition) + " lives here"};
+                     "this node has no replica of partition " + name_of(e.partition)};
     if (index->second.damage)
       return *index->second.damage;
     last = &index->second;
@@ -147,10 +147,10 @@ result<void> store_impl::begin_copy(partition_id partition, copy_id copy) {
   if (auto fine = usable(); !fine)
     return fine;
   if (partitions_.contains(partition))
-    return failure{ec::bad_argument, "a copy of partition " + name_of(partition) +
-                                         " lives here already: end it first"};
+    return failure{ec::bad_argument, "this node already has a replica of partition " +
+                                         name_of(partition) + ": remove it first"};
   if (fillings_.contains(partition))
-    return failure{ec::bad_argument, "a copy of partition " + name_of(partition) +
+    return failure{ec::bad_argument, "a replica of partition " + name_of(partition) +
                                          " is being filled: finish or abandon it first"};
   WAYBILL_ASSERT(!letters_of_ended_.contains({partition, copy})); // no name comes a second time
   state_batch batch;
@@ -174,7 +174,7 @@ result<void> store_impl::end_copy(partition_id partition) {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end())
     return failure{ec::unknown_partition,
-                   "no copy of partition " + name_of(partition) + " lives here"};
+                   "this node has no replica of partition " + name_of(partition)};
   if (auto written = record_end(partition, found->second.copy); !written)
     return written;
   std::lock_guard lock{mutex_};
@@ -208,7 +208,7 @@ store_impl::write_checkpoints(std::span<const std::pair<partition_id, checkpoint
   for (const auto& [id, value] : checkpoints) {
     const auto index = partitions_.find(id);
     if (index == partitions_.end())
-      return failure{ec::unknown_partition, "no copy of partition " + name_of(id) + " lives here"};
+      return failure{ec::unknown_partition, "this node has no replica of partition " + name_of(id)};
     if (index->second.damage)
       return *index->second.damage;
     WAYBILL_ASSERT(value.state.at.index <= index->second.last.index);

@@ -10,7 +10,7 @@ namespace waybill {
 namespace {
 
 failure unknown(partition_id partition) {
-  return {ec::unknown_partition, "no copy of partition " + name_of(partition) + " lives here"};
+  return {ec::unknown_partition, "this node has no replica of partition " + name_of(partition)};
 }
 
 } // namespace
@@ -115,7 +115,7 @@ result<entry> store_impl::fetch(partition_id partition, const located& where, ca
     return damaged("is damaged: " + found.error().detail);
   if (found->partition != partition || found->index != where.what.index ||
       found->hash != where.what.hash)
-    return damaged("is another entry than the index says");
+    return damaged("is not the entry that the index names");
   return found;
 }
 

@@ -119,7 +119,7 @@ result<page> decode_page(std::string_view encoded, const page_summary& expected)
   byte_reader in{encoded};
   const auto count = in.varint();
   if (count != expected.count)
-    return failure{ec::damaged, "a page has another number of entries than its table says"};
+    return failure{ec::damaged, "a page has a different number of entries than its table says"};
   page entries;
   entries.reserve(count);
   table_entry last{};

@@ -185,7 +185,7 @@ result<bool> store_impl::tidy_one(sealed_generation& generation, std::uint64_t l
   auto done = drop_or_keep(generation, live_limit);
   if (done || done.error().code != ec::damaged)
     return done;
-  log("left alone: " + done.error().detail);
+  log("cleanup skipped: " + done.error().detail);
   generation.check = false;
   generation.live_when_kept = std::numeric_limits<std::uint64_t>::max();
   return true;

@@ -18,7 +18,7 @@ result<void> store_impl::truncate(partition_id partition, log_index keep,
   const auto found = partitions_.find(partition);
   if (found == partitions_.end())
     return failure{ec::unknown_partition,
-                   "no copy of partition " + name_of(partition) + " lives here"};
+                   "this node has no replica of partition " + name_of(partition)};
   auto& index = found->second;
   if (index.damage)
     return *index.damage;

@@ -147,7 +147,7 @@ std::optional<std::string> objection_to_entry(format::MessageTimes::Reader t) {
       unless_zero(moment_of(t.getDeliverAt())), unless_zero(span_of(t.getDelayMs())),
       unless_zero(moment_of(t.getExpires())), unless_zero(span_of(t.getTtlMs()))};
   if (!asked.deliver_at && !asked.delay && !asked.expires && !asked.time_to_live)
-    return "an entry among the times that sets none";
+    return "a timing entry that sets no time";
   return objection_to(asked);
 }
 
@@ -184,9 +184,9 @@ std::optional<std::string> objection_to(const asked_times& times) {
   constexpr std::chrono::milliseconds least{1};
   constexpr wall_time end = std::chrono::sys_days{std::chrono::year{10'000} / 1 / 1};
   if (times.deliver_at && times.delay)
-    return "both a time to deliver it at and a delay: set one";
+    return "both a delivery time and a delay: set one";
   if (times.expires && times.time_to_live)
-    return "both a time at which it expires and one to live: set one";
+    return "both an expiry time and a time to live: set one";
   for (const auto& span : {times.delay, times.time_to_live}) {
     if (span && (*span < least || *span > span_max))
       return "a delay or a time to live that is not between 1 ms and ten years";
@@ -209,9 +209,8 @@ std::optional<std::string> objection_to(const message_times& times) {
   if (times.not_before == wall_time{} || times.expires == wall_time{} ||
       times.not_before < times.expires)
     return std::nullopt;
-  return "a time at which it expires, " + iso_time(times.expires) +
-         ", that is not after the time from which on it may be delivered, " +
-         iso_time(times.not_before) + ": nobody could ever get it";
+  return "an expiry time, " + iso_time(times.expires) + ", that is not after its delivery time, " +
+         iso_time(times.not_before) + ": it could never be delivered";
 }
 
 result<timed_messages> times_of(std::string_view batch, message_offset first, wall_time stamped) {

@@ -22,7 +22,8 @@ failure malformed(const std::string& why) {
 result<std::size_t> declared_bytes(std::string_view batch, std::size_t bytes_max) {
   const auto declared = ZSTD_getFrameContentSize(batch.data(), batch.size());
   if (declared == ZSTD_CONTENTSIZE_ERROR)
-    return malformed("its frame ends within its header or has a header that zstd does not know");
+    return malformed(
+        "its frame ends within its header or has a header that zstd does not recognise");
   if (declared == ZSTD_CONTENTSIZE_UNKNOWN)
     return malformed("its frame does not say how many bytes it holds: compress the batch in one "
                      "piece, with its content size");
@@ -32,13 +33,13 @@ result<std::size_t> declared_bytes(std::string_view batch, std::size_t bytes_max
     return failure{ec::batch_too_large,
                    "the batch has " + std::to_string(declared) +
                        " bytes when it is decompressed, more than net.batch-bytes-max (" +
-                       std::to_string(bytes_max) + ") allows: send fewer messages in one"};
+                       std::to_string(bytes_max) + ") allows: send smaller batches"};
   const auto whole = ZSTD_findFrameCompressedSize(batch.data(), batch.size());
   if (ZSTD_isError(whole) != 0)
-    return malformed(std::string{"its frame is cut short or damaged: "} + ZSTD_getErrorName(whole));
+    return malformed(std::string{"its frame is truncated or damaged: "} + ZSTD_getErrorName(whole));
   if (whole != batch.size())
     return malformed("there are " + std::to_string(batch.size() - whole) +
-                     " bytes behind its frame: a batch is one frame and nothing else");
+                     " bytes after its frame: a batch must be exactly one frame");
   return static_cast<std::size_t>(declared);
 }
 

@@ -16,9 +16,9 @@ constexpr std::size_t length_bytes = 4;
 /// Why `next` cannot follow `last` in one log; nothing: it can.
 std::optional<std::string> objection_to(const entry& last, const entry& next) {
   if (next.partition != last.partition)
-    return "is of another partition than the one before";
+    return "belongs to another partition than the one before";
   if (next.index <= last.index)
-    return "does not lie behind the one before";
+    return "does not come after the one before";
   const bool adjacent = next.index.value == last.index.value + 1;
   if (adjacent && next.previous != last.hash)
     return "does not continue the chain of the one before";
@@ -63,7 +63,7 @@ result<std::vector<entry>> decode_entries_in_place(const shared_bytes& all, std:
     const auto length = byte_reader{bytes}.u32(); // 0 where four bytes are missing
     if (bytes.size() < length_bytes || bytes.size() - length_bytes < length)
       return failure{ec::damaged, "of " + std::to_string(count) + " entries, number " +
-                                      std::to_string(entries.size() + 1) + " is cut off"};
+                                      std::to_string(entries.size() + 1) + " is truncated"};
     auto next = decode_entry(all.slice(bytes.substr(length_bytes, length)));
     if (!next)
       return next.error();
@@ -74,7 +74,7 @@ result<std::vector<entry>> decode_entries_in_place(const shared_bytes& all, std:
     bytes.remove_prefix(length_bytes + length);
   }
   if (!bytes.empty())
-    return failure{ec::damaged, std::to_string(bytes.size()) + " bytes stand behind the last of " +
+    return failure{ec::damaged, std::to_string(bytes.size()) + " bytes follow the last of " +
                                     std::to_string(count) + " entries"};
   return entries;
 }

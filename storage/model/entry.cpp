@@ -142,7 +142,7 @@ result<void> check_entry(std::string_view bytes) {
                    " bytes is shorter than its header of " + std::to_string(entry_header_bytes));
   const char* h = bytes.data();
   if (take<std::uint8_t>(h) != entry_mark)
-    return damaged("these bytes are no entry: they do not begin with its mark");
+    return damaged("these bytes are not an entry: they do not begin with its magic number");
   if (take<std::uint8_t>(h + 1) != entry_version)
     return damaged("an entry has version " + std::to_string(take<std::uint8_t>(h + 1)) +
                    " of the layout, and only version 1 is known here");
@@ -247,7 +247,7 @@ result<publish_body> decode_publish_body(std::string_view body) {
   const auto padding =
       body.substr(publish_header_bytes + name_bytes, hash_at - publish_header_bytes - name_bytes);
   if (std::ranges::any_of(padding, [](char c) { return c != '\0'; }))
-    return damaged("the body of a batch has other bytes than zeros after the producer's name");
+    return damaged("the body of a batch has non-zero padding after the producer's name");
   publish_body b;
   b.number = batch_number{take<std::uint64_t>(h)};
   b.previous = batch_number{take<std::uint64_t>(h + 8)};

@@ -33,9 +33,9 @@ public:
     if (bytes.empty())
       throw bad_content{"it has no bytes"};
     if (bytes.size() % sizeof(capnp::word) != 0)
-      throw bad_content{"its size of " + std::to_string(bytes.size()) + " is no multiple of 8"};
+      throw bad_content{"its size of " + std::to_string(bytes.size()) + " is not a multiple of 8"};
     if (reader_.getEnd() != words_.end())
-      throw bad_content{"there are bytes behind its end"};
+      throw bad_content{"there are bytes after its end"};
   }
 
   template <class Schema>

@@ -65,7 +65,7 @@ void put(format::HandedRange::Builder out, const handed_range& from, wall_time s
 
 handed_range take(format::HandedRange::Reader in, wall_time since, std::size_t consumers) {
   if (in.getWay() < 1 || in.getWay() > 2)
-    throw bad_content{"way number " + std::to_string(in.getWay()) + " is not known here"};
+    throw bad_content{"delivery kind " + std::to_string(in.getWay()) + " is not known here"};
   if (in.getConsumer() >= consumers)
     throw bad_content{"it names a consumer that is not in it"};
   const message_offset first{in.getFirst()}, end{in.getFirst() + in.getMessages()};
@@ -80,7 +80,7 @@ handed_range take(format::HandedRange::Reader in, wall_time since, std::size_t c
 
 history_record read(format::HistoryRecord::Reader in) {
   if (in.getSince() > std::numeric_limits<std::int64_t>::max() / 2)
-    throw bad_content{"it is of a time that no clock shows"};
+    throw bad_content{"its timestamp is out of range"};
   const auto since = time_of(in.getSince());
   history_record r;
   for (const auto each : in.getReached())

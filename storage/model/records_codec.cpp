@@ -39,19 +39,19 @@ double finite(double x) {
 
 failed_because why_of(std::uint8_t number) {
   if (number < 1 || number > 5)
-    throw bad_content{"why number " + std::to_string(number) + " is not known here"};
+    throw bad_content{"reason code " + std::to_string(number) + " is not known here"};
   return static_cast<failed_because>(number);
 }
 
 naming naming_of(std::uint8_t number) {
   if (number > 2)
-    throw bad_content{"naming number " + std::to_string(number) + " is not known here"};
+    throw bad_content{"naming code " + std::to_string(number) + " is not known here"};
   return static_cast<naming>(number);
 }
 
 milliseconds milliseconds_of(std::uint64_t span) {
   if (span > static_cast<std::uint64_t>(std::numeric_limits<milliseconds::rep>::max()))
-    throw bad_content{"a span of time is too long"};
+    throw bad_content{"a duration is too long"};
   return milliseconds{static_cast<milliseconds::rep>(span)};
 }
 

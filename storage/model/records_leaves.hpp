@@ -21,7 +21,7 @@ inline wall_time time_of(std::int64_t stamp) { return wall_time{milliseconds{sta
 inline std::string name_of(capnp::Text::Reader t) {
   auto name = string_of(t);
   if (!is_valid_name(name))
-    throw bad_content{"a name in it is none"};
+    throw bad_content{"it contains an invalid name"};
   return name;
 }
 

@@ -62,7 +62,7 @@ void append_utf8(std::uint32_t character, std::string& to) {
 
 failure not_readable(std::string why) { return {ec::bad_argument, std::move(why)}; }
 
-failure half_a_character() { return not_readable("it is UTF-16 with half a character in it"); }
+failure half_a_character() { return not_readable("it is UTF-16 with an incomplete character"); }
 
 } // namespace
 
@@ -102,7 +102,7 @@ result<void> text_decoder::begin() {
   is_known_ = true;
   const std::string_view all{waiting_};
   if (all.starts_with(utf32_little_mark) || all.starts_with(utf32_big_mark))
-    return not_readable("it is UTF-32, which is not read");
+    return not_readable("it is UTF-32, which is not supported");
   if (all.starts_with(utf16_little_mark) || all.starts_with(utf16_big_mark)) {
     encoding_ =
         all.starts_with(utf16_little_mark) ? text_encoding::utf16_little : text_encoding::utf16_big;

@@ -187,7 +187,7 @@ public:
     if (!opened->is_open())
       return last_error(path);
     if (use == file_use::reuse && !opened->has_one_name())
-      return Status::IOError(path, "it has another name too");
+      return Status::IOError(path, "it has another hard link");
     if (use == file_use::reuse)
       opened->advise(POSIX_FADV_DONTNEED);
     if (use == file_use::scan)

@@ -15,15 +15,15 @@
 namespace waybill {
 
 failure no_room_for(const leveldb::Status& status, const std::string& path) {
-  return {ec::disk_full, "the disk has no room for " + path + " (" + status.ToString() +
-                             "): make room, then repeat"};
+  return {ec::disk_full, "the disk has no space for " + path + " (" + status.ToString() +
+                             "): free some space, then try again"};
 }
 
 failure open_failure(const leveldb::Status& status, const std::string& path) {
   if (!is_any_of(lack_of_descriptors, status))
     return write_failure(status, path);
   return {ec::overloaded, path + " cannot be opened (" + status.ToString() +
-                              "): let the process have more open files"};
+                              "): raise the process's limit of open files"};
 }
 
 segment_pool::segment_pool(const level_context& levels, pool_options options)

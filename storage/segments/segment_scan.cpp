@@ -46,10 +46,10 @@ public:
     const auto header = decode_segment_header(frame_);
     result<bool> goes_on = true;
     if (!header)
-      goes_on = ends_with(damage(source_.first_sequence, "its header is not whole"));
+      goes_on = ends_with(damage(source_.first_sequence, "its header is incomplete"));
     else if (header->generation != source_.generation ||
              header->first_sequence != source_.first_sequence)
-      goes_on = ends_with(damage(source_.first_sequence, "its header names another place"));
+      goes_on = ends_with(damage(source_.first_sequence, "its header names another position"));
     else
       header_ = *header;
     while (goes_on && *goes_on && at_ != source_.next)
@@ -98,7 +98,7 @@ private:
   result<bool> step() {
     if (source_.next && at_ > *source_.next)
       return ends_with(
-          damage(at_ - last_frame_.size(), "it reaches into the next segment's numbers"));
+          damage(at_ - last_frame_.size(), "it overlaps the next segment's sequence numbers"));
     const auto head = read_frame();
     if (!head)
       return head.error();
@@ -113,7 +113,7 @@ private:
       return false;
     if (found && has_owners(*found))
       return visit(**head, *found);
-    std::string what = "no whole frame stands there";
+    std::string what = "there is no complete frame at that position";
     if (synced > at_)
       what += ", though the journal was synced up to sequence number " + std::to_string(synced);
     if (synced > at_ && !later->first && !source_.next)

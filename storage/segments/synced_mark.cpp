@@ -51,7 +51,7 @@ result<std::uint64_t> synced_mark::read(const level_context& levels, const std::
       return read.error();
   }
   if (!higher)
-    return failure{ec::damaged, path + " is damaged: neither of its two places is whole"};
+    return failure{ec::damaged, path + " is damaged: neither of its two slots is intact"};
   return *higher;
 }
 
