@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds check_interval{100}, cancel_timeout{1'000};
 call_watchdog::own_socket::own_socket(int original)
     : descriptor{::fcntl(original, F_DUPFD_CLOEXEC, 0)} {
   if (descriptor < 0)
-    throw std::system_error{errno, std::generic_category(), "its socket cannot be watched"};
+    throw std::system_error{errno, std::generic_category(), "its socket cannot be monitored"};
 }
 
 call_watchdog::own_socket::~own_socket() { ::close(descriptor); }

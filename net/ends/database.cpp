@@ -11,7 +11,7 @@ std::int64_t sql_number(const sql_value& value) {
   if (is_null(value))
     return 0;
   throw sql_error{sql_error::kind::other,
-                  "a column for whole numbers has something else in it: correct that row"};
+                  "an integer column holds a value of another type: correct that row"};
 }
 
 std::string sql_bytes(sql_value value) {

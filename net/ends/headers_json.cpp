@@ -125,7 +125,7 @@ private:
 
   std::string text() {
     if (!takes('"'))
-      expected("a text in double quotes");
+      expected("a string in double quotes");
     std::string read;
     for (char each = next(); each != '"'; each = next())
       if (each == '\\')
@@ -142,12 +142,12 @@ private:
       return;
     }
     if (mark != 'u')
-      expected("one of JSON's escapes");
+      expected("a JSON escape sequence");
     auto point = unit();
     if (point >> 11 == 0x1b) { // half a character
       const auto low = point < 0xdc00 && next() == '\\' && next() == 'u' ? unit() : 0;
       if (low >> 10 != 0x37)
-        expected("both halves of a character");
+        expected("both halves of a surrogate pair");
       point = 0x10000 + ((point & 0x3ff) << 10 | (low & 0x3ff));
     }
     write_utf8(point, to);
@@ -165,7 +165,7 @@ private:
 
   char next() {
     if (at_ == json_.size())
-      expected("the rest of a text");
+      expected("the rest of a string");
     return json_[at_++];
   }
 
@@ -184,7 +184,7 @@ private:
   }
 
   [[noreturn]] void expected(const std::string& what) const {
-    throw client_error{{ec::bad_argument, "the headers want " + what + " at byte " +
+    throw client_error{{ec::bad_argument, "the headers need " + what + " at byte " +
                                               std::to_string(at_ + 1) +
                                               R"(: write them as {"name": "value"})"}};
   }

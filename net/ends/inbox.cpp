@@ -188,7 +188,7 @@ private:
 
   /// A database that is away or full must not turn a whole topic into dead letters.
   void give_back(const once_items& items, const sql_error& why) {
-    write_line(call_.options.log, std::string{why.what()} + "; messages wait for it");
+    write_line(call_.options.log, std::string{why.what()} + "; messages are waiting for it");
     for (const auto* each : items)
       *each->thrown = std::make_exception_ptr(not_worked_on{why.what()});
     std::this_thread::sleep_for(call_.options.try_interval);
@@ -265,12 +265,13 @@ void keep_merging(const std::stop_token& stop, client& depot, const std::string&
       const auto alarm =
           inbox_holes(*db, merge_inbox(*db, options.merge_after), {options.ranges_max});
       if (alarm.raised != was_raised)
-        write_line(options.log, alarm.name + (alarm.raised ? ": " : " is over: ") + alarm.detail);
+        write_line(options.log,
+                   alarm.name + (alarm.raised ? ": " : " has cleared: ") + alarm.detail);
       if (alarm.raised || was_raised)
         depot.tell_alarms(source, {alarm}, alarm_stay(options.merge_after));
       was_raised = alarm.raised;
     } catch (const std::exception& e) {
-      write_line(options.log, std::string{e.what()} + "; the inbox is merged later");
+      write_line(options.log, std::string{e.what()} + "; the inbox will be merged later");
     }
     never.wait_for(lock, stop, options.merge_after, [] { return false; });
   } while (!stop.stop_requested());

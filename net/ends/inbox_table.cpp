@@ -84,8 +84,8 @@ std::optional<done_range> range_of(session& db, const inbox_record& record) {
 inbox_record record_of(const std::string& group, const message& m) {
   if (m.log().empty())
     throw client_error{
-        {ec::version_unsupported, "the node does not say where " + m.id() +
-                                      " first stood, which an inbox needs: upgrade the node"}};
+        {ec::version_unsupported, "the node does not report the original offset of " + m.id() +
+                                      ", which an inbox needs: upgrade the node"}};
   return {group, m.log(), m.place()};
 }
 
@@ -209,8 +209,8 @@ told_alarm inbox_holes(const session& db, std::uint64_t ranges, holes_limit limi
   if (ranges <= limit.ranges_max)
     return {"inbox-holes", count, false};
   return {"inbox-holes",
-          count + ", with messages between them that were not done here: give all consumers of a "
-                  "group the same database, and look at its dead letters",
+          count + ", with gaps of messages that were not processed here: give all consumers of a "
+                  "group the same database, and check the group's dead letters",
           true};
 }
 

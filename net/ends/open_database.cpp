@@ -20,19 +20,20 @@ database open_database(const std::string& text, missing_file missing,
     if (server.has_password())
       throw client_error{{ec::bad_argument,
                           "every user of this machine can see a password in an argument: put it "
-                          "into ~/.pgpass, or a file that PGPASSFILE names"}};
+                          "in ~/.pgpass, or in a file that PGPASSFILE names"}};
     return server;
   }
   // Such a text is not repeated: it may have a password.
   if (text.empty() || text.find("://") != std::string::npos ||
       text.find("password=") != std::string::npos || text.starts_with("dbname=") ||
       text.starts_with("postgres:"))
-    throw client_error{{ec::bad_argument, "a database is an SQLite file, or `postgresql:` and what "
-                                          "libpq takes, such as postgresql:dbname=shop"}};
+    throw client_error{{ec::bad_argument,
+                        "a database is an SQLite file, or `postgresql:` followed by a libpq "
+                        "connection string, such as postgresql:dbname=shop"}};
   std::error_code unknown;
   if (missing == missing_file::refuse && !std::filesystem::exists(text, unknown) && !unknown)
     throw client_error{
-        {ec::not_found, "there is no file " + text + ": `waybill outbox create` makes one"}};
+        {ec::not_found, "there is no file " + text + ": `waybill outbox create` creates one"}};
   // To SQLite these beginnings mean a URI, or no file at all.
   return sqlite{text.starts_with("file:") || text.starts_with(':') ? "./" + text : text}.with_home(
       options.home);

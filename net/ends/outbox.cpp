@@ -19,9 +19,9 @@ outbox_options checked(outbox_options options) {
   const auto is_sane = [](milliseconds span) { return span.count() > 0 && span <= span_max; };
   if (options.bytes_max == 0 || !is_sane(options.look_every) || !is_sane(options.merge_after) ||
       options.lease < lease_min || !is_sane(options.lease))
-    throw client_error{{ec::bad_argument, "an outbox wants `bytes_max` above 0, `look_every` and "
-                                          "`merge_after` from 1 ms to a day, and a `lease` from "
-                                          "30 ms to a day"}};
+    throw client_error{{ec::bad_argument,
+                        "an outbox needs `bytes_max` above 0, `look_every` and `merge_after` "
+                        "from 1 ms to a day, and a `lease` from 30 ms to a day"}};
   options.late_after = std::min<milliseconds>(options.late_after, patience_max);
   return options;
 }

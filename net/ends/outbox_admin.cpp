@@ -38,7 +38,7 @@ void with_new_term(session& db, const std::function<void()>& change) {
 client_error no_row(const session& db, row_id id) {
   return client_error{{ec::not_found, "the outbox in " + db.name() + " has no row " +
                                           std::to_string(id) +
-                                          ": it was sent or dropped, or never there"}};
+                                          ": it was sent or dropped, or never existed"}};
 }
 
 std::vector<outbox_row> rows_where(session& db, const std::string& condition,
@@ -89,9 +89,9 @@ outbox_status status_of_outbox(session& db) {
 
 std::vector<outbox_row> list_outbox(session& db, const outbox_page& page) {
   if (page.most > page_rows_max)
-    throw client_error{{ec::bad_argument, "a page of an outbox has " +
+    throw client_error{{ec::bad_argument, "a page of an outbox has at most " +
                                               std::to_string(page_rows_max) +
-                                              " rows at most: go on with `after`"}};
+                                              " rows: continue with `after`"}};
   return rows_where(db,
                     std::string{page.only_held ? "held IS NOT NULL AND " : ""} +
                         "id > $1 ORDER BY id LIMIT $2",
@@ -117,7 +117,7 @@ void resend_outbox_rows(session& db, std::span<const std::int64_t> ids) {
       if (is_null(rows[0][0]))
         throw client_error{{ec::bad_argument, "row " + std::to_string(id) + " of the outbox in " +
                                                   db.name() +
-                                                  " is not held: a relay sends it as it is"}};
+                                                  " is not held: a relay will send it as it is"}};
       db.run("UPDATE waybill_outbox SET held = NULL WHERE id = $1", {id});
     }
   });
@@ -130,8 +130,8 @@ void drop_outbox_rows(session& db, std::span<const std::int64_t> ids) {
       if (noted.contains(id))
         throw client_error{{ec::under_way, "row " + std::to_string(id) + " of the outbox in " +
                                                db.name() +
-                                               " is under way, and may have arrived: let a relay "
-                                               "reach the broker, which settles it"}};
+                                               " is in flight, and may have arrived: let a relay "
+                                               "reach the broker, which resolves it"}};
       if (db.run("DELETE FROM waybill_outbox WHERE id = $1 RETURNING id", {id}).empty())
         throw no_row(db, id);
     }

@@ -114,8 +114,8 @@ std::vector<note> notes_in(session& db) {
     auto ids = ids_in(sql_bytes(row[3]));
     if (!ids)
       throw client_error{{ec::damaged, "waybill_outbox_batch in " + db.name() +
-                                           " has a row whose ids are no list of numbers: put the "
-                                           "database back from a backup"}};
+                                           " has a row whose ids are not a list of numbers: "
+                                           "restore the database from a backup"}};
     notes.push_back({sql_bytes(row[0]), batch_number{amount(row[1])},
                      static_cast<std::uint64_t>(sql_number(row[2])), *std::move(ids)});
   }

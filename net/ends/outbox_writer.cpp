@@ -31,7 +31,7 @@ std::vector<std::int64_t> outbox_writer::write(const std::string& topic,
   }
   if (mine.bytes > bytes_max_)
     throw client_error{{ec::limit_reached, std::to_string(mine.bytes) +
-                                               " bytes are more than the whole outbox takes (" +
+                                               " bytes are more than the whole outbox can hold (" +
                                                std::to_string(bytes_max_) +
                                                "): raise `bytes_max`"}};
   std::unique_lock lock{mutex_};
@@ -133,12 +133,11 @@ void outbox_writer::admit(const std::vector<request*>& group) {
     if (*bytes_ + admitted < bytes_max_)
       admitted += each->bytes;
     else
-      each->refusal = {ec::limit_reached,
-                       "the outbox in " + session_->name() + " is full, with " +
-                           std::to_string(*bytes_ + admitted) + " of " +
-                           std::to_string(bytes_max_) +
-                           " bytes: see why they wait with `waybill outbox status`, or raise "
-                           "`bytes_max`"};
+      each->refusal = {ec::limit_reached, "the outbox in " + session_->name() + " is full, with " +
+                                              std::to_string(*bytes_ + admitted) + " of " +
+                                              std::to_string(bytes_max_) +
+                                              " bytes: see why they are waiting with `waybill "
+                                              "outbox status`, or raise `bytes_max`"};
   }
   *bytes_ += admitted;
 }

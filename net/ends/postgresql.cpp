@@ -80,8 +80,8 @@ sql_error error_for(const std::string& name, const pqxx::failure& e) {
     return unreachable(name, e);
   if (state == "25P02")
     return {kind::other, "a statement failed in " + name +
-                             " and the work went on, but the transaction is lost: let the error "
-                             "out, or use a SAVEPOINT"};
+                             " and the handler continued, but the transaction is aborted: let the "
+                             "exception propagate, or use a SAVEPOINT"};
   return {kind::other, text};
 }
 
@@ -218,10 +218,9 @@ public:
     } catch (const pqxx::failure& e) {
       return connection_.is_open() ? error_for(name_, e) : lost(e);
     } catch (const pqxx::usage_error& e) {
-      return sql_error{sql_error::kind::other, "the transaction in " + name_ +
-                                                   " is Waybill's to commit or abort, but libpqxx "
-                                                   "says: " +
-                                                   first_line(e.what())};
+      return sql_error{sql_error::kind::other,
+                       "only Waybill may commit or abort the transaction in " + name_ +
+                           ", but libpqxx says: " + first_line(e.what())};
     } catch (...) {
       // A handler may have wrapped the error into an exception of its own.
       if (const auto said = connection_.last_error(); says_no_space(said))
@@ -372,7 +371,7 @@ std::string default_options(milliseconds timeout) {
 postgresql_options with_checked_timeouts(postgresql_options options) {
   for (auto* each : {&options.timeout, &options.work_timeout}) {
     if (each->count() <= 0)
-      throw client_error{{ec::bad_argument, "a timeout for PostgreSQL must be 1 ms at least"}};
+      throw client_error{{ec::bad_argument, "a timeout for PostgreSQL must be at least 1 ms"}};
     *each = std::min(*each, timeout_max);
   }
   return options;
@@ -399,9 +398,9 @@ postgresql::postgresql(std::string connection, postgresql_options options)
   // libpq's reason is left out: it quotes the text, which may have a password.
   const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> parsed{
       PQconninfoParse(connection_.c_str(), nullptr), PQconninfoFree};
-  const client_error unreadable{{ec::bad_argument,
-                                 "libpq cannot read the text that names the database: "
-                                 "write `dbname=shop host=db1`, or `postgresql://db1/shop`"}};
+  const client_error unreadable{
+      {ec::bad_argument, "libpq cannot parse the connection string: write `dbname=shop host=db1`, "
+                         "or `postgresql://db1/shop`"}};
   if (!parsed)
     throw client_error{unreadable};
   connection_ = default_options(options_.timeout);

@@ -59,7 +59,7 @@ bound_values::bound_values(const std::vector<sql_value>& values) {
   for (const auto& value : values) {
     const auto* text = std::get_if<std::string>(&value);
     if (text && text->find('\0') != std::string::npos)
-      throw sql_error{sql_error::kind::other, "PostgreSQL takes no NUL in a text: pass bytes"};
+      throw sql_error{sql_error::kind::other, "PostgreSQL does not allow NUL in text: pass bytes"};
     if (const auto* any = std::get_if<blob>(&value))
       text = &made_.emplace_back(bytea_text(any->bytes));
     else if (const auto* number = std::get_if<std::int64_t>(&value))

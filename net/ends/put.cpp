@@ -31,13 +31,12 @@ sql_value column_of(const std::optional<wall_time>& at) {
 
 void check_message(const std::string& topic, const outgoing_message& m) {
   if (!is_valid_name(topic))
-    throw client_error{
-        {ec::bad_name, "`" + topic.substr(0, 128) +
-                           "` is no topic's name: use 1 to 128 of a-z A-Z 0-9 . _ -, "
-                           "and no dot at the beginning"}};
+    throw client_error{{ec::bad_name, "`" + topic.substr(0, 128) +
+                                          "` is not a valid topic name: use 1 to 128 characters of "
+                                          "a-z A-Z 0-9 . _ -, not beginning with a dot"}};
   std::optional<std::string> objection;
   if (m.partition > std::uint32_t{std::numeric_limits<std::int32_t>::max()})
-    objection = "a partition that no topic has";
+    objection = "a partition number that is out of range";
   if (!objection && m.has_times()) {
     const asked_times times{m.deliver_at, m.delay, m.expires, m.time_to_live};
     objection = objection_to(times);
@@ -59,11 +58,11 @@ written_row write_or_refuse(const ends::put_connection& db, const std::vector<sq
   ends::check_version(db.name(), relay);
   if (relay.empty() || sql_number(relay[0][3]) == 0)
     return {sql_number(db.run(insert_row + " RETURNING id", values).at(0).at(0))};
-  throw client_error{{ec::limit_reached,
-                      "the outbox in " + db.name() + " is full, with " + sql_bytes(relay[0][1]) +
-                          " messages of " + sql_bytes(relay[0][2]) +
-                          " bytes: see why they wait with `waybill outbox status`, or raise the "
-                          "relay's `bytes_max`"}};
+  throw client_error{{ec::limit_reached, "the outbox in " + db.name() + " is full, with " +
+                                             sql_bytes(relay[0][1]) + " messages of " +
+                                             sql_bytes(relay[0][2]) +
+                                             " bytes: see why they are waiting with `waybill "
+                                             "outbox status`, or raise the relay's `bytes_max`"}};
 }
 
 /// Three plain statements: SQLite prepares them in half the time of one that does it all.
@@ -117,9 +116,9 @@ std::int64_t ends::put_by(const put_connection& db, const std::string& topic,
   const auto row = db.dialect == sql_dialect::sqlite ? write_in_sqlite(db, values)
                                                      : write_in_postgresql(db, values);
   if (row.unrelayed > unrelayed_max && is_time_to_warn(db.name()))
-    write_line(log, "outbox-without-relay: nobody has sent from the outbox in " + db.name() +
-                        " for over a minute, so its messages wait: start `waybill relay`, or a "
-                        "`waybill::outbox`");
+    write_line(log, "outbox-without-relay: no relay has run on the outbox in " + db.name() +
+                        " for over a minute, so its messages are waiting: start `waybill relay`, "
+                        "or a `waybill::outbox`");
   return row.id;
 }
 

@@ -113,7 +113,7 @@ void relay::run() {
   try {
     rules_.leave();
   } catch (const std::exception& e) {
-    log("the relay of " + name_ + " could not give up its lease, which will run out: " + e.what());
+    log("the relay of " + name_ + " could not release its lease, which will expire: " + e.what());
   }
 }
 
@@ -238,7 +238,7 @@ void relay::tell(const std::vector<alarm_word>& news) {
       raised_.erase(each.name);
     else if (!raised_.insert(each.name).second)
       continue; // the watcher was first
-    log(each.raised ? each.name + ": " + each.detail : each.name + " is over in " + name_);
+    log(each.raised ? each.name + ": " + each.detail : each.name + " has cleared in " + name_);
     words.push_back({each.name, each.detail, each.raised});
     try {
       if (options_.alarm)
@@ -269,7 +269,8 @@ void relay::merge_now_and_then(const std::stop_token& stop) {
       const auto holes = inbox_holes(*db, merge_inbox(*db, options_.merge_after));
       const bool is_news = std::exchange(was_raised, holes.raised) != holes.raised;
       if (is_news)
-        log(holes.raised ? holes.name + ": " + holes.detail : holes.name + " is over in " + name_);
+        log(holes.raised ? holes.name + ": " + holes.detail
+                         : holes.name + " has cleared in " + name_);
       if (is_news || holes.raised)
         depot_.tell_alarms(source_, {holes}, 3 * options_.merge_after);
     } catch (const std::exception& e) {

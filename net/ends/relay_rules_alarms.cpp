@@ -46,7 +46,7 @@ std::string printable(std::string_view bytes, std::size_t bytes_max) {
 std::string restored_text(const std::string& database, const std::string& finding) {
   if (finding.empty())
     return {};
-  return database + " was put back or copied, and sends nothing (" + finding +
+  return database + " was restored or copied, and sends nothing (" + finding +
          "): run `waybill outbox restored` on it";
 }
 
@@ -54,14 +54,14 @@ std::string unproved_text(const std::string& database, const std::string& findin
   if (finding.empty())
     return {};
   return "the broker has lost messages that it had confirmed to " + database + " (" + finding +
-         "): `waybill lost` lists them, and `waybill outbox seen` ends this alarm";
+         "): `waybill lost` lists them, and `waybill outbox seen` clears this alarm";
 }
 
 std::string copied_text(const std::string& database, const relay_row& row) {
   if (row.home == row.here)
     return {};
   const std::string remedy = "run `waybill outbox moved` on it if the original is gone, or "
-                             "`waybill outbox restored` if both shall send";
+                             "`waybill outbox restored` if both are to send";
   if (const auto name = database_in(row.home); !name.empty() && name == database_in(row.here))
     return database + " has a new system identifier, as after pg_upgrade or in a copy on another " +
            "server, and sends nothing: " + remedy + " (its home is " + row.home + ')';
@@ -70,7 +70,7 @@ std::string copied_text(const std::string& database, const relay_row& row) {
   if (row.home.starts_with(named_home_prefix))
     return text + ". If this is the original, give its home's name in WAYBILL_OUTBOX_HOME";
   if (database_in(row.home).empty() && !row.here.starts_with(named_home_prefix))
-    return text + ". A file that changes machines or containers needs WAYBILL_OUTBOX_HOME";
+    return text + ". A file that moves between machines or containers needs WAYBILL_OUTBOX_HOME";
   return text;
 }
 
@@ -92,18 +92,19 @@ void outbox_alarms::judge(const tally& rows, const std::string& trouble) {
                          : where + " has " + rows_text(rows.waiting) + " waiting, the oldest for " +
                                std::to_string(rows.oldest.count() / 1'000) + " s" +
                                (trouble.empty() ? trouble : " (" + trouble + ")") +
-                               ": see `waybill outbox list`; the relay goes on trying");
-  set("outbox-held", rows.held == 0
-                         ? std::string{}
-                         : where + " holds " + rows_text(rows.held) + " for a person, first " +
-                               rows.first_held + ": run `waybill outbox resend` or `drop`");
+                               ": see `waybill outbox list`; the relay keeps trying");
+  set("outbox-held", rows.held == 0 ? std::string{}
+                                    : where + " holds " + rows_text(rows.held) +
+                                          " for an operator's decision, first " + rows.first_held +
+                                          ": run `waybill outbox resend` or `drop`");
   const auto share = static_cast<double>(rows.bytes) / static_cast<double>(limits_.bytes_max);
   const auto size = where + " has " + std::to_string(rows.bytes) + " of " +
                     std::to_string(limits_.bytes_max) + " bytes in its outbox";
   if (share >= near_full_from)
-    set("outbox-near-full", size + ": find out why they wait, or raise the limit");
+    set("outbox-near-full", size + ": find out why they are waiting, or raise the limit");
   if (rows.bytes >= limits_.bytes_max)
-    set("outbox-full", size + ", and refuses more: find out why they wait, or raise the limit");
+    set("outbox-full",
+        size + ", and refuses more: find out why they are waiting, or raise the limit");
   if (share < full_over_below) {
     set("outbox-full", {});
     set("outbox-near-full", {});

@@ -38,7 +38,7 @@ std::string file_of(sqlite3* db) {
 
 sql_error ended_by_handler(const std::string& file) {
   return {sql_error::kind::other, "the transaction in " + file +
-                                      " was ended inside the work, and nothing of it is kept: "
+                                      " was ended inside the handler, and none of it is kept: "
                                       "leave COMMIT and ROLLBACK to Waybill"};
 }
 
@@ -77,14 +77,15 @@ sql_error error_of(sqlite3* db, const std::string& file) {
   using kind = sql_error::kind;
   const int code = sqlite3_extended_errcode(db);
   const std::string said = sqlite3_errmsg(db);
-  const auto text = "SQLite says of " + file + ": " + said;
+  const auto text = "SQLite error in " + file + ": " + said;
   if (code == SQLITE_CONSTRAINT_PRIMARYKEY || code == SQLITE_CONSTRAINT_UNIQUE ||
       (code == SQLITE_CONSTRAINT_TRIGGER && said == "waybill: done before"))
     return {kind::exists, text};
   if (code == SQLITE_CONSTRAINT_COMMITHOOK)
     return ended_by_handler(file);
   if (is_out_of_space(db))
-    return {kind::again, failure{ec::disk_full, text + "; its disk or quota is full: make room"}};
+    return {kind::again,
+            failure{ec::disk_full, text + "; its disk or quota is full: free some space"}};
   switch (code & 0xff) {
   case SQLITE_BUSY:
   case SQLITE_LOCKED:
@@ -94,7 +95,8 @@ sql_error error_of(sqlite3* db, const std::string& file) {
   case SQLITE_CORRUPT:
     return {kind::other, failure{ec::storage_failed, text + "; check the disk and the file"}};
   case SQLITE_CANTOPEN:
-    return {kind::again, failure{ec::unreachable, text + "; check the folder and its permissions"}};
+    return {kind::again,
+            failure{ec::unreachable, text + "; check the directory and its permissions"}};
   default:
     return {kind::other, text};
   }
@@ -201,9 +203,10 @@ std::string id_of_file(const std::string& path) {
 
 std::string checked_home_name(const std::string& name) {
   if (!name.empty() && !is_valid_name(name))
-    throw client_error{{ec::bad_name, '`' + relaying::printable(name, 128) +
-                                          "` cannot name an outbox's home: use 1 to 128 of a-z A-Z "
-                                          "0-9 . _ -, and no dot at the beginning"}};
+    throw client_error{
+        {ec::bad_name, '`' + relaying::printable(name, 128) +
+                           "` is not a valid name for an outbox's home: use 1 to 128 characters of "
+                           "a-z A-Z 0-9 . _ -, not beginning with a dot"}};
   return name;
 }
 

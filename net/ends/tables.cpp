@@ -169,8 +169,9 @@ void ends::check_version(const std::string& name, const sql_rows& relay) {
   if (const auto version = sql_number(relay[0].at(0)); version != tables_version)
     throw client_error{{ec::version_unsupported,
                         "Waybill's tables in " + name + " have version " + std::to_string(version) +
-                            ", and this program knows version " + std::to_string(tables_version) +
-                            ": use the Waybill that made them, or a newer one"}};
+                            ", and this program supports version " +
+                            std::to_string(tables_version) +
+                            ": use the version of Waybill that created them, or a newer one"}};
 }
 
 void ends::lock_tables(session& db) {
@@ -251,7 +252,7 @@ bool has_unqualified_functions(session& db) {
 
 client_error ends::no_tables(const std::string& name) {
   return client_error{{ec::not_found, name + " has no outbox and no inbox: `waybill outbox create` "
-                                             "or `make_tables` makes their tables"}};
+                                             "or `make_tables` creates their tables"}};
 }
 
 std::string new_outbox_name() {
