@@ -99,8 +99,9 @@ void bridge::tick() {
     if (each.deadline <= loop_.now())
       late.push_back(call);
   for (const auto call : late)
-    answer(call, failure{ec::timed_out, "the queue has not answered within amqp.confirm-timeout: "
-                                        "are too few of its replicas in sync? Repeat"});
+    answer(call,
+           failure{ec::timed_out, "the queue did not respond within amqp.confirm-timeout: check "
+                                  "that enough of its replicas are in sync, and try again"});
 }
 
 void bridge::session_ended(const caf::actor_addr& session, const failure& why) {

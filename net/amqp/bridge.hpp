@@ -77,7 +77,7 @@ public:
     if (const auto to = find_role<session_supervisor_actor>(system_, role::session_supervisor))
       caf::anon_send(to, first, port_, call, std::move(more)...);
     else
-      port_->answer(call, failure{ec::stopping, "the node is starting or stopping; repeat"});
+      port_->answer(call, failure{ec::stopping, "the node is starting or stopping; try again"});
     return call;
   }
   /// Checks no grants.

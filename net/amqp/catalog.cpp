@@ -38,8 +38,8 @@ void catalog::tick() {
 }
 
 failure catalog::out_of_step() {
-  return {ec::unreachable, "this node does not reach the coordinator, or the nodes are writing "
-                           "back the exchanges, queues and bindings that it has lost; repeat"};
+  return {ec::unreachable, "this node cannot reach the coordinator, or the nodes are restoring the "
+                           "exchanges, queues and bindings that it has lost; try again"};
 }
 
 entity_id catalog::draw_id() {
@@ -146,7 +146,7 @@ task<result<bool>> catalog::write(std::string key, std::string value, write_wait
   if (is_confirmed && sync_ && wait == write_wait::replica)
     is_confirmed = co_await await_replica(began_in);
   if (!is_confirmed)
-    co_return failure{ec::timed_out, "the coordinator has not confirmed the change; repeat"};
+    co_return failure{ec::timed_out, "the coordinator has not confirmed the change; try again"};
   co_return is_written;
 }
 

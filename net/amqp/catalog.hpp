@@ -29,7 +29,7 @@ enum class freshness : std::uint8_t {
   if (known == freshness::fresh)
     return {reply::not_found, "no " + what};
   return {reply::connection_forced,
-          "this node knows no " + what + ", and cannot ask the coordinator; repeat"};
+          "this node knows no " + what + ", and cannot reach the coordinator; try again"};
 }
 
 /// What a write waits for.

@@ -20,7 +20,7 @@ void catalog::open_replica() {
   auto stored = node.data->records(std::string{topology_replica::store_prefix});
   if (!stored)
     bridge_.on().log("this node cannot read its replica of the AMQP exchanges, queues and "
-                     "bindings, and takes the coordinator's: " +
+                     "bindings, and uses the coordinator's: " +
                      stored.error().detail);
   // A node gives up a session after two timeouts. Only then does it reach a new coordinator.
   sync_.emplace(node.node, stored ? *std::move(stored) : stored_lines{},
@@ -174,7 +174,7 @@ void catalog::report_recovery() {
     return;
   }
   std::string detail = "the coordinator has lost AMQP exchanges, queues or bindings, and the nodes "
-                       "write them back; until then messages to exchanges are refused";
+                       "are restoring them; until then messages to exchanges are refused";
   for (const auto& each : *awaited)
     detail += (&each == &awaited->front() ? "; no answer yet from " : ", ") + each;
   if (std::exchange(recovery_detail_, detail) != detail)

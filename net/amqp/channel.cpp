@@ -226,7 +226,8 @@ task<verdict> channel::serve_consumer(method what) {
       co_return refusal{reply::not_implemented, "active=false: cancel the consumers instead"};
     scope_.write(id::channel_flow_ok).u8(1);
   } else {
-    co_return refusal{reply::command_invalid, "a method of the connection came on a channel"};
+    co_return refusal{reply::command_invalid,
+                      "a connection method was received on a channel other than 0"};
   }
   co_return found.why;
 }
@@ -290,7 +291,8 @@ task<verdict> channel::serve_plain(method_id which) {
     co_return refusal{reply::channel_error, "second 'channel.open' seen"};
   } else if (which != id::channel_flow_ok && which != id::basic_cancel_ok &&
              which != id::channel_close_ok) {
-    co_return refusal{reply::command_invalid, "a method of the connection came on a channel"};
+    co_return refusal{reply::command_invalid,
+                      "a connection method was received on a channel other than 0"};
   }
   co_return std::nullopt;
 }

@@ -127,7 +127,7 @@ verdict connection::take_own(const frame& what) {
   if (what.type == frame_type::heartbeat)
     return std::nullopt;
   if (what.type != frame_type::method)
-    return refusal{reply::unexpected_frame, "content came on channel 0"};
+    return refusal{reply::unexpected_frame, "content was received on channel 0"};
   const auto which = id_of(what);
   if (state_ == state::open && which == id::update_secret) {
     frame_writer{client_.out(), 0, id::update_secret_ok}.bytes({});
@@ -142,9 +142,10 @@ verdict connection::take_own(const frame& what) {
 verdict connection::take_for_channel(const frame& what) {
   const auto number = [&what] { return std::to_string(what.channel); };
   if (state_ != state::open)
-    return refusal{reply::command_invalid, "channel " + number() + " came before connection.open"};
+    return refusal{reply::command_invalid,
+                   "channel " + number() + " was used before connection.open"};
   if (what.type == frame_type::heartbeat)
-    return refusal{reply::unexpected_frame, "a heartbeat came on channel " + number()};
+    return refusal{reply::unexpected_frame, "a heartbeat was received on channel " + number()};
   const auto which = id_of(what);
   const auto found = channels_.find(what.channel);
   if (found != channels_.end() && !found->second->is_closed() &&
@@ -235,7 +236,7 @@ void connection::tell_blocked(milliseconds now) {
   if (is_blocked)
     to.short_text(waits_for_disk_           ? "low on disk"
                   : admission_.is_waiting() ? "low on memory"
-                                            : "its messages wait for their queues");
+                                            : "its messages are waiting for their queues");
 }
 
 /// Nothing that this ends has been confirmed.
@@ -250,9 +251,10 @@ void connection::watch_withheld(milliseconds now) {
     bytes += each->withheld_bytes();
   if (bytes <= (admission_.is_exempt() ? 0 : withheld_bytes_max))
     return;
-  client_.failed = {{reply::resource_error,
-                     "an unfinished message or an open transaction has not gone on for 10 s, and "
-                     "other publishers wait for its memory (memory.bytes-max): send it again"}};
+  client_.failed = {
+      {reply::resource_error,
+       "an incomplete message or an open transaction has made no progress for 10 s, and other "
+       "publishers are waiting for its memory (memory.bytes-max): send it again"}};
   client_.wake();
 }
 
@@ -262,7 +264,7 @@ void connection::watch_line(milliseconds now) {
     client_.wake();
   }
   if (heartbeat_.count() > 0 && now - heard_at_ >= 2 * heartbeat_) {
-    client_.who.tell("it has sent nothing for two heartbeats");
+    client_.who.tell("it has missed two heartbeats");
     return vanished();
   }
   if (client_.writing_bytes > 0 && now - wrote_at_ >= client_.all.bounds().amqp.consumer_timeout) {

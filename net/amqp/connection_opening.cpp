@@ -50,7 +50,7 @@ void connection::take_header(std::string_view& input) {
       input.starts_with(protocol_header) || input.starts_with(protocol_header_0_9);
   input.remove_prefix(protocol_header.size());
   if (!is_spoken) {
-    client_.who.tell("it does not speak AMQP 0-9-1 at the port of amqp.listen");
+    client_.who.tell("it does not speak AMQP 0-9-1 on the port of amqp.listen");
     client_.out().append(protocol_header);
     state_ = state::parted;
     return end_channels(leaving::closed);
@@ -79,10 +79,10 @@ verdict connection::take_opening(const method& what) {
     return tune(*tuned);
   const auto* const opening = std::get_if<connection_open>(&what);
   if (!opening || state_ != state::vhost)
-    return refusal{reply::command_invalid, "a method came out of its order on channel 0"};
+    return refusal{reply::command_invalid, "a method was received out of order on channel 0"};
   if (opening->vhost != "/")
-    return refusal{reply::not_allowed, "vhost " + escaped(opening->vhost) +
-                                           " not found: Waybill has the vhost / alone"};
+    return refusal{reply::not_allowed,
+                   "vhost " + escaped(opening->vhost) + " not found: Waybill has only the vhost /"};
   frame_writer{client_.out(), 0, id::connection_open_ok}.short_text({});
   state_ = state::open;
   has_opened_ = true;

@@ -381,7 +381,7 @@ task<verdict> consuming::get(basic_get what, queue_ptr queue) {
       co_return why;
     getters_[queue->name].second = until; // it is not idle while it is asked
     const auto from = getters_[queue->name].first;
-    client_answer told = failure{ec::stopping, "the queue's session has ended; repeat"};
+    client_answer told = failure{ec::stopping, "the queue's session has ended; try again"};
     if (from->is_open())
       told = co_await from->take();
     const auto* const taken = std::get_if<taken_message>(&told);

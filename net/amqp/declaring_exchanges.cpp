@@ -117,8 +117,9 @@ task<verdict> declaring::change(binding_change what) {
   // An old view could have a binding that is gone, or lack one that is there.
   const auto known = co_await all_.records.catch_up();
   if (known != freshness::fresh)
-    co_return refusal{reply::connection_forced,
-                      "this node cannot ask the coordinator, which keeps the bindings; repeat"};
+    co_return refusal{
+        reply::connection_forced,
+        "this node cannot reach the coordinator, which stores the bindings; try again"};
   verdict why;
   if (!who_.may(need_of(need::kind::manage, what.source)))
     why = co_await who_.permit(need_of(need::kind::read, what.source));

@@ -63,8 +63,9 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
 task<found_queue> declaring::create(queue_record wish) {
   auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
   if (why && wish.name.starts_with("amq."))
-    why->words = "the node names this queue, so this user needs `manage` and `consume` on '" +
-                 std::string{wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-"} + "*'";
+    why->words =
+        "the node generates this queue's name, so this user needs `manage` and `consume` on '" +
+        std::string{wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-"} + "*'";
   if (!why && wish.terms.dead_letter_exchange)
     why = co_await who_.permit(need_for_letters(wish.terms));
   if (why)

@@ -13,8 +13,8 @@ constexpr milliseconds redeclared_for{10'000};
 constexpr milliseconds redeclared_again{1'000};
 
 failure too_many(const std::string& what, std::uint64_t most) {
-  return {ec::limit_reached, "there are as many " + what + " as amqp." + what + "-max (" +
-                                 std::to_string(most) + ") allows: remove some"};
+  return {ec::limit_reached, "the number of " + what + " has reached what amqp." + what + "-max (" +
+                                 std::to_string(most) + ") allows: delete some"};
 }
 
 } // namespace
@@ -88,7 +88,7 @@ task<result<void>> exchange_desk::remove_if_unused(entity_id which, unbinding by
     if (!*written)
       continue;
     bridge_.on().log("the auto-delete exchange '" + escaped(found->name) +
-                     "' is deleted: its last binding has gone");
+                     "' is deleted: its last binding was removed");
     co_return co_await unbind_both_ends(which, by);
   }
   co_return result<void>{};

@@ -42,7 +42,7 @@ public:
     one_less();
   }
   void failed(const std::string& topic, const failure& why) {
-    refusal_ = topic + " does not take them: " + why.detail;
+    refusal_ = topic + " does not accept them: " + why.detail;
     one_less();
   }
   void one_less() {
@@ -51,7 +51,7 @@ public:
     if (!refusal_ && page_->reached->erase(letter_) > 0)
       page_->gone.push_back(letter_);
     else
-      page_->stays(letter_, refusal_.value_or("the queues on their way have been deleted"));
+      page_->stays(letter_, refusal_.value_or("their destination queues have been deleted"));
     if (--page_->open == 0)
       page_->changed.notify();
   }
@@ -111,13 +111,14 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
   }
   if (way.queues.empty())
     return of->stays(letter.offset,
-                     whose + " leads to no queue for the routing key '" + escaped(key) + "'");
+                     whose + " has no queue for the routing key '" + escaped(key) + "'");
   std::erase_if(way.queues, [&](const queue_ptr& each) {
     return is_cycle(given.headers(), each->name, deaths);
   });
   if (way.queues.empty())
     return of->stays(letter.offset,
-                     whose + " leads in a circle, to a queue in which they have died before");
+                     whose +
+                         " routes them in a cycle, to a queue that has dead-lettered them before");
   waiter->expect(way.queues.size());
   const auto delay = way.is_delayed ? delay_of(given) : milliseconds{0};
   for (const auto& each : way.queues)
@@ -157,7 +158,7 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     if (!listed)
       work->stays(from, "they cannot be listed: " + failure_in(told)->detail);
     if (known != freshness::fresh)
-      work->stays(from, "this node cannot ask the coordinator for their routes");
+      work->stays(from, "this node cannot reach the coordinator to look up their routes");
     if (!listed || known != freshness::fresh || !listed->more)
       co_return work->waiting;
     if (exchange == topics_exchange)
@@ -174,7 +175,7 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
                                               std::exchange(work->gone, {}), letters_action::purge};
       const auto removed = co_await bridge_.persist(removal);
       if (const auto* const why = failure_in(removed))
-        work->stays(from, "they have gone on, but cannot be removed: " + why->detail);
+        work->stays(from, "they were forwarded, but cannot be removed: " + why->detail);
     }
     from = listed->next;
   }

@@ -63,8 +63,9 @@ public:
   bool tick(milliseconds now) {
     if (lane_.is_idle())
       return opening_.is_running() || (lane_.is_open() && now - used_at_ < writer_idle_max);
-    lane_.expire(now, {ec::timed_out, queue_->topic + " has not taken the message within " +
-                                          "amqp.confirm-timeout" + trouble_});
+    lane_.expire(now, {ec::timed_out,
+                       queue_->topic + " did not accept the message within amqp.confirm-timeout" +
+                           trouble_});
     if (!lane_.is_open() && session_)
       broke();
     return true;

@@ -85,8 +85,9 @@ private:
 
   void found_no_queue(channel_scope& scope) {
     if (is_doubtful && (confirms_ || scope.is_transactional)) {
-      why_ = {ec::unreachable, "this node knows no queue for it, and cannot ask the coordinator "
-                               "or the other nodes"};
+      why_ = {
+          ec::unreachable,
+          "this node knows no queue for it, and cannot reach the coordinator or the other nodes"};
     } else if (is_mandatory_) {
       tally_.returned();
       scope.write(id::basic_return)
@@ -155,7 +156,7 @@ verdict publishing::take_header(std::string_view payload) {
   current_->weight = publication_bytes + beside + header->body_bytes;
   if ((scope_.client.gathered_bytes += current_->weight) > bounds.connection_bytes_max)
     return refusal{reply::precondition_failed,
-                   "this connection's uncommitted transactions and unfinished messages have more "
+                   "this connection's uncommitted transactions and incomplete messages are larger "
                    "than net.connection-bytes-max allows: commit more often"};
   message.body.reserve(header->body_bytes);
   return std::nullopt;
@@ -285,8 +286,10 @@ task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
     co_return std::nullopt;
   if (found.error().code != ec::unknown_topic)
     co_return refusal_of(found.error());
-  co_return refusal{reply::not_found, "no " + named("topic", key) + ": make it with `waybill " +
-                                          "topic create`, or publish through another exchange"};
+  co_return refusal{
+      reply::not_found,
+      "no " + named("topic", key) +
+          ": create it with `waybill topic create`, or publish through another exchange"};
 }
 
 task<verdict> publishing::send(frame_place place) {

@@ -122,16 +122,16 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& found = std::get<std::vector<topic_details>>(told).front();
   const auto& first = found.partitions.front();
   if (first.state != "leading")
-    co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; repeat"};
+    co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; try again"};
   if (found.partitions.size() == 1 && first.groups.size() == 1 &&
       first.groups.front().group == queue_group &&
       (was_queue(first.groups.front().policy) ||
        !(wish.owner || wish.auto_delete || wish.terms.expires)))
     co_return found.id;
-  co_return failure{ec::topic_exists, "the topic " + topic + " exists and is no queue: consume '" +
-                                          topic + "/GROUP' and publish through the exchange " +
-                                          std::string{topics_exchange} +
-                                          ", or choose another name"};
+  co_return failure{ec::topic_exists,
+                    "the topic " + topic + " exists and is not a queue: consume '" + topic +
+                        "/GROUP' and publish through the exchange " + std::string{topics_exchange} +
+                        ", or choose another name"};
 }
 
 task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker) {
@@ -172,7 +172,7 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
       co_return written.error();
   }
   co_return failure{ec::timed_out,
-                    named("queue", wish.name) + " could not be made in time; repeat"};
+                    named("queue", wish.name) + " could not be created in time; try again"};
 }
 
 task<result<void>> queue_desk::finish(queue_ptr queue, topic_maker maker) {
@@ -208,7 +208,7 @@ task<result<topic_id>> queue_desk::make_topic(queue_ptr queue, topic_maker maker
         co_return with_topic->topic_number;
     }
     if (bridge_.on().now() >= until || !current(*queue))
-      co_return failure{ec::timed_out, "the topic " + queue->topic + " was not made; repeat"};
+      co_return failure{ec::timed_out, "the topic " + queue->topic + " was not created; try again"};
     co_await bridge_.sleep(topic_awaited);
   }
 }
@@ -265,7 +265,8 @@ task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
     if (!is_there && is_there.error().code == ec::partition_offline)
       co_return is_there.error();
     if (bridge_.on().now() >= until)
-      co_return failure{ec::timed_out, named("queue", queue->name) + " cannot be reached; repeat"};
+      co_return failure{ec::timed_out,
+                        named("queue", queue->name) + " cannot be reached; try again"};
     if (lacks_group) // somebody has deleted the group alone
       co_await bridge_.persist(policy_call(*queue));
     co_await bridge_.sleep(topic_awaited);

@@ -140,7 +140,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
       of.waiting_letters = earlier<message_offset>(of.waiting_letters, left->first);
   }
   if (!of.waiting_letters && of.alarm) {
-    of.alarm->take_back("the dead letters of " + queue->topic + " have gone on");
+    of.alarm->take_back("the dead letters of " + queue->topic + " have been forwarded");
     of.alarm.reset();
   }
   if (of.waiting_letters && queue->terms.dead_letter_exchange &&
@@ -148,7 +148,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
     if (!of.alarm)
       of.alarm.emplace(alarms_to_desk(bridge_.system()), "amqp-letters-waiting", queue->topic,
                        alarm_level::notice);
-    of.alarm->raise("dead letters of " + queue->topic + " stay where they are: " + reason);
+    of.alarm->raise("dead letters of " + queue->topic + " cannot be forwarded: " + reason);
   }
   of.reason = reason;
   if (!of.waiting_letters) {

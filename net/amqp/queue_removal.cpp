@@ -16,13 +16,13 @@ constexpr milliseconds letters_patience{1'000};
 std::string_view cause_text(removal_cause cause) {
   switch (cause) {
   case removal_cause::unused:
-    return "nobody has used it for its x-expires, or since a failover";
+    return "it has been unused for its x-expires, or since a failover";
   case removal_cause::no_consumer:
     return "it is auto-delete, and its last consumer has left";
   case removal_cause::no_owner:
     break;
   }
-  return "it is exclusive, and its connection has ended";
+  return "it is exclusive, and its connection was closed";
 }
 
 unbinding unbinding_for(const queue_record& queue) {
@@ -65,7 +65,7 @@ task<result<void>> queue_desk::check_deleted(std::string topic, topic_id id) {
     co_return result<void>{};
   co_return failure{ec::partition_offline,
                     "the coordinator has lost the topic " + topic +
-                        ": `waybill cluster adopt` brings it back; repeat then"};
+                        ": restore it with `waybill cluster adopt`, then try again"};
 }
 
 task<result<void>> queue_desk::check_not_lost(std::string topic) {
@@ -228,7 +228,8 @@ task<result<void>> queue_desk::destroy(queue_ptr queue) {
       break;
     }
     if (bridge_.on().now() >= until)
-      co_return failure{ec::timed_out, named("queue", now->name) + " is not deleted yet; repeat"};
+      co_return failure{ec::timed_out,
+                        named("queue", now->name) + " is not deleted yet; try again"};
     co_await bridge_.sleep(removal_pause);
   }
   co_return co_await forget(now);

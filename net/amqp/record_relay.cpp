@@ -41,9 +41,9 @@ struct record_relay_state {
           .then([read](done) { read({}); }, failed);
     }
     if (!followed || session == coordinator_session::down)
-      return errand->then(failure{ec::unreachable,
-                                  "this node does not reach the coordinator, which "
-                                  "keeps exchanges and queues; repeat"});
+      return errand->then(failure{
+          ec::unreachable,
+          "this node cannot reach the coordinator, which stores exchanges and queues; try again"});
     if (errand->what == record_errand::kind::get)
       return self->request(followed, errand->patience, atom::get_v, errand->key).then(read, failed);
     if (errand->what == record_errand::kind::put)

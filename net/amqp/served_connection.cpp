@@ -38,8 +38,8 @@ kj::Promise<void> served_connection::serve_calls() {
   link_.emplace(all_, *guest_, [this] { wake(); });
   among_.insert(this);
   if (!line_.secured() && (door_.is_tls_only || !guest_->visitor().is_private_enough())) {
-    guest_->tell("it came without TLS");
-    link_->refuse({reply::access_refused, "this port speaks TLS only: connect with amqps://"});
+    guest_->tell("it connected without TLS");
+    link_->refuse({reply::access_refused, "this port requires TLS: connect with amqps://"});
   }
   auto over = kj::newPromiseAndFulfiller<void>();
   over_ = kj::mv(over.fulfiller);

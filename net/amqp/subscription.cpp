@@ -210,7 +210,7 @@ void subscription::settle(const held_delivery& which, settle_kind how, std::stri
   --out_;
   out_bytes_ -= which.what.bytes;
   if (!session_)
-    scope_.incomplete = {ec::lease_lost, "the consumer had ended"};
+    scope_.incomplete = {ec::lease_lost, "the consumer had been cancelled"};
   else if (how == settle_kind::ack || how == settle_kind::give_back)
     gathered_[{which.partition, how}].add(just(which.what.offset));
   else
@@ -226,7 +226,8 @@ call_id subscription::counted_call() {
       return;
     const auto* const outcome = std::get_if<settle_outcome>(&what);
     if (failure_in(what) || (outcome && (outcome->why.code != ec::none || !outcome->lost.empty())))
-      (*alive)->incomplete = {ec::lease_lost, "a message's lease had ended, so it comes again"};
+      (*alive)->incomplete = {ec::lease_lost,
+                              "a message's lease had expired, so it will be redelivered"};
     (*alive)->unanswered.end(round);
   };
   return bridge_.expect(answered, session_.address(), bridge_.deadline());

@@ -26,19 +26,19 @@ problem not_known(std::string_view kind, std::string_view name,
     words += (words.empty() ? "" : ", ") + each;
   return bad_argument("the " + std::string{kind} + " `" + http::shown(name) +
                       "` is not known here; " +
-                      (known.empty() ? "there is none" : "there are " + words));
+                      (known.empty() ? "this request takes none" : "valid names are " + words));
 }
 
 problem wants(std::string_view name, const std::string& kind, std::string_view given) {
-  return bad_argument("`" + std::string{name} + "` is " + kind + ", not `" + http::shown(given) +
-                      "`");
+  return bad_argument("`" + std::string{name} + "` must be " + kind + ", not `" +
+                      http::shown(given) + "`");
 }
 
 std::string text_of(std::string_view name, const json& value) {
   if (value.is_null()) // not taken as absent: a filter that a program left unset would choose all
-    throw bad_argument("`" + std::string{name} + "` is null: give it a value, or leave it out");
+    throw bad_argument("`" + std::string{name} + "` is null: give it a value, or omit it");
   if (value.is_structured())
-    throw bad_argument("`" + std::string{name} + "` is a single value, not " +
+    throw bad_argument("`" + std::string{name} + "` must be a single value, not " +
                        (value.is_array() ? "a list" : "an object"));
   return value.is_string() ? value.get<std::string>() : value.dump();
 }
@@ -61,7 +61,7 @@ void check_shape(std::string_view text) {
       members.pop_back();
     else if (c == ':' && ++members.back() > members_max)
       throw bad_argument("an object in the body has more than " + std::to_string(members_max) +
-                         " fields: write so many headers as a list");
+                         " fields: write that many headers as a list");
     if (members.size() > depth_max)
       throw bad_argument("the body is nested deeper than " + std::to_string(depth_max) + " levels");
   }
@@ -74,12 +74,12 @@ json parse_body(std::string_view bytes) {
   text_decoder decoder{unmarked_utf16::read};
   for (const auto& step : {decoder.add(bytes, text), decoder.end(text)})
     if (!step)
-      throw bad_argument("the body is no JSON: " + step.error().detail);
+      throw bad_argument("the body is not valid JSON: " + step.error().detail);
   check_shape(text);
   try {
     return json::parse(text);
   } catch (const json::parse_error& e) {
-    throw bad_argument("the body is no JSON in UTF-8: it goes wrong at byte " +
+    throw bad_argument("the body is not valid JSON in UTF-8: error at byte " +
                        std::to_string(e.byte));
   } catch (const json::out_of_range&) {
     throw bad_argument("the body has a number that is too large");
@@ -107,12 +107,12 @@ call::call(const node_parts& node, const http::request& what, routed where, call
 void call::read_body() {
   const auto& known = *where_.to;
   if (!known.takes_body)
-    throw bad_argument("this request takes no body: its arguments stand in the query");
+    throw bad_argument("this request takes no body: pass its arguments in the query");
   if (!known.takes_object)
     return;
   body_ = parse_body(request_.body);
   if (!body_.is_object())
-    throw bad_argument("the body is a JSON object, in braces");
+    throw bad_argument("the body must be a JSON object, in braces");
   for (const auto& each : body_.items()) {
     if (!is_among(known.fields, each.key()))
       throw not_known("field", each.key(), known.fields);
@@ -158,9 +158,9 @@ std::vector<std::string> call::texts(std::string_view name) const {
 std::string call::name(std::string_view which) const {
   auto value = required(which);
   if (!is_valid_name(value))
-    throw problem{{ec::bad_name,
-                   "`" + http::shown(value) +
-                       "` is no name: 1 to 128 of a-z A-Z 0-9 . _ -, not beginning with a dot"}};
+    throw problem{{ec::bad_name, "`" + http::shown(value) +
+                                     "` is not a valid name: use 1 to 128 characters of a-z A-Z "
+                                     "0-9 . _ -, not beginning with a dot"}};
   return value;
 }
 
@@ -172,7 +172,7 @@ std::optional<std::uint64_t> call::number(std::string_view name, number_range wi
   if (read.how != amount_is::fine || read.value < within.low || read.value > within.high)
     throw wants(name,
                 "a whole number from " + std::to_string(within.low) +
-                    (within.high == UINT64_MAX ? " on" : " to " + std::to_string(within.high)),
+                    (within.high == UINT64_MAX ? " up" : " to " + std::to_string(within.high)),
                 *given);
   return read.value;
 }
@@ -193,7 +193,7 @@ std::optional<milliseconds> call::span(std::string_view name) const {
     return std::nullopt;
   const auto read = parse_span(*given);
   if (read.how != amount_is::fine)
-    throw wants(name, "a span of time such as 30 (seconds), 500ms, 5m or 1h30m", *given);
+    throw wants(name, "a duration such as 30 (seconds), 500ms, 5m or 1h30m", *given);
   return std::chrono::ceil<milliseconds>(read.value);
 }
 

@@ -20,7 +20,7 @@ std::optional<std::vector<grant>> grants_of(const node_parts& node, const identi
 }
 
 problem login_has_ended(const identity& who) {
-  return {401, {ec::not_allowed, "the login of " + who.user + " holds no more: log in again"}};
+  return {401, {ec::not_allowed, "the login of " + who.user + " is no longer valid: log in again"}};
 }
 
 } // namespace
@@ -65,8 +65,8 @@ caller_ptr callers::find(const pass& as) {
   caller_ptr gone; // it ends after the lock
   const std::lock_guard lock{guard_};
   if (all_.size() >= node_.node->bounds.http.connections_max && !all_.contains(which))
-    throw problem{{ec::overloaded, "as many users and addresses have asked within a minute as "
-                                   "http.connections-max allows; repeat"}};
+    throw problem{{ec::overloaded, "the number of users and addresses seen within a minute has "
+                                   "reached what http.connections-max allows; try again"}};
   auto& found = all_[which];
   if (!found.who || !grants_of(node_, found.who->who()))
     gone = std::exchange(found.who, std::make_shared<caller>(node_, as));

@@ -77,10 +77,9 @@ login_request login_of(const http::request& what) {
   const auto pair = is_same_word(scheme, "Basic") ? admin::base64_decoded(value) : std::nullopt;
   const auto colon = pair ? pair->find(':') : std::string::npos;
   if (!pair || colon == std::string::npos)
-    throw problem{
-        401,
-        {ec::not_allowed,
-         "Authorization is `Bearer` with a token (wb_…), or `Basic` with a user and a password"}};
+    throw problem{401,
+                  {ec::not_allowed, "Authorization must be `Bearer` with a token (wb_…), or "
+                                    "`Basic` with a user and a password"}};
   return {pair->substr(0, colon), secret{std::string_view{*pair}.substr(colon + 1)},
           origin_of(what)};
 }

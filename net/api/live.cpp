@@ -24,7 +24,7 @@ std::vector<std::string> links_in(const std::string& message) {
   if (!said.is_object() || said.size() != 1 || !said.contains("watch") ||
       !said["watch"].is_array() ||
       !std::ranges::all_of(said["watch"], [](const json& each) { return each.is_string(); }))
-    throw bad_argument(R"(a message here is {"watch": ["alarms", …]})");
+    throw bad_argument(R"(a message here must be {"watch": ["alarms", …]})");
   return said["watch"];
 }
 
@@ -37,7 +37,7 @@ live_news::live_news(carrier over, std::vector<std::string> watched) : over_{ove
 void live_news::watch(std::vector<std::string> links) {
   if (links.size() > watched_max)
     throw problem{{ec::limit_reached,
-                   "one connection watches " + std::to_string(watched_max) + " lists at the most"}};
+                   "one connection can watch at most " + std::to_string(watched_max) + " lists"}};
   sent_.clear();
   for (auto& each : links)
     sent_.emplace(std::move(each), 0);

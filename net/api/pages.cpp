@@ -11,9 +11,9 @@ namespace waybill::api {
 namespace {
 
 constexpr std::string_view without_pages =
-    "This node was built without its console. To get it, install npm (Node 18.18 or later), and\n"
-    "build again after `cmake --preset release -DWAYBILL_CONSOLE=ON`; or install the Debian "
-    "package.\nThe API is there all the same: see /v1/openapi.json, /metrics and /health/ready.\n";
+    "This node was built without its console. To get it, install npm (Node 18.18 or later), "
+    "and\nbuild again after `cmake --preset release -DWAYBILL_CONSOLE=ON`; or install the Debian "
+    "package.\nThe API is still available: see /v1/openapi.json, /metrics and /health/ready.\n";
 
 constexpr std::array<std::pair<std::string_view, std::string_view>, 5> types_by_ending{
     {{".html", "text/html; charset=utf-8"},
@@ -73,10 +73,10 @@ http::answer page_for(const http::request& what) {
       types_by_ending, [&name](const auto& each) { return name.ends_with(each.first); });
   if (!lacks_pages && (type == types_by_ending.end() || !files.contains(name)))
     return said(404, "There is nothing at " + http::shown(what.path) +
-                         ". There are the console at /, the API below /v1, /metrics, "
+                         ". This node serves the console at /, the API below /v1, /metrics, "
                          "/health/live, /health/ready and /health/can-stop.\n");
   if (what.method != "GET" && what.method != "HEAD") {
-    auto refusal = said(405, "Only GET and HEAD are answered here; the API is below /v1.\n");
+    auto refusal = said(405, "Only GET and HEAD are allowed here; the API is below /v1.\n");
     refusal.headers.emplace_back("Allow", "GET, HEAD");
     return refusal;
   }

@@ -15,38 +15,38 @@ struct meaning {
 const std::map<ec, meaning>& meanings() {
   static const std::map<ec, meaning> all{
       {ec::not_leader, {503, "The partition has another leader"}},
-      {ec::overloaded, {503, "Too much waits"}},
+      {ec::overloaded, {503, "The node is overloaded"}},
       {ec::storage_failed, {500, "The disk has failed"}},
-      {ec::stopping, {503, "The node does not serve now"}},
-      {ec::timed_out, {504, "No answer in time"}},
-      {ec::disk_full, {507, "No room on the disk"}},
+      {ec::stopping, {503, "The node is unavailable"}},
+      {ec::timed_out, {504, "The request timed out"}},
+      {ec::disk_full, {507, "The disk is full"}},
       {ec::partition_offline, {503, "No replica can serve the partition"}},
       {ec::unknown_topic, {404, "No such topic"}},
-      {ec::topic_exists, {409, "The topic exists already"}},
+      {ec::topic_exists, {409, "The topic already exists"}},
       {ec::unknown_group, {404, "No such group"}},
       {ec::unknown_partition, {404, "No such partition"}},
       {ec::bad_name, {400, "Not a valid name"}},
-      {ec::bad_argument, {400, "The request is wrong"}},
+      {ec::bad_argument, {400, "The request is invalid"}},
       {ec::message_too_large, {413, "The message is too large"}},
       {ec::batch_too_large, {413, "The request is too large"}},
       {ec::malformed_batch, {400, "The batch cannot be read"}},
       {ec::limit_reached, {422, "A limit is reached"}},
       {ec::fenced, {409, "Another producer has taken the name"}},
-      {ec::number_reused, {422, "The number or key was used for other bytes"}},
-      {ec::out_of_order, {409, "The batch before is missing"}},
-      {ec::too_old_to_know, {409, "The number is older than what is remembered"}},
+      {ec::number_reused, {422, "The number or key was used for different content"}},
+      {ec::out_of_order, {409, "The previous batch is missing"}},
+      {ec::too_old_to_know, {409, "The number is too old to be checked"}},
       {ec::unknown_producer, {409, "The producer is not open"}},
-      {ec::lease_lost, {409, "The lease has ended"}},
+      {ec::lease_lost, {409, "The lease is no longer valid"}},
       {ec::not_allowed, {403, "Not allowed"}},
       {ec::damaged, {500, "Data is damaged"}},
       {ec::not_found, {404, "Not found"}},
-      {ec::version_unsupported, {500, "The version is not known"}},
-      {ec::unreachable, {503, "No node answers"}},
-      {ec::internal, {500, "A defect of the node"}},
+      {ec::version_unsupported, {500, "The version is not supported"}},
+      {ec::unreachable, {503, "No node responds"}},
+      {ec::internal, {500, "Internal error"}},
       {ec::rejected, {422, "An interceptor has refused the message"}},
-      {ec::extension_failed, {503, "An interceptor has not answered"}},
-      {ec::under_way, {409, "The dead letter is on its way"}},
-      {ec::in_doubt, {409, "Nobody knows whether the dead letter has arrived"}}};
+      {ec::extension_failed, {503, "An interceptor has not responded"}},
+      {ec::under_way, {409, "The dead letter is being redriven"}},
+      {ec::in_doubt, {409, "It is unknown whether the dead letter has arrived"}}};
   return all;
 }
 
@@ -104,7 +104,7 @@ std::optional<std::string> error_page(std::string_view code) {
       return std::string{code} + ": " + std::string{means.title} + ".\n" +
              (retry_can_help(each) ? "The same request may succeed later.\n"
                                    : "The same request will fail again.\n") +
-             "The problem's `detail` says where, and what to do. All codes stand in "
+             "The problem's `detail` says where, and what to do. All codes are listed in "
              "docs/errors.md.\n";
   return std::nullopt;
 }

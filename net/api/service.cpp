@@ -20,8 +20,8 @@ constexpr std::chrono::seconds tidy_every{10};
 using request_ptr = std::shared_ptr<const http::request>;
 
 problem no_room() {
-  return problem{{ec::overloaded, "too many requests of this kind wait at this node (for messages: "
-                                  "http.waiting-max); repeat"}};
+  return problem{{ec::overloaded, "too many requests of this kind are waiting on this node (for "
+                                  "messages: http.waiting-max); try again"}};
 }
 
 /// A `GET` that the node makes of itself, for the same caller.
@@ -48,7 +48,7 @@ std::variant<routed, std::string> route_of(const http::request& what) {
 }
 
 http::answer wrong_method(const std::string& methods) {
-  auto told = problem{405, {ec::bad_argument, "this path takes " + methods}}.answer();
+  auto told = problem{405, {ec::bad_argument, "this path allows " + methods}}.answer();
   told.headers.emplace_back("Allow", methods);
   return told;
 }
@@ -56,23 +56,23 @@ http::answer wrong_method(const std::string& methods) {
 void check_line(const node_parts& node, const http::request& what) {
   if (!what.from.is_private && !what.from.has_tls && !node.takes_plain)
     throw problem{{ec::not_allowed,
-                   "this node speaks to other machines over TLS only: ask it with https://"}};
+                   "this node requires TLS for connections from other machines: use https://"}};
   if (what.body_state == http::body_is::too_large)
-    throw problem{{ec::batch_too_large,
-                   "a request's body has " + std::to_string(node.node->bounds.net.batch_bytes_max) +
-                       " bytes at the most (net.batch-bytes-max): send it in parts"}};
+    throw problem{{ec::batch_too_large, "a request body can have at most " +
+                                            std::to_string(node.node->bounds.net.batch_bytes_max) +
+                                            " bytes (net.batch-bytes-max): send it in parts"}};
   if (what.body_state == http::body_is::without_room)
-    throw problem{
-        {ec::overloaded,
-         "as many messages wait in this node's memory as memory.bytes-max allows; repeat later"}};
+    throw problem{{ec::overloaded, "the messages waiting in this node's memory have reached what "
+                                   "memory.bytes-max allows; try again later"}};
   if (what.header("content-type").starts_with("multipart/form-data"))
     throw problem{
         415,
         {ec::bad_argument,
-         "a form is not taken: send the bytes themselves, as curl --data-binary @FILE does"}};
+         "form data is not accepted: send the raw bytes, as curl --data-binary @FILE does"}};
   if (const auto coding = what.header("content-encoding"); !coding.empty() && coding != "identity")
     throw problem{
-        415, {ec::bad_argument, "a body is not unpacked here: send it without Content-Encoding"}};
+        415,
+        {ec::bad_argument, "a compressed body is not accepted: send it without Content-Encoding"}};
 }
 
 } // namespace
@@ -148,7 +148,7 @@ struct service::impl {
       if (node.only_looks && where.to->method != "GET" && code.effect == effect::changes)
         throw problem{
             {ec::not_allowed,
-             "this node changes nothing over HTTP (http.access = look): use the command line"}};
+             "this node is read-only over HTTP (http.access = look): use the command line"}};
       if (const auto format = where.to->columns.empty() || where.to->method != "GET"
                                   ? list_format::page
                                   : format_of(c);
@@ -171,7 +171,7 @@ struct service::impl {
     const auto* where = std::get_if<routed>(&found);
     if (!where || where->to->id == live_operation || (only && lane_of(*where->to) != only))
       throw bad_argument(http::shown(what.path) +
-                         " cannot be watched: ask for it when it is needed");
+                         " cannot be watched: request it when it is needed");
     call c{node, what, *where, known.find(as)};
     return endpoint_of(*where->to).serve(c).object;
   }
@@ -253,8 +253,9 @@ std::optional<http::answer> answer_at_door(const http::request& what) {
   if (what.path != "/v1" && !what.path.starts_with("/v1/"))
     return page_for(what);
   if (is_foreign(what))
-    return problem{{ec::not_allowed,
-                    "a page of another origin gets nothing here: open this node's own console"}}
+    return problem{
+        {ec::not_allowed,
+         "requests from a page of another origin are refused: open this node's own console"}}
         .answer();
   return std::nullopt;
 }

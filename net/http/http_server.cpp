@@ -71,8 +71,8 @@ struct http_server::impl final : private kj::TaskSet::ErrorHandler {
                 full = false;
                 connections.add(serve(server, kj::mv(stream)));
               } else if (!std::exchange(full, true))
-                options.log("connections over HTTP are refused: http.connections-max (" +
-                            std::to_string(options.limits.connections_max) + ") are open");
+                options.log("HTTP connections are refused: the limit of http.connections-max (" +
+                            std::to_string(options.limits.connections_max) + ") is reached");
               return accept(from, server, connections);
             },
             // Most likely no file descriptor is left. That passes, and new connections wait

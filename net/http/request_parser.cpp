@@ -69,7 +69,7 @@ std::optional<std::string> request_parser::take_line(std::string_view& input) {
     else if (at_ == stage::headers || at_ == stage::trailers)
       fail("its headers have" + bound, 431);
     else
-      fail("the line of a chunk has" + bound);
+      fail("a chunk's size line has" + bound);
     return std::nullopt;
   }
   line_ += part;
@@ -111,7 +111,7 @@ void request_parser::read_request_line(std::string_view line) {
       !is_decimal_digit(version[7]))
     return fail("its first line is not like `GET /path HTTP/1.1`");
   if (version[5] != '1')
-    return fail("this node speaks HTTP/1.1 and HTTP/1.0", 505);
+    return fail("this node supports HTTP/1.1 and HTTP/1.0", 505);
   is_http_1_1_ = version[7] != '0';
   head_.method = line.substr(0, first);
   read_target(without_blanks(line.substr(first, last - first)));
@@ -140,7 +140,7 @@ void request_parser::read_header(std::string_view line) {
   const auto colon = line.find(':');
   if (colon == std::string_view::npos || !is_http_token(line.substr(0, colon)))
     return fail("`" + shown(line.substr(0, line.find_first_of(": \t", 1))) +
-                "` does not begin a header like `Name: value`");
+                "` is not a header of the form `Name: value`");
   const auto [field, is_new] = head_.headers.try_emplace(in_small_letters(line.substr(0, colon)));
   auto& [name, value] = *field;
   if (!is_new && name == "host")
@@ -178,7 +178,7 @@ void request_parser::read_coding(std::string_view coding) {
       std::ranges::count(codings, "chunked", in_small_letters) > 1)
     return fail("its Transfer-Encoding must have `chunked` once, at the end");
   if (codings.size() > 1)
-    return fail("the only Transfer-Encoding here is `chunked`", 501);
+    return fail("the only supported Transfer-Encoding is `chunked`", 501);
   at_ = stage::chunk_size;
 }
 

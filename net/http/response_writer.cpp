@@ -128,7 +128,7 @@ kj::Promise<void> response_writer::write_pieces() {
   return site_.await<piece>(std::cref(what_.more->next))
       .then([this](piece&& next) -> kj::Promise<void> {
         if (next.then == piece::kind::broken)
-          return KJ_EXCEPTION(DISCONNECTED, "the answer broke off");
+          return KJ_EXCEPTION(DISCONNECTED, "the response was interrupted");
         piece_ = std::move(next);
         return write_piece();
       })

@@ -78,7 +78,7 @@ peer served_peer::describe() {
 }
 
 std::string served_peer::nothing_at(std::string_view path) const {
-  std::string text = "There is nothing at " + shown(path) + ". This node answers at:\n";
+  std::string text = "There is nothing at " + shown(path) + ". This node serves:\n";
   for (const auto& each : site_.options().routes)
     text += each.path + "\n";
   return text;
@@ -88,8 +88,9 @@ std::string served_peer::nothing_at(std::string_view path) const {
 
 kj::Promise<void> served_peer::serve() {
   return serve_requests(head_timeout)
-      .exclusiveJoin(line_.whenWriteDisconnected().then(
-          []() -> kj::Promise<void> { return KJ_EXCEPTION(DISCONNECTED, "the peer has gone"); }))
+      .exclusiveJoin(line_.whenWriteDisconnected().then([]() -> kj::Promise<void> {
+        return KJ_EXCEPTION(DISCONNECTED, "the peer has disconnected");
+      }))
       .then([this] {
         const bool is_sending = parser_.error() || (parser_.has_head() && !parser_.is_complete());
         return line_.linger().exclusiveJoin(
@@ -204,33 +205,32 @@ kj::Promise<answer> served_peer::answer_request() {
       .catch_([this](kj::Exception&& why) {
         if (why.getType() == kj::Exception::Type::DISCONNECTED)
           kj::throwFatalException(kj::mv(why));
-        site_.options().log("a request over HTTP failed: " +
-                            std::string{why.getDescription().cStr()});
+        site_.options().log("an HTTP request failed: " + std::string{why.getDescription().cStr()});
         return refusal(500, "The node could not answer; its log says why.\n");
       });
 }
 
 answer served_peer::refuse_unreadable(bool was_in_time) const {
   const auto why =
-      parser_.error().value_or(was_in_time ? protocol_error{400, "it ends too early"}
-                                           : protocol_error{408, "it has come too slowly"});
-  return refusal(why.status, "This is no request that is understood here: " + why.reason + ".\n");
+      parser_.error().value_or(was_in_time ? protocol_error{400, "it is incomplete"}
+                                           : protocol_error{408, "it was sent too slowly"});
+  return refusal(why.status, "The request is invalid: " + why.reason + ".\n");
 }
 
 kj::Promise<answer> served_peer::dispatch() {
   const auto& options = site_.options();
   auto what = std::move(parser_.head());
   if (kj::tryParseHttpMethod(what.method.c_str()) == nullptr)
-    return refusal(501, "The method " + shown(what.method) + " is not known here.\n");
+    return refusal(501, "The method " + shown(what.method) + " is not supported.\n");
   if (what.headers.contains("host") && !is_known_host(what.header("host"), options.names))
     return refusal(421, "This node is not known as " + shown(what.header("host")) +
-                            ": ask it by an address in digits, or name it in http.hosts.\n");
+                            ": use its IP address, or add the name to http.hosts.\n");
   const auto found = std::ranges::find(options.routes, what.path, &route::path);
   const bool has_route = found != options.routes.end();
   if (!has_route && !options.others)
     return refusal(404, nothing_at(what.path));
   if (has_route && what.method != "GET" && what.method != "HEAD") {
-    auto told = refusal(405, "Only GET and HEAD are answered here.\n");
+    auto told = refusal(405, "Only GET and HEAD are allowed here.\n");
     told.headers.emplace_back("Allow", "GET, HEAD");
     return told;
   }
@@ -257,15 +257,16 @@ std::optional<answer> served_peer::check_upgrade(request& what) {
     form_.websocket_key = what.header("sec-websocket-key");
     return std::nullopt;
   }
-  auto told = refusal(400, "A WebSocket begins with a GET that has Sec-WebSocket-Key and "
-                           "Sec-WebSocket-Version: 13, and nothing more until the answer.\n");
+  auto told =
+      refusal(400, "A WebSocket must begin with a GET that has Sec-WebSocket-Key and "
+                   "Sec-WebSocket-Version: 13, and send nothing more until the response.\n");
   told.headers.emplace_back("Sec-WebSocket-Version", "13");
   return told;
 }
 
 kj::Promise<answer> served_peer::ask(const route& whom, const request& what) {
   auto late = site_.timer().afterDelay(answer_patience).then([] {
-    return answer{503, shared_bytes{std::string{"No answer in time; ask again.\n"}}};
+    return answer{503, shared_bytes{std::string{"The request timed out; try again.\n"}}};
   });
   return site_.await<answer>([&](answerer then) { whom.serve(what, std::move(then)); })
       .exclusiveJoin(kj::mv(late))

@@ -49,7 +49,8 @@ private:
         .then([this, pieces = pieces_,
                denials = account_.pool().denials.load()]() -> kj::Promise<std::size_t> {
           if (pieces == pieces_ && denials != account_.pool().denials)
-            return KJ_EXCEPTION(DISCONNECTED, "an unfinished call holds memory that others need");
+            return KJ_EXCEPTION(DISCONNECTED,
+                                "an incomplete call holds memory that other clients need");
           return fail_if_stalled();
         });
   }

@@ -159,7 +159,7 @@ kj::Promise<client_answer> connection::login(std::string user, const secret& giv
 kj::Promise<client_answer> connection::open_admin() {
   const auto supervisor = options().sessions();
   if (!supervisor)
-    return client_answer{failure{ec::stopping, "the node is starting or stopping; repeat"}};
+    return client_answer{failure{ec::stopping, "the node is starting or stopping; try again"}};
   auto call = begin();
   asked_ = supervisor.address();
   caf::anon_send(supervisor, atom::login_v, port_, call.id);
@@ -184,7 +184,7 @@ void connection::renew_admin() {
 kj::Promise<client_answer> connection::ask_admin(admin_call what) {
   if (!admin_) {
     renew_admin();
-    return client_answer{failure{ec::stopping, "the node is starting this session again; repeat"}};
+    return client_answer{failure{ec::stopping, "the node is restarting this session; try again"}};
   }
   auto call = begin(admin_.address());
   caf::anon_send(admin_, atom::admin_v, call.id, std::move(what));

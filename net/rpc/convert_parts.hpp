@@ -43,7 +43,8 @@ const Expected* expect(Builder& to, const client_answer& from) {
   if (const auto* found = std::get_if<Expected>(&from))
     return found;
   const auto* why = std::get_if<failure>(&from);
-  write(to.initError(), why ? *why : failure{ec::internal, "the node answered another question"});
+  write(to.initError(),
+        why ? *why : failure{ec::internal, "the node's response does not match the request"});
   return nullptr;
 }
 

@@ -42,9 +42,9 @@ void heedful_stream::count(capnp::MessageReader& message) {
     [[fallthrough]];
   case capnp::rpc::Message::BOOTSTRAP:
     KJ_REQUIRE(++calls_ <= calls_max_,
-               "more calls have not been finished than net.connection-bytes-max has room for");
+               "the unfinished calls need more memory than net.connection-bytes-max allows");
     KJ_REQUIRE(calls_ <= stranger_calls_max || !is_stranger(),
-               "more calls have not been finished than a peer may have that has not logged in");
+               "too many unfinished calls from a peer that has not logged in");
     break;
   case capnp::rpc::Message::FINISH:
     calls_ -= calls_ > 0 ? 1 : 0; // the RPC system disconnects a peer that finishes an unknown call

@@ -58,8 +58,8 @@ public:
     memory_reservation memory{over_->publishes()};
     if (!memory.try_resize(batch.size())) { // refused instead of left unread, so that acks get by
       write(context.getResults().initOutcome().initError(),
-            failure{ec::overloaded, "as many messages wait in this node's memory as "
-                                    "memory.bytes-max allows; repeat later"});
+            failure{ec::overloaded, "the messages waiting in this node's memory have reached what "
+                                    "memory.bytes-max allows; try again later"});
       return kj::READY_NOW;
     }
     auto call = over_->begin(session_.address());
@@ -192,7 +192,7 @@ private:
   template <class Context>
   bool is_refused(Context& context) const {
     static const failure closed{ec::bad_argument,
-                                "this subscription was closed: what it held is given back"};
+                                "this subscription was closed: its unacked messages were returned"};
     const auto* why = closed_ ? &closed : over_->ended(session_.address());
     if (why)
       write(context.getResults().initOutcome().initError(), *why);

@@ -7,7 +7,7 @@
 
 namespace waybill::rpc {
 
-outbox::outbox() { KJ_REQUIRE(signal_.exists(), "the system gave no eventfd"); }
+outbox::outbox() { KJ_REQUIRE(signal_.exists(), "cannot create an eventfd"); }
 
 void outbox::push(std::function<void()> work) {
   bool wakes = false;

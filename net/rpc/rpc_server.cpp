@@ -64,7 +64,7 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
     clients = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
     accepting = kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this));
     auto outgoing = out->run(io.unixEventPort).eagerlyEvaluate([this](kj::Exception&& e) {
-      options.log("the way from actors to connections broke: " + describe(e));
+      options.log("the queue from actors to connections failed: " + describe(e));
     });
     if (options.make_gateway)
       beside = options.make_gateway(*door, out);
@@ -140,15 +140,15 @@ struct rpc_server::impl final : private kj::TaskSet::ErrorHandler {
                 full = false;
                 clients->add(serve(kj::mv(stream), of));
               } else if (!std::exchange(full, true))
-                options.log("connections are refused: net.connections-max (" +
-                            std::to_string(options.limits.connections_max) + ") are open");
+                options.log("connections are refused: the limit of net.connections-max (" +
+                            std::to_string(options.limits.connections_max) + ") is reached");
               return accept(from, of);
             },
             // Most likely no file descriptor is left. That passes, and new connections wait
             // meanwhile.
             [this, &from, of](kj::Exception&& e) {
               if (!std::exchange(deaf, true))
-                options.log("no connection can be accepted at this moment: " + describe(e) +
+                options.log("no connection can be accepted now: " + describe(e) +
                             "; is the limit of open files (ulimit -n) too low?");
               return timer->afterDelay(accept_again).then([this, &from, of] {
                 return accept(from, of);

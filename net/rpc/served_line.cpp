@@ -55,7 +55,7 @@ kj::Promise<void> served_line::secure() {
   const auto& access = gate_.options().access;
   const auto keys = access.keys->now();
   if (!keys->for_clients) {
-    gate_.tell(address(), "it wants TLS, and there are no certificates in " + access.key_folder);
+    gate_.tell(address(), "it requires TLS, and there are no certificates in " + access.key_folder);
     return kj::evalNow(
                [this] { return line_.write(tls::no_tls_here.data(), tls::no_tls_here.size()); })
         .then([this] { return linger(); }, peer_has_gone{});
@@ -69,8 +69,8 @@ kj::Promise<void> served_line::secure() {
         if (is_done)
           return serve_calls();
         const auto& why = line_.secured()->ended();
-        gate_.tell(address(), why ? "in the handshake of TLS, " + why->words
-                                  : "its handshake of TLS has taken more than 5 s");
+        gate_.tell(address(), why ? "during the TLS handshake, " + why->words
+                                  : "its TLS handshake took more than 5 s");
         return why ? linger() : kj::READY_NOW;
       });
 }
@@ -87,7 +87,7 @@ void served_line::review(const user_table& users, const tls::node_keys& keys, wa
   if (secured && secured->peer() &&
       !(keys.for_clients && keys.for_clients->trusts(secured->anchor()))) {
     gate_.tell(address(), "the CA of its certificate (" + secured->peer()->names_text() +
-                              ") has left users-ca.crt");
+                              ") is no longer in users-ca.crt");
     return cut();
   }
   if (!who->review(users, now))

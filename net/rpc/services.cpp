@@ -287,8 +287,9 @@ public:
   }
   kj::Promise<void> tellAlarms(TellAlarmsContext context) override {
     if (!over_->guest().has_grants()) {
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::not_allowed, "only a user with a grant may tell alarms: give it one"});
+      write(
+          context.getResults().initOutcome().initError(),
+          failure{ec::not_allowed, "only a user with a grant may raise alarms: give the user one"});
       return kj::READY_NOW;
     }
     const auto params = context.getParams();
@@ -360,12 +361,12 @@ private:
   no_session(const session_supervisor_actor& supervisor,
              std::initializer_list<capnp::Text::Reader> names) const {
     if (!supervisor)
-      return failure{ec::stopping, "the node is starting or stopping; repeat"};
+      return failure{ec::stopping, "the node is starting or stopping; try again"};
     if (!over_->room_for_session())
-      return failure{ec::limit_reached,
-                     "this connection holds as many producers and subscriptions as "
-                     "net.sessions-max (" +
-                         std::to_string(over_->options().limits.sessions_max) + ") allows"};
+      return failure{ec::limit_reached, "this connection has reached the number of producers and "
+                                        "subscriptions that net.sessions-max (" +
+                                            std::to_string(over_->options().limits.sessions_max) +
+                                            ") allows"};
     return too_long(names);
   }
 
@@ -427,7 +428,7 @@ public:
 
   kj::Promise<void> login(LoginContext context) override {
     if (over_->has_ended())
-      return KJ_EXCEPTION(DISCONNECTED, "the connection has ended");
+      return KJ_EXCEPTION(DISCONNECTED, "the connection was closed");
     const auto params = context.getParams();
     const secret given{{params.getSecret().begin(), params.getSecret().size()}};
     if (!over_->guest().is_private_enough() && !over_->guest().is_pass(given)) {
@@ -464,12 +465,13 @@ public:
 private:
   [[nodiscard]] std::optional<failure> refusal(LoginParams::Reader params) const {
     if (params.getVersion() != wire::PROTOCOL_VERSION)
-      return failure{ec::version_unsupported,
-                     "this node speaks version " + std::to_string(wire::PROTOCOL_VERSION) +
-                         " of the contract, the client " + std::to_string(params.getVersion()) +
-                         ": use a client of the same release"};
+      return failure{ec::version_unsupported, "this node uses version " +
+                                                  std::to_string(wire::PROTOCOL_VERSION) +
+                                                  " of the protocol, and the client version " +
+                                                  std::to_string(params.getVersion()) +
+                                                  ": use a client of the same release"};
     if (!over_->may_log_in())
-      return failure{ec::bad_argument, "this connection has logged in already"};
+      return failure{ec::bad_argument, "this connection has already logged in"};
     return too_long({params.getUser(), params.getSecret(), params.getClient()});
   }
 

@@ -99,7 +99,7 @@ private:
   std::vector<std::string> texts(capnp::List<capnp::Text>::Reader from, const char* logged_as) {
     std::vector<std::string> all;
     if (from.size() > user_items_max)
-      wrong_ = {ec::bad_argument, "a list of a change has more than 200 items"};
+      wrong_ = {ec::bad_argument, "a list in the change has more than 200 items"};
     else
       for (const auto each : from)
         made_.logged += logged_as + all.emplace_back(text(each));
@@ -192,10 +192,9 @@ kj::Promise<result<user>> carry_out(connection& over, const wished_change& wish)
   const auto& access = over.options().access;
   if (wish.change.what == user_change::kind::add && !access.may_make_users())
     return result<user>{failure{
-        ec::not_allowed,
-        "whoever reaches ZooKeeper could read users and make more: put zookeeper.secret of "
-        "`waybill certs new` into tls.directory of every node first, or set coordinator.user and "
-        "coordinator.secret-file"}};
+        ec::not_allowed, "anyone who can reach ZooKeeper could read and create users: first put "
+                         "zookeeper.secret from `waybill certs new` into tls.directory on every "
+                         "node, or set coordinator.user and coordinator.secret-file"}};
   return over.await<result<user>>([&](auto then) {
     if (wish.password.empty())
       return access.users->change(wish.change, then);

@@ -39,9 +39,9 @@ bool visitor::is_pass(const secret& given) const {
 }
 
 failure visitor::refuse_plain() const {
-  gate_.tell(peer_.address, "it came without TLS");
-  return {ec::not_allowed, "this node speaks TLS only: use a newer client, without --plain, or ask "
-                           "for net.tls = allowed"};
+  gate_.tell(peer_.address, "it connected without TLS");
+  return {ec::not_allowed, "this node requires TLS: use a newer client, without --plain, or ask "
+                           "the operator for net.tls = allowed"};
 }
 
 visitor_origin visitor::origin(bool has_token) const {
@@ -98,14 +98,14 @@ result<void> visitor::enter(const identity& as, const std::string& client) {
   const auto now = tls::time_now();
   const auto* record = standing_of(*table, users().how(), as, now);
   if (!record)
-    return failure{ec::overloaded, "the user was changed at this moment; repeat"};
+    return failure{ec::overloaded, "the user has just been changed; try again"};
   auto& account = gate_.account_of(as.user);
   if (const auto most = gate_.limit_of(*record, user_limit::connections);
       most > 0 && account.connections >= most) {
-    const failure why{ec::limit_reached,
-                      as.user + " has " + std::to_string(most) + " connections to this node, as " +
-                          "many as it may (users.connections-max, or `waybill user set " + as.user +
-                          " --limit connections=N`)"};
+    const failure why{ec::limit_reached, as.user + " has " + std::to_string(most) +
+                                             " connections to this node, which is its limit "
+                                             "(users.connections-max, or `waybill user set " +
+                                             as.user + " --limit connections=N`)"};
     gate_.tell(peer_.address, why.detail);
     return why;
   }
@@ -221,11 +221,12 @@ kj::Promise<client_answer> visitor::within_limits(admin_call what) {
         const auto count = partitions_managed(listed, record->grants) + coming;
         if (count <= most)
           return over_.ask_admin(std::move(what));
-        return client_answer{failure{
-            ec::limit_reached, "the topics of " + record->name + " would have " +
-                                   std::to_string(count) + " partitions, and may have " +
-                                   std::to_string(most) + " (users.partitions-max, or `waybill " +
-                                   "user set " + record->name + " --limit partitions=N`)"}};
+        return client_answer{
+            failure{ec::limit_reached, "the topics of " + record->name + " would have " +
+                                           std::to_string(count) +
+                                           " partitions, and the limit is " + std::to_string(most) +
+                                           " (users.partitions-max, or `waybill user set " +
+                                           record->name + " --limit partitions=N`)"}};
       })
       .attach(kj::defer([account = account_, further] { account->partitions_coming -= further; }));
 }
@@ -249,7 +250,7 @@ bool visitor::review(const user_table& table, wall_time now) {
   ++reviews_;
   const auto* record = standing_of(table, users().how(), *who_, now);
   if (!record) {
-    gate_.tell(peer_.address, "the login of " + who_->user + " holds no more");
+    gate_.tell(peer_.address, "the login of " + who_->user + " is no longer valid");
     return false;
   }
   take_limits(*record);

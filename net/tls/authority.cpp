@@ -67,7 +67,8 @@ result<key_pair> make(const std::string& subject, validity when, const extension
       X509_set_issuer_name(made.get(), X509_get_subject_name(signs.certificate)) != 1 ||
       !add_extensions(*made, *signs.certificate, all) ||
       X509_sign(made.get(), signs.key, EVP_sha256()) == 0)
-    return failure{ec::internal, "no certificate can be made for " + subject + ": " + last_error()};
+    return failure{ec::internal,
+                   "cannot create a certificate for " + subject + ": " + last_error()};
   return key_pair{pem_of([&](BIO* to) { PEM_write_bio_X509(to, made.get()); }),
                   pem_of([&](BIO* to) {
                     PEM_write_bio_PrivateKey(to, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
@@ -101,8 +102,9 @@ result<key_pair> issue(const key_pair& authority, const std::vector<std::string>
     if (each.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                "0123456789.-_*:") != std::string::npos ||
         each.empty() || (each.find(':') != std::string::npos && !is_address(each)))
-      return failure{ec::bad_argument, "`" + each + "` is neither a host's name nor an address " +
-                                           "(write it without a port)"};
+      return failure{ec::bad_argument,
+                     "`" + each +
+                         "` is neither a host name nor an address (write it without a port)"};
     listed += (listed.empty() ? "" : ",") + ((is_address(each) ? "IP:" : "DNS:") + each);
   }
   for (const auto& each : *chain)
@@ -116,7 +118,7 @@ result<key_pair> issue(const key_pair& authority, const std::vector<std::string>
                    {NID_subject_alt_name, listed}},
                   signer{each.get(), key->get()});
   ERR_clear_error();
-  return failure{ec::bad_argument, "the CA's key belongs to none of its certificates"};
+  return failure{ec::bad_argument, "the CA's key matches none of its certificates"};
 }
 
 std::string random_text(std::size_t letters) {

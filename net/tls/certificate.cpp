@@ -86,7 +86,7 @@ result<std::vector<x509_ptr>> parse_certificates(std::string_view pem) {
   const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
   if (!is_at_end)
-    return failure{ec::bad_argument, "has a certificate that is cut short or damaged"};
+    return failure{ec::bad_argument, "has a certificate that is truncated or damaged"};
   if (all.empty())
     return failure{ec::bad_argument, "holds no certificate in PEM (-----BEGIN CERTIFICATE-----)"};
   return all;
@@ -96,7 +96,7 @@ result<pkey_ptr> parse_key(std::string_view pem) {
   pkey_ptr key{PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, no_pass_phrase, nullptr)};
   ERR_clear_error();
   if (!key)
-    return failure{ec::bad_argument, "holds no whole private key in PEM without a pass phrase"};
+    return failure{ec::bad_argument, "holds no complete, unencrypted private key in PEM"};
   return key;
 }
 
@@ -124,7 +124,7 @@ std::string certificate::names_text() const {
   for (const auto* kind : {&hosts, &addresses, &others})
     for (const auto& each : *kind)
       text += (text.empty() ? "" : ", ") + each;
-  return text.empty() ? "\"" + subject + "\", without any name that counts" : printable(text);
+  return text.empty() ? "\"" + subject + "\", without any usable name" : printable(text);
 }
 
 result<std::vector<certificate>> read_certificates(std::string_view pem) {

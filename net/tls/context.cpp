@@ -30,10 +30,10 @@ context::~context() { SSL_CTX_free(native_); }
 result<void> context::show(const key_pair& own) {
   const auto chain = parse_certificates(own.chain);
   if (!chain)
-    return failure{ec::bad_argument, "the certificate's file " + chain.error().detail};
+    return failure{ec::bad_argument, "the certificate file " + chain.error().detail};
   const auto key = parse_key(own.key);
   if (!key)
-    return failure{ec::bad_argument, "the key's file " + key.error().detail};
+    return failure{ec::bad_argument, "the key file " + key.error().detail};
   if (X509_check_private_key(chain->front().get(), key->get()) != 1) {
     ERR_clear_error();
     return failure{ec::bad_argument, "the key belongs to another certificate"};
@@ -43,14 +43,14 @@ result<void> context::show(const key_pair& own) {
   for (std::size_t i = 1; i < chain->size(); ++i)
     is_taken = is_taken && SSL_CTX_add1_chain_cert(native_, (*chain)[i].get()) == 1;
   if (!is_taken)
-    return failure{ec::bad_argument, "the certificate is of no use: " + last_error()};
+    return failure{ec::bad_argument, "the certificate cannot be used: " + last_error()};
   return {};
 }
 
 result<void> context::add_trust(const std::string& authorities) {
   const auto all = parse_certificates(authorities);
   if (!all)
-    return failure{ec::bad_argument, "the CA's file " + all.error().detail};
+    return failure{ec::bad_argument, "the CA file " + all.error().detail};
   auto* const store = SSL_CTX_get_cert_store(native_);
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN); // a CA below another one may be named
   for (const auto& each : *all) {

@@ -44,7 +44,8 @@ result<checked_chain> check_file(const key_files& files, const std::string& file
         use == purpose::server
             ? "clients and nodes will refuse " + file + " (" + checked->defect +
                   "): have it issued for serverAuth"
-            : "other nodes will refuse " + file + " when this node dials them (" + checked->defect +
+            : "other nodes will refuse " + file + " when this node connects to them (" +
+                  checked->defect +
                   "): have it issued for serverAuth and clientAuth, or use it as clients.crt";
   return checked;
 }
@@ -84,10 +85,10 @@ result<void> add_for_nodes(const key_files& files, const std::string& node,
   const auto& shown = accepting->path.front();
   if (!accepting->is_trusted || !(*made)->vouches_for(own.chain))
     return unusable("node.crt is signed by \"" + accepting->path.back().issuer +
-                    "\", who is not in ca.crt");
+                    "\", which is not in ca.crt");
   if (!shown.is_of_node(node))
     return unusable("node.crt is the certificate of " + shown.names_text() + ", and node.id is " +
-                    node + ": copy this node's own folder here");
+                    node + ": copy this node's own directory here");
   to.for_nodes = *made;
   to.authority = accepting->path.back().fingerprint;
   note_path("node.crt", *accepting, to);
@@ -105,8 +106,8 @@ result<void> add_for_clients(const key_files& files, node_keys& to) {
     return unusable(stem + ".crt and " + stem + ".key: " + made.error().detail);
   if (to.for_nodes && ((*made)->vouches_for(text_in(files, "node.crt")) ||
                        to.for_nodes->vouches_for(text_in(files, "users-ca.crt"))))
-    return unusable("users-ca.crt and ca.crt have a CA in common, so that every user could pose as "
-                    "a node: give users a CA of their own");
+    return unusable("users-ca.crt and ca.crt have a CA in common, so any user could pose as a "
+                    "node: give users their own CA");
   to.for_clients = *made;
   if (!is_apart)
     return {};

@@ -37,8 +37,11 @@ result<std::string> read_file(const std::filesystem::path& file, mode_t forbidde
   if (from.number < 0 || ::fstat(from.number, &about) != 0)
     return cannot("read", file);
   if (S_ISREG(about.st_mode) && (about.st_mode & forbidden) != 0)
-    return failure{ec::not_allowed, file.string() + " holds a secret, and is open to every user " +
-                                        "of this machine: chmod o-rw " + file.string()};
+    return failure{
+        ec::not_allowed,
+        file.string() +
+            " holds a secret, and is accessible to every user of this machine: chmod o-rw " +
+            file.string()};
   std::string text;
   for (std::array<char, 4'096> piece{}; text.size() <= file_bytes_max;) {
     const auto count = ::read(from.number, piece.data(), piece.size());
@@ -70,10 +73,10 @@ result<std::string> read_secret_file(const std::filesystem::path& file) {
   if (line.starts_with(byte_order_mark))
     line.remove_prefix(byte_order_mark.size());
   if (line.find('\0') != std::string_view::npos)
-    return failure{ec::bad_argument, file.string() + " is UTF-16 or no text: save it as UTF-8"};
+    return failure{ec::bad_argument, file.string() + " is UTF-16 or not text: save it as UTF-8"};
   line = line.substr(0, line.find_last_not_of("\r\n") + 1);
   if (line.empty() || line.find_first_of("\r\n") != std::string_view::npos)
-    return failure{ec::bad_argument, file.string() + " should hold a secret, in one line"};
+    return failure{ec::bad_argument, file.string() + " must hold a secret on one line"};
   return std::string{line};
 }
 

@@ -12,7 +12,7 @@ std::optional<std::string> words_of_alert(int alert) {
   const std::string refused = "it has refused this side's certificate, ";
   switch (alert) {
   case SSL_AD_CERTIFICATE_EXPIRED:
-    return refused + "which has ended: renew it";
+    return refused + "which has expired: renew it";
   case SSL_AD_UNKNOWN_CA:
   case SSL_AD_DECRYPT_ERROR:
     return refused + "which is signed by a CA that it does not trust";
@@ -21,12 +21,12 @@ std::optional<std::string> words_of_alert(int alert) {
   case SSL_AD_UNSUPPORTED_CERTIFICATE:
   case SSL_AD_CERTIFICATE_UNKNOWN:
   case SSL_AD_CERTIFICATE_REVOKED:
-    return refused + "which is not made for this purpose";
+    return refused + "which is not issued for this purpose";
   case SSL_AD_CERTIFICATE_REQUIRED:
-    return "it insists on a certificate: is this the port for nodes (node.actor-listen)?";
+    return "it requires a certificate: is this the port for nodes (node.actor-listen)?";
   case SSL_AD_PROTOCOL_VERSION:
   case SSL_AD_HANDSHAKE_FAILURE:
-    return "it has no version of TLS or no cipher in common with this side";
+    return "it has no TLS version or no cipher in common with this side";
   default:
     return std::nullopt;
   }
@@ -40,12 +40,13 @@ std::string why_refused(int error, const certificate& shown, const certificate& 
                          : "the CA of its certificate (\"" + faulty.subject + "\")";
   switch (error) {
   case X509_V_ERR_HOSTNAME_MISMATCH:
-    return "it showed the certificate of " + shown.names_text() +
-           ": dial one of these, or add the name with `waybill certs new`";
+    return "it presented the certificate of " + shown.names_text() +
+           ": connect to one of these names, or add the name with `waybill certs new`";
   case X509_V_ERR_CERT_HAS_EXPIRED:
-    return whose + " ended on " + iso_time(faulty.ends) + ": renew it";
+    return whose + " expired on " + iso_time(faulty.ends) + ": renew it";
   case X509_V_ERR_CERT_NOT_YET_VALID:
-    return whose + " begins on " + iso_time(faulty.begins) + ": is this machine's clock right?";
+    return whose + " is not valid before " + iso_time(faulty.begins) +
+           ": is this machine's clock right?";
   case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
   case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
   case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
@@ -53,9 +54,9 @@ std::string why_refused(int error, const certificate& shown, const certificate& 
   case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
   case X509_V_ERR_CERT_SIGNATURE_FAILURE:
     return "its certificate (" + shown.names_text() + ") is signed by \"" + shown.issuer +
-           "\", whom nobody here trusts";
+           "\", which is not a CA that this side trusts";
   default:
-    return whose + " is of no use: " + X509_verify_cert_error_string(error);
+    return whose + " cannot be used: " + X509_verify_cert_error_string(error);
   }
 }
 
@@ -72,13 +73,13 @@ trouble why_failed() {
     return {not_tls, "it does not speak TLS"};
   case SSL_R_UNSUPPORTED_PROTOCOL:
   case SSL_R_VERSION_TOO_LOW:
-    return {refused, "its version of TLS is too old: clients need 1.2, nodes 1.3"};
+    return {refused, "its TLS version is too old: clients need 1.2, nodes 1.3"};
   case SSL_R_NO_SHARED_CIPHER:
-    return {refused, "it knows none of the ciphers here: ECDHE with AES-GCM or ChaCha20"};
+    return {refused, "it supports none of this side's ciphers: ECDHE with AES-GCM or ChaCha20"};
   case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-    return {refused, "it has shown no certificate"};
+    return {refused, "it presented no certificate"};
   default:
-    return {broken, "what it has sent is no proper TLS (" + words + ")"};
+    return {broken, "it sent data that is not valid TLS (" + words + ")"};
   }
 }
 

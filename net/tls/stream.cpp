@@ -53,9 +53,10 @@ kj::Promise<result<void>> stream::identify(const origin_policy& policy) {
   return peek_proxy_prefix().then([this, is_balancer, needs_header]() -> kj::Promise<result<void>> {
     const auto version = proxy_version_of(unread_);
     if (version == proxy_version::one)
-      return peer_refused("it speaks version 1 of the PROXY protocol: have it send version 2");
+      return peer_refused(
+          "it uses version 1 of the PROXY protocol: configure it to send version 2");
     if (version == proxy_version::two && !is_balancer)
-      return peer_refused("it speaks the PROXY protocol, and is not listed in net.proxy-from");
+      return peer_refused("it uses the PROXY protocol, and is not listed in net.proxy-from");
     if (version == proxy_version::two)
       return read_proxy_header();
     if (needs_header && !unread_.empty()) // a health check may connect and say nothing
@@ -67,7 +68,7 @@ kj::Promise<result<void>> stream::identify(const origin_policy& policy) {
 kj::Promise<result<void>> stream::read_proxy_header() {
   return peek(proxy_header_bytes(unread_)).then([this](bool is_whole) {
     if (!is_whole)
-      return peer_refused("its PROXY header is cut short");
+      return peer_refused("its PROXY header is truncated");
     const auto client = proxied_address(std::exchange(unread_, {}));
     std::string{}.swap(ahead_);
     if (!client)

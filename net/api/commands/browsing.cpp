@@ -125,7 +125,7 @@ private:
   }
 
   void go_on_at(const std::string& after) {
-    const auto wrong = bad_argument("`after` is not as `next` had it: begin the list again");
+    const auto wrong = bad_argument("`after` is not a value from `next`: start the list again");
     if (after.empty() || (after[0] != 'f' && after[0] != 'b'))
       throw problem{wrong};
     way_ = static_cast<direction>(after[0]);

@@ -41,7 +41,7 @@ reply move_partition(jobs& work, const call& c) {
   const admin::partition_move move{c.name("topic"), small_number(c, "partition").value(),
                                    c.texts("to")};
   if (move.nodes.empty())
-    throw bad_argument("`to` names the nodes, the preferred leader first");
+    throw bad_argument("`to` must name the nodes, the preferred leader first");
   static_cast<void>(admin::find_partition(c.depot(), move.topic, move.partition));
   return work.start(c, {"move", partition_text(move.topic, move.partition)},
                     [move, within = c.span("within")](job& j, client& depot) {
@@ -56,7 +56,7 @@ reply force_leader(call& c) {
   const auto number = small_number(c, "partition").value();
   const auto warning = admin::warning_of_force(c.depot(), topic, number, node);
   if (const auto name = partition_text(topic, number); c.text("confirm") != name)
-    throw bad_argument(warning + " To go on, repeat it with confirm=" + name);
+    throw bad_argument(warning + " To continue, repeat it with confirm=" + name);
   return admin::forced_json(topic, number, node, c.depot().force_leader(topic, number, node));
 }
 
@@ -83,7 +83,7 @@ json adopt(job& j, client& depot, const adoption_wish& wish) {
   const auto told = depot.adopt_copies(wish);
   if (told.is_other)
     throw bad_argument(
-        "this is not the plan any more, and nothing was changed: make a new dry run");
+        "the plan has changed since the dry run, and nothing was done: make a new dry run");
   auto object = admin::adoption_json(told);
   if (!wish.dry_run)
     object["not_leading"] =
@@ -107,7 +107,7 @@ reply adopt_copies(jobs& work, const call& c) {
   adoption_wish wish{is_dry(c), c.texts("topics"), admin::new_names(c.texts("as")),
                      small_number(c, "replicas", {1, 100}).value_or(0)};
   if (c.field("topics") && wish.topics.empty())
-    throw bad_argument("`topics` is empty: leave it out to adopt all");
+    throw bad_argument("`topics` is empty: omit it to adopt all");
   wish.shown = wish.dry_run ? 0 : confirmed_plan(c);
   return work.start(c, {"adopt", "", wish.dry_run},
                     [wish](job& j, client& depot) { return adopt(j, depot, wish); });
@@ -117,7 +117,8 @@ reply finalize_cluster(jobs& work, const call& c) {
   c.by()->require({need::kind::administer});
   const admin::finalize_options options{is_dry(c)};
   if (!options.dry_run && c.text("confirm") != "finalize")
-    throw bad_argument("no node can go back afterwards: to go on, repeat it with confirm=finalize");
+    throw bad_argument(
+        "no node can be downgraded afterwards: to continue, repeat it with confirm=finalize");
   return work.start(c, {"finalize", "", options.dry_run}, [options](job& j, client& cluster) {
     std::uint64_t audited = 0;
     return admin::finalize_cluster(cluster, options,

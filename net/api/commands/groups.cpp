@@ -17,8 +17,8 @@ std::optional<double> real_number(const call& c, const std::string& name, real_r
   if (!given)
     return std::nullopt;
   if (!given->is_number() || *given < within.low || *given > within.high)
-    throw bad_argument("`" + name + "` is a number from " + std::to_string(within.low) + " to " +
-                       std::to_string(within.high));
+    throw bad_argument("`" + name + "` must be a number from " + std::to_string(within.low) +
+                       " to " + std::to_string(within.high));
   return given->get<double>();
 }
 

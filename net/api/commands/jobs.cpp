@@ -23,7 +23,7 @@ std::shared_ptr<job> named_job(const jobs& work, const call& c) {
       return each;
   throw problem{{ec::not_found,
                  "node " + c.node().node->node + " has no job `" + http::shown(id) +
-                     "` of yours: a job is known to the node that runs it, until that node stops"}};
+                     "` of yours: only the node that runs a job knows it, until that node stops"}};
 }
 
 } // namespace
@@ -117,7 +117,7 @@ json job::results(std::size_t first, const call& c) const {
 
 void jobs::expect_room(const std::string& user) const {
   if (is_stopping_)
-    throw problem{{ec::stopping, "the node stops, and begins no job: ask another one"}};
+    throw problem{{ec::stopping, "the node is stopping, and starts no new job: use another node"}};
   std::size_t running = 0, own = 0;
   for (const auto& each : all_)
     if (!each.state->wait({})) {
@@ -125,9 +125,9 @@ void jobs::expect_room(const std::string& user) const {
       own += each.state->user() == user ? 1 : 0;
     }
   if (running >= jobs_running_max || own >= jobs_of_user_max)
-    throw problem{{ec::overloaded, "a node runs " + std::to_string(jobs_running_max) +
+    throw problem{{ec::overloaded, "a node runs at most " + std::to_string(jobs_running_max) +
                                        " jobs at a time, and " + std::to_string(jobs_of_user_max) +
-                                       " of one user: wait for one, or stop one (/v1/jobs)"}};
+                                       " for each user: wait for one, or stop one (/v1/jobs)"}};
 }
 
 void jobs::forget_oldest() {
@@ -143,8 +143,8 @@ void jobs::forget_oldest() {
 reply jobs::start(const call& c, job_title title, work what) {
   const auto patience = c.span("wait").value_or(milliseconds{0});
   if (patience > job_wait_max)
-    throw bad_argument("`wait` is " + admin::to_string(job_wait_max) +
-                       " at the most: ask /v1/jobs for the rest");
+    throw bad_argument("`wait` must be at most " + admin::to_string(job_wait_max) +
+                       ": poll /v1/jobs after that");
   std::unique_lock lock{guard_};
   expect_room(c.by()->who().user);
   forget_oldest();

@@ -28,15 +28,15 @@ bool is_given_empty(const call& c, const std::string& name) {
 admin::letter_choice choice_of(const call& c) {
   for (const std::string name : {"why", "reason", "since", "key", "all", "ids", "shape"})
     if (is_given_empty(c, name))
-      throw bad_argument("`" + name + "` is empty: leave it out, or give it a value");
+      throw bad_argument("`" + name + "` is empty: omit it, or give it a value");
   admin::letter_choice choice{c.text("why"), c.text("reason"), {}, c.text("key"), c.texts("shape")};
   if (choice.why && std::ranges::count(admin::letter_whys, *choice.why) == 0)
-    throw bad_argument("`why` is one of " +
+    throw bad_argument("`why` must be one of " +
                        admin::joined({admin::letter_whys.begin(), admin::letter_whys.end()}, ", ") +
                        ", not `" + http::shown(*choice.why) + "`");
   if (choice.shapes.size() > letter_shapes_max)
-    throw bad_argument("`shape` has " + admin::grouped(letter_shapes_max) +
-                       " texts at the most: send them in parts");
+    throw bad_argument("a request takes at most " + admin::grouped(letter_shapes_max) +
+                       " patterns: send them in parts");
   const auto since = c.text("since");
   if (since)
     choice.since = admin::parse_when(*since);
@@ -59,7 +59,7 @@ public:
       expect_contents(c_);
     const auto first = admin::parse_letter_id(c_.text("after").value_or("0/0"), s_.topic);
     if (!first)
-      throw bad_argument("`after` is not as `next` had it: begin the list again");
+      throw bad_argument("`after` is not a value from `next`: start the list again");
     const auto group = admin::find_group(c_.depot(), s_.topic, s_.group);
     for (const auto& p : c_.depot().describe_topic(s_.topic).partitions)
       if (!next_ && p.number >= first->partition && may_have_letters(group, p))
@@ -135,15 +135,15 @@ admin::letter_wish letter_wish_of(const call& c, letter_action what) {
                        .rate = c.number("rate", {1, 1'000'000})};
   if (!s.chooses_once())
     throw bad_argument("choose the dead letters in exactly one way: by `ids`; by `why`, `reason`, "
-                       "`shape`, `since` and `key`; or by `all`");
+                       "`pattern`, `since` and `key`; or by `all`");
   if (admin::chosen_ids(s).size() > letter_ids_max)
-    throw bad_argument("`ids` names " + admin::grouped(letter_ids_max) +
-                       " dead letters at the most: send them in parts, or choose by filters");
+    throw bad_argument("`ids` takes at most " + admin::grouped(letter_ids_max) +
+                       " dead letters: send them in parts, or choose by filters");
   const auto to = c.text("to");
   if (to)
     s.to = admin::parse_redrive_target(*to);
   if (to && !s.to)
-    throw bad_argument("`to` is TOPIC or TOPIC/PARTITION, not `" + http::shown(*to) + "`");
+    throw bad_argument("`to` must be TOPIC or TOPIC/PARTITION, not `" + http::shown(*to) + "`");
   return s;
 }
 

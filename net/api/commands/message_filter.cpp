@@ -26,8 +26,8 @@ std::vector<message_filter::condition> message_filter::conditions_of(const call&
                                                : std::optional{each.substr(equals + 1)}});
   }
   if (all.size() > conditions_max)
-    throw bad_argument("`" + argument + "` is given " + std::to_string(conditions_max) +
-                       " times at the most");
+    throw bad_argument("`" + argument + "` can be given at most " + std::to_string(conditions_max) +
+                       " times");
   return all;
 }
 
@@ -38,8 +38,9 @@ message_filter::message_filter(const call& c)
     try {
       static_cast<void>(body_json::json_pointer{each.name});
     } catch (const body_json::exception&) {
-      throw bad_argument("`json` is a JSON pointer and a value, such as /customer/id=17, not `" +
-                         http::shown(each.name) + "`");
+      throw bad_argument(
+          "`json` must be a JSON pointer and a value, such as /customer/id=17, not `" +
+          http::shown(each.name) + "`");
     }
 }
 

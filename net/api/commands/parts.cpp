@@ -23,8 +23,9 @@ bool is_dry(const call& c) {
   if (is_on(c, "dry_run"))
     return true;
   if (c.node().only_looks)
-    throw problem{{ec::not_allowed, "only a dry run is allowed over HTTP at this node (http.access "
-                                    "= look): use the command line"}};
+    throw problem{
+        {ec::not_allowed,
+         "this node allows only a dry run over HTTP (http.access = look): use the command line"}};
   return false;
 }
 

@@ -75,7 +75,7 @@ reply trace_key(call& c) {
 std::string text_of_body(const call& c) {
   auto text = plain_text(c.request().body);
   if (!text)
-    throw bad_argument("the body is no text: " + text.error().detail);
+    throw bad_argument("the body is not valid text: " + text.error().detail);
   return *std::move(text);
 }
 
@@ -88,22 +88,22 @@ std::vector<std::string> receipts_of(const call& c) {
   const auto object = parse_body(text);
   const auto list = object.value("receipts", json{});
   if (object.size() != 1 || !list.is_array() || !std::ranges::all_of(list, &json::is_string))
-    throw bad_argument(R"(the body is {"receipts": ["…"]}, or a receipt a line)");
+    throw bad_argument(R"(the body must be {"receipts": ["…"]}, or one receipt per line)");
   return list.get<std::vector<std::string>>();
 }
 
 reply verify_receipts(call& c) {
   const auto texts = receipts_of(c);
   if (texts.empty() || texts.size() > receipts_max)
-    throw bad_argument("the body has 1 to " + admin::grouped(receipts_max) + " receipts, not " +
-                       admin::grouped(texts.size()));
+    throw bad_argument("the body must have 1 to " + admin::grouped(receipts_max) +
+                       " receipts, not " + admin::grouped(texts.size()));
   const bool is_quiet = is_on(c, "quiet");
   const auto until = std::chrono::steady_clock::now() + verify_within;
   json object{{"items", json::array()}};
   admin::verifier all;
   all.verify(c.depot(), texts, [&](const std::string& text, const admin::receipt_verdict& found) {
     if (found.verdict == "not-asked" && std::chrono::steady_clock::now() > until)
-      throw problem{{ec::timed_out, "several partitions do not answer: repeat it later"}};
+      throw problem{{ec::timed_out, "several partitions do not respond: try again later"}};
     if (!is_quiet || !found.good)
       object["items"].push_back(admin::verdict_json(text, found));
   });

@@ -13,7 +13,7 @@ constexpr number_range replica_counts{1, 100};
 admin::topic_change topic_settings_of(const call& c) {
   const auto durability = c.text("durability").value_or("replicated");
   if (durability != "replicated" && durability != "local")
-    throw bad_argument("`durability` is replicated or local, not `" + http::shown(durability) +
+    throw bad_argument("`durability` must be replicated or local, not `" + http::shown(durability) +
                        "`");
   return {{c.span("keep"), c.span("retain_age"), c.size("retain_bytes")},
           {small_number(c, "replicas", replica_counts).value_or(0),

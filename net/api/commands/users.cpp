@@ -14,7 +14,7 @@ user_info named_user(const call& c) {
 token_wish token_of(const call& c) {
   const auto lasts = c.span("expires");
   if (lasts == milliseconds{0})
-    throw bad_argument("`expires` is 0: a token that has ended at once is of no use");
+    throw bad_argument("`expires` is 0: the token would expire immediately");
   return {c.text("name") ? c.name("name") : "", lasts.value_or(milliseconds{0}), c.texts("from")};
 }
 
@@ -30,13 +30,13 @@ user_update update_of(const call& c) {
     for (const auto& [name, value] : limits->items())
       if (!admin::set_limit(update, name,
                             value.is_string() ? value.get<std::string>() : value.dump()))
-        throw bad_argument("`limits` has connections, partitions, publish-bytes and deliver-bytes, "
-                           "each a number or `default`; `" +
-                           http::shown(name) + "` is not so");
+        throw bad_argument("`limits` takes connections, partitions, publish-bytes and "
+                           "deliver-bytes, each a number or `default`; `" +
+                           http::shown(name) + "` is not valid");
   if (is_on(c, "token"))
     update.token = token_of(c);
   else if (c.field("expires") || c.field("from"))
-    throw bad_argument("`expires` and `from` are about a token: add `token`");
+    throw bad_argument("`expires` and `from` apply to a token: add `token`");
   return update;
 }
 

@@ -21,7 +21,7 @@ std::optional<wall_time> time_argument(const call& c, const std::string& name) {
   const auto text = c.text(name);
   const auto at = text ? parse_time(*text) : std::nullopt;
   if (text && !at)
-    throw bad_argument("`" + name + "` is a time such as 2026-01-31T12:00:00Z, not `" +
+    throw bad_argument("`" + name + "` must be a time such as 2026-01-31T12:00:00Z, not `" +
                        http::shown(*text) + "`; in a query, + is written %2B");
   return at;
 }
@@ -38,7 +38,7 @@ outgoing_message pattern_in(const call& c) {
   for (const auto& each : c.texts("header")) {
     const auto equals = each.find('=');
     if (equals == 0 || equals == std::string::npos)
-      throw bad_argument("`header` is NAME=VALUE, not `" + http::shown(each) + "`");
+      throw bad_argument("`header` must be NAME=VALUE, not `" + http::shown(each) + "`");
     m.headers.emplace_back(each.substr(0, equals), each.substr(equals + 1));
   }
   return m;
@@ -71,9 +71,9 @@ public:
 
   void add(outgoing_message m) {
     if (all_.size() == limits_.batch_messages_max)
-      throw problem{{ec::batch_too_large,
-                     "a request has " + std::to_string(all_.size()) +
-                         " messages at the most (net.batch-messages-max): send it in parts"}};
+      throw problem{
+          {ec::batch_too_large, "a request can have at most " + std::to_string(all_.size()) +
+                                    " messages (net.batch-messages-max): send it in parts"}};
     complete(m);
     const auto bytes = bytes_of_message(m);
     if (bytes > limits_.message_bytes_max)
@@ -84,7 +84,7 @@ public:
     if (bytes_ > limits_.batch_bytes_max)
       throw problem{
           {ec::batch_too_large,
-           "the messages weigh more than net.batch-bytes-max allows: send them in parts"}};
+           "the messages are larger than net.batch-bytes-max allows: send them in parts"}};
     if (const auto why =
             objection_to(asked_times{m.deliver_at, m.delay, m.expires, m.time_to_live}))
       throw bad_argument(next_name() + " has " + *why);
@@ -140,7 +140,7 @@ void add_records(std::string_view body, message_list& to) {
   const auto list = parse_body(body);
   if (!list.is_array())
     throw bad_argument(
-        R"(with as=json the body is a list, such as [{"key":"a","body":"b"}]; `jq -s .` makes one of lines)");
+        R"(with as=json the body must be a list, such as [{"key":"a","body":"b"}]; `jq -s .` makes one from lines)");
   for (const auto& each : list) {
     auto read = admin::parse_message(json_line(each), admin::import_as::it_was);
     if (!read)
@@ -161,10 +161,10 @@ std::vector<outgoing_message> messages_in(const call& c) {
   else if (as == "json")
     add_records(c.request().body, list);
   else
-    throw bad_argument("`as` is one, lines or json, not `" + http::shown(as) + "`");
+    throw bad_argument("`as` must be one, lines or json, not `" + http::shown(as) + "`");
   auto all = list.take();
   if (all.empty())
-    throw bad_argument("the body holds no message: send one at least");
+    throw bad_argument("the body holds no message: send at least one");
   return all;
 }
 

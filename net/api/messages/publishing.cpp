@@ -17,8 +17,8 @@ hash128 scoped_key(const call& c) {
   if (key.size() >= 2 && key.starts_with('"') && key.ends_with('"')) // as the draft writes it
     key = key.substr(1, key.size() - 2);
   if (key.empty() || key.size() > request_key_bytes_max)
-    throw bad_argument("an Idempotency-Key has 1 to " + std::to_string(request_key_bytes_max) +
-                       " bytes, such as a UUID");
+    throw bad_argument("an Idempotency-Key must have 1 to " +
+                       std::to_string(request_key_bytes_max) + " bytes, such as a UUID");
   const auto digits = token_hash(secret{c.by()->who().user + "\n" + std::string{key}});
   return {std::stoull(digits.substr(0, 16), nullptr, 16),
           std::stoull(digits.substr(16, 16), nullptr, 16)};
@@ -32,7 +32,8 @@ request_sender sender_of(const call& c, const std::vector<outgoing_message>& all
   if (number.has_value() != c.text("producer").has_value())
     throw bad_argument("`producer` and `number` go together: give both");
   if (number && has_key)
-    throw bad_argument("a request has an Idempotency-Key, or a producer and a number: leave one");
+    throw bad_argument(
+        "a request takes an Idempotency-Key, or a producer and a number, but not both");
   if (has_key) {
     const auto digest = request_digest(all);
     return {keyed, {topic, request_producer_of(scoped_key(c)), digest}, batch_number{digest}};

@@ -5,7 +5,9 @@ namespace waybill::api {
 
 namespace {
 
-failure node_is_not_serving() { return {ec::stopping, "the node is starting or stopping; repeat"}; }
+failure node_is_not_serving() {
+  return {ec::stopping, "the node is starting or stopping; try again"};
+}
 
 /// The session of an opening that nobody waits for any more would stay for ever.
 void close_unwanted(const client_answer& what) {
@@ -111,9 +113,8 @@ client_answer session_line::answer_of(call_id call, due_time until) {
     return std::move(found.mapped());
   if (port_->ended)
     return *port_->ended;
-  return failure{
-      ec::timed_out,
-      "a partition has not answered in time: are too few of its replicas in sync? Repeat"};
+  return failure{ec::timed_out, "a partition did not respond in time: check that enough of its "
+                                "replicas are in sync, and try again"};
 }
 
 result<bool> session_line::await_arrival(due_time until) {

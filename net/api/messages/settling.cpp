@@ -28,7 +28,7 @@ named_lease read_lease(std::string_view text) {
       name.offset.value == UINT64_MAX || lease_text(name) != text)
     throw bad_argument(
         "`" + http::shown(text) +
-        "` is no lease: send the field `lease` of a message that was taken, one a line");
+        "` is not a lease: send the `lease` field of each received message, one per line");
   return {std::string{text}, name};
 }
 
@@ -49,7 +49,7 @@ std::vector<std::string> lease_texts(const std::string& body) {
       whole.is_object() && whole.size() == 1 && whole.contains("leases") ? whole["leases"] : whole;
   if (!list.is_array() || !std::ranges::all_of(list, &json::is_string))
     throw bad_argument(
-        R"(as JSON, leases are ["…"] or {"leases":["…"]}; all else stands in the query)");
+        R"(as JSON, leases must be ["…"] or {"leases":["…"]}; other arguments go in the query)");
   return list.get<std::vector<std::string>>();
 }
 
@@ -61,12 +61,12 @@ std::vector<named_lease> leases_in(const call& c) {
     if (seen.insert(each).second)
       all.push_back(read_lease(each));
     if (all.size() > leases_max)
-      throw bad_argument("a request has " + std::to_string(leases_max) +
-                         " leases at the most: send them in parts");
+      throw bad_argument("a request can have at most " + std::to_string(leases_max) +
+                         " leases: send them in parts");
   }
   if (all.empty())
     throw bad_argument(
-        "the body holds no lease: send the field `lease` of each message, one a line");
+        "the body holds no lease: send the `lease` field of each message, one per line");
   return all;
 }
 
@@ -76,7 +76,7 @@ settle_request wish_in(const call& c, settle_kind kind) {
   wish.span = lease_span(c, kind == settle_kind::nack ? "delay" : "lease");
   wish.reason = c.text("reason").value_or("");
   if (wish.kind == settle_kind::bury && wish.span)
-    throw bad_argument("what is buried does not come again: leave out `delay`");
+    throw bad_argument("a message that is dead-lettered is not redelivered: omit `delay`");
   return wish;
 }
 
@@ -129,10 +129,11 @@ std::string lease_text(const lease_name& what) {
 std::optional<milliseconds> lease_span(const call& c, std::string_view name) {
   const auto span = c.span(name);
   if (const auto most = c.node().node->bounds.delivery.lease_max; span > most)
-    throw bad_argument("`" + std::string{name} + "` is " + to_string(limit_value{most}) +
-                       " at the most (delivery.lease-max): ask for less");
+    throw bad_argument("`" + std::string{name} + "` must be at most " +
+                       to_string(limit_value{most}) + " (delivery.lease-max): ask for less");
   if (name == "lease" && span == milliseconds{0})
-    throw bad_argument("`lease` is 1ms at least; without it, a lease is as long as the group says");
+    throw bad_argument(
+        "`lease` must be at least 1ms; without it, the group's lease duration applies");
   return span;
 }
 
@@ -149,11 +150,11 @@ reply settle_leases(message_desk& desk, const call& c, settle_kind kind) {
   if (told.trouble)
     throw problem{*told.trouble, lists};
   if (!told.lost.empty())
-    throw problem{
-        {ec::lease_lost, std::to_string(told.lost.size()) + " of " + std::to_string(leases.size()) +
-                             " leases have ended: they ran out, were settled before, or their "
-                             "leader has changed. What is not acknowledged comes again"},
-        lists};
+    throw problem{{ec::lease_lost,
+                   std::to_string(told.lost.size()) + " of " + std::to_string(leases.size()) +
+                       " leases are no longer valid: they expired, were already settled, or their "
+                       "leader has changed. Unacknowledged messages will be redelivered"},
+                  lists};
   return lists;
 }
 

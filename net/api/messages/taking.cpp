@@ -24,8 +24,8 @@ std::uint64_t random_number() { return hash_of(tls::random_text(22)).low; }
 milliseconds wait_of(const call& c) {
   const auto wait = c.span("wait").value_or(milliseconds{0});
   if (const auto most = c.node().node->bounds.http.wait_max; wait > most)
-    throw bad_argument("`wait` is " + to_string(limit_value{most}) +
-                       " at the most (http.wait-max): wait for less, and ask again");
+    throw bad_argument("`wait` must be at most " + to_string(limit_value{most}) +
+                       " (http.wait-max): use a shorter wait, and poll again");
   return wait;
 }
 
@@ -88,7 +88,7 @@ private:
   /// @returns false: the client has gone
   [[nodiscard]] bool goes_on() const {
     if (desk_.is_stopping)
-      throw problem{{ec::stopping, "the node is stopping; repeat elsewhere or later"}};
+      throw problem{{ec::stopping, "the node is stopping; try another node, or try again later"}};
     return !call_.request().from.has_gone();
   }
 

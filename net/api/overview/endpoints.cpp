@@ -90,7 +90,7 @@ json edges_in(const cluster_picture& picture) {
   all.reserve(picture.nodes.size());
   for (const auto& each : picture.nodes)
     if (each.late.is_stale)
-      all.push_back({each.node.name, std::nullopt, "it does not answer"});
+      all.push_back({each.node.name, std::nullopt, "it does not respond"});
     else
       all.push_back({each.node.name, each.news->facts.edges, "it runs an older release"});
   return admin::edges_json(all);
@@ -141,7 +141,8 @@ reply overview_from_board(call& c, node_row_cache& cache) {
 reply series_of_group(call& c) {
   const auto span = c.span("span").value_or(fine_scale.reach * slot_length);
   if (span < slot_length || span > coarse_scale.reach * slot_length)
-    throw bad_argument("`span` is 10s to 48h: Prometheus keeps longer series (docs/monitoring.md)");
+    throw bad_argument(
+        "the duration must be 10s to 48h: use Prometheus for longer series (docs/monitoring.md)");
   const auto reach = static_cast<time_slot>(span / slot_length);
   const bool is_fine = reach <= fine_scale.reach;
   const series_scale scale{(is_fine ? fine_scale : coarse_scale).step, reach};

@@ -63,7 +63,7 @@ std::optional<failure> glance::what_lacks() const {
   const auto* found = picture_->find(*only_);
   if (!found)
     return failure{ec::unknown_topic,
-                   "there is no topic \"" + *only_ + "\"; `waybill topic create` makes one"};
+                   "there is no topic \"" + *only_ + "\"; `waybill topic create` creates one"};
   if (group_ && !found->late.is_stale && !group_in(*found, *group_))
     return failure{ec::unknown_group, "there is no group \"" + *group_ + "\" in topic \"" + *only_ +
                                           "\"; `waybill group list " + *only_ +

@@ -17,7 +17,7 @@ std::string text_of_place(const row_place& place) {
 
 row_place place_in(std::string_view text) {
   const auto wrong = [] {
-    return bad_argument("`after` is not a place in this list: follow the link in `next`");
+    return bad_argument("`after` is not a position in this list: follow the link in `next`");
   };
   const auto next_part = [&] {
     const auto end = text.find('/');

@@ -15,7 +15,7 @@ std::size_t order_among(const std::string& order, std::span<const std::string_vi
   std::string all;
   for (const auto each : words)
     all += (all.empty() ? "" : ", ") + std::string{each};
-  throw bad_argument("`sort` is one of " + all + ", not `" + http::shown(order) + "`");
+  throw bad_argument("`sort` must be one of " + all + ", not `" + http::shown(order) + "`");
 }
 
 constexpr std::array<std::string_view, 8> topic_orders{"name", "worst", "waiting", "oldest",

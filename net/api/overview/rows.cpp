@@ -106,8 +106,8 @@ public:
     const auto waiting = waiting_without(node, all_, away_);
     if (waiting.empty() && !unknown_.empty())
       return {{"can_stop", false},
-              {"can_stop_says",
-               "Not known: nobody tells now which nodes have " + unknown_ + ". Ask again.\n"}};
+              {"can_stop_says", "Unknown: no node can currently report which nodes have " +
+                                    unknown_ + ". Try again.\n"}};
     return {{"can_stop", waiting.empty()}, {"can_stop_says", to_text(node, waiting)}};
   }
 
