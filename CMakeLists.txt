@@ -44,23 +44,15 @@ find_package(leveldb REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
-find_package(Catch2 2 REQUIRED)
 find_package(CAF 0.17.6 EXACT REQUIRED)
 find_package(zookeeper REQUIRED)
 find_package(SQLite3 3.35 REQUIRED)
 find_package(pqxx REQUIRED)
 
 waybill_precompile(caf HEADERS <caf/all.hpp> LIBRARIES CAF::core)
-waybill_precompile(catch HEADERS <catch2/catch.hpp> LIBRARIES Catch2::Catch2)
-# Tests of actors and nodes have nothing to compute, but much to compile: the optimiser looks at the
-# product alone.
-set(WAYBILL_UNOPTIMISED -O0)
-waybill_precompile(caf_catch HEADERS <caf/all.hpp> <catch2/catch.hpp>
-                   LIBRARIES CAF::core Catch2::Catch2 OPTIONS ${WAYBILL_UNOPTIMISED})
 
 set(WAYBILL_WRITTEN_DIRECTORY ${PROJECT_BINARY_DIR}/written) # by apps/manual, to be installed
 
-enable_testing()
 add_subdirectory(storage)
 add_subdirectory(config)
 add_subdirectory(actors)
@@ -68,4 +60,19 @@ add_subdirectory(net)
 add_subdirectory(apps)
 add_subdirectory(examples)
 add_subdirectory(packaging)
-add_subdirectory(tests)
+
+set(WAYBILL_TESTS AUTO CACHE STRING "The tests: ON, OFF, or AUTO (if Catch2 and Python are there)")
+set_property(CACHE WAYBILL_TESTS PROPERTY STRINGS AUTO ON OFF)
+if(WAYBILL_TESTS)
+  find_package(Catch2 QUIET)
+  find_package(Python3 QUIET COMPONENTS Interpreter)
+  if(Catch2_FOUND AND Python3_FOUND)
+    enable_testing()
+    add_subdirectory(tests)
+  elseif(WAYBILL_TESTS STREQUAL "AUTO")
+    message(STATUS "The tests are left out: they need Catch2 and Python 3")
+  else()
+    message(FATAL_ERROR "The tests need Catch2 (2.13 or 3) and Python 3: run "
+                        "`scripts/install-packages check`, or configure with -DWAYBILL_TESTS=OFF.")
+  endif()
+endif()

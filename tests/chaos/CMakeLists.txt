@@ -1,6 +1,8 @@
 # A cluster that suffers all that a cluster may suffer, and must lose nothing: README.md.
+add_compile_options(-Og) # most of these programs is CLI11 and JSON, which are slow to optimise
 add_library(waybill_chaos_history STATIC history.cpp check_tools.cpp checks.cpp delivery_checks.cpp)
 target_link_libraries(waybill_chaos_history PUBLIC waybill_options)
+target_compile_options(waybill_chaos_history PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 add_executable(waybill-chaos-load load.cpp workload.cpp consumers.cpp leader_watch.cpp tally.cpp)
 target_link_libraries(waybill-chaos-load PRIVATE waybill_chaos_history waybill_client CLI11::CLI11
                       nlohmann_json::nlohmann_json)
@@ -34,10 +36,11 @@ target_compile_definitions(
   chaos_compare_stores PRIVATE WAYBILL_COMPARE_STORES="$<TARGET_FILE:waybill-compare-stores>")
 add_dependencies(chaos_compare_stores waybill-compare-stores)
 
-# The short form of what `tests/chaos/run --seconds 600` does at length: another seed each time, so that
-# every kind of fault has its turn in the course of a few runs.
+# The short form of the run `chaos` of tests/long.
+set(programs waybilld waybill waybill-chaos-load waybill-check-history waybill-compare-stores
+             waybill-silent-consumer waybill-machine-faults)
+set(WAYBILL_CHAOS_PROGRAMS ${programs} PARENT_SCOPE)
 waybill_program_test(chaos_test SERIAL
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${PROJECT_BINARY_DIR} --seconds 60
-  PROGRAMS waybilld waybill waybill-chaos-load waybill-check-history waybill-compare-stores
-           waybill-silent-consumer waybill-machine-faults
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${PROJECT_BINARY_DIR} --seconds 60 --seed ${WAYBILL_TEST_SEED}
+  PROGRAMS ${programs}
   LABELS system TIMEOUT 900) # two minutes; but one that finds something must live to say what

@@ -14,8 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr milliseconds patience{20'000}; ///< for what does answer
-constexpr milliseconds brief{100};       ///< for what does not
+constexpr milliseconds brief{100}; ///< for what does not answer
 
 /// What keeps an actor in a handler until the test lets it go.
 class obstacle {

@@ -372,7 +372,7 @@ TEST_CASE("messages of compressed batches wait, expire, die, go back and outlive
     from.ack_and_wait(m);
   }
   CHECK(back == std::set{body_of(unreadable[0].value), body_of(unreadable[1].value)});
-  CHECK(depot.verify(receipts[50]).found == verdict::in_log);
+  CHECK(depot.verify(receipts[50]).found == waybill::verdict::in_log);
   const auto books = depot.audit("orders", 0);
   CHECK(books.balances);
   CHECK(books.faults.empty());

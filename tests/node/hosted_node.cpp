@@ -1,10 +1,11 @@
 #include "tests/node/hosted_node.hpp"
 
+#include <catch2/catch.hpp>
+
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <random>
 #include <stdexcept>
 #include <thread>
 
@@ -126,7 +127,7 @@ client_options quiet() {
 }
 
 std::uint64_t drawn_seed() {
-  const auto seed = from_environment("WAYBILL_SEED", std::random_device{}());
+  const auto seed = from_environment("WAYBILL_SEED", Catch::rngSeed());
   std::printf("seed: %llu (WAYBILL_SEED=%llu repeats it)\n", static_cast<unsigned long long>(seed),
               static_cast<unsigned long long>(seed));
   std::fflush(stdout);

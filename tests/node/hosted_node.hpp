@@ -15,6 +15,9 @@
 
 namespace waybill::test {
 
+/// The deadline for anything that a test expects to happen.
+inline constexpr milliseconds patience{20'000};
+
 struct hosting {
   fault_env* env = nullptr; ///< null: the machine's files
   std::string directory = "/data/node";

@@ -21,7 +21,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr milliseconds patience{20'000};
 const std::string anywhere = "--http.listen=127.0.0.1:0";
 
 } // namespace

@@ -15,7 +15,7 @@ ec code_of(wire::Error::Reader error) {
   return static_cast<ec>(error.getCode());
 }
 
-std::string body_of(std::size_t number, std::size_t bytes) {
+std::string numbered_body(std::size_t number, std::size_t bytes) {
   auto body = std::to_string(number) + " ";
   body.resize(std::max(body.size(), bytes), 'x');
   return body;
@@ -131,7 +131,7 @@ std::vector<std::string> small_house::send(const std::string& topic, std::size_t
   auto to = admin().producer(topic, {.linger = 0ms, .batch_messages_max = 1});
   std::vector<std::string> ids;
   for (std::size_t i = 0; i < count; ++i) {
-    const auto sent = to.send(body_of(i, bytes));
+    const auto sent = to.send(numbered_body(i, bytes));
     ids.push_back(message_id(sent.topic, sent.partition, sent.offset));
   }
   return ids;
@@ -142,7 +142,7 @@ std::vector<std::string> small_house::send_at_once(const std::string& topic, std
   auto to = admin().producer(topic, {.linger = 0ms, .batch_messages_max = 1});
   std::vector<std::future<receipt>> waiting;
   for (std::size_t i = 0; i < count; ++i)
-    waiting.push_back(to.send_async({.body = body_of(i, bytes)}));
+    waiting.push_back(to.send_async({.body = numbered_body(i, bytes)}));
   std::vector<std::string> ids;
   for (auto& each : waiting) {
     const auto sent = each.get();
@@ -162,7 +162,7 @@ void small_house::expect_messages(const std::string& topic, const std::string& g
       break;
     INFO(m->id());
     CHECK(missing.erase(m->id()) == 1);
-    CHECK(m->body() == body_of(std::stoull(m->body()), m->body().size()));
+    CHECK(m->body() == numbered_body(std::stoull(m->body()), m->body().size()));
     from.ack(*m);
   }
   CHECK(missing.empty());

@@ -41,7 +41,6 @@ void add_link_drivers(limit_drivers& to);
 void add_user_drivers(limit_drivers& to);
 void add_amqp_drivers(limit_drivers& to);
 
-inline constexpr milliseconds patience{15'000};
 inline constexpr std::uint64_t kib = 1u << 10;
 
 /// A client of a topic of its own that works all the while: one message after the other is

@@ -14,8 +14,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr milliseconds patience{20'000};
-
 struct origin_house {
   explicit origin_house(std::vector<std::string> flags = {})
       : node{{.directory = folder.path() + "/node", .flags = std::move(flags)}} {

@@ -14,8 +14,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr milliseconds patience{20'000};
-
 template <class Call>
 ec refusal_of(Call call) {
   try {

@@ -14,7 +14,6 @@ using std::chrono::steady_clock;
 
 namespace {
 
-constexpr milliseconds patience{20'000};
 /// Messages confirmed and consumed after each failure: more than are under way at once, so both
 /// partitions must serve.
 constexpr std::uint64_t progress = 1'000;

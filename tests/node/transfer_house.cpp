@@ -12,8 +12,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr milliseconds patience{20'000};
-
 std::vector<std::string> with_defaults(std::vector<std::string> flags) {
   flags.emplace_back("--delivery.attempts-max=1");
   flags.emplace_back("--supervision.restarts-max=1000");

@@ -19,7 +19,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr milliseconds patience{20'000};
 const std::vector<std::string> remembers_one{"--producers.producers-max=1"};
 
 /// What a call answers that leaves everything as it is.

@@ -14,7 +14,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, Optional
 
 RUN = Path(__file__).resolve().parents[2] / "examples/orders/run"
 PATIENCE_SECONDS = 240
@@ -23,13 +23,14 @@ PATIENCE_SECONDS = 240
 class Trial:
     """Runs keep their files in `folder`, and their processes are known by that."""
 
-    def __init__(self, programs: str, folder: Path) -> None:
+    def __init__(self, programs: str, folder: Path, seed: Optional[int]) -> None:
         self.programs = programs
         self.folder = folder
+        self.seeded = [] if seed is None else ["--seed", str(seed)]
 
     def start(self, *words: str) -> subprocess.Popen[str]:
-        return subprocess.Popen([RUN, "--bin", self.programs, *words], env=os.environ | {"TMPDIR": str(self.folder)},
-                                stdout=subprocess.PIPE, text=True)
+        return subprocess.Popen([RUN, "--bin", self.programs, *self.seeded, *words],
+                                env=os.environ | {"TMPDIR": str(self.folder)}, stdout=subprocess.PIPE, text=True)
 
     def finish(self, run: subprocess.Popen[str], status: int) -> str:
         try:
@@ -106,11 +107,12 @@ def main() -> None:
     cases = {each.__name__: each for each in (kills, postgresql, without_inbox, ctrl_c)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", required=True, metavar="DIR", help="the build's folder")
+    parser.add_argument("--seed", type=int, metavar="N", help="of the kills (a random one)")
     parser.add_argument("case", choices=cases)
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="orders-test-") as folder:
         os.chmod(folder, 0o711)  # PostgreSQL runs as another user
-        cases[options.case](Trial(options.bin, Path(folder)))
+        cases[options.case](Trial(options.bin, Path(folder), options.seed))
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ target_link_libraries(leader_watch PRIVATE waybill_wire)
 # What TLS and users cost: `secured --help`. Its short form shows that the measures work.
 add_executable(waybill-connect-bench connect_bench.cpp)
 target_link_libraries(waybill-connect-bench PRIVATE waybill_tls waybill_wire CLI11::CLI11)
+target_compile_options(waybill-connect-bench PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 waybill_program_test(peers_secured
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/secured connect bench --bin ${PROJECT_BINARY_DIR}/apps
           --rounds 1 --clients 2000 --seconds 0.5

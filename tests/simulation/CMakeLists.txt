@@ -5,17 +5,19 @@ add_library(waybill_simulation STATIC
   planted_mistakes.cpp scene.cpp search.cpp transfer_lines.cpp witness.cpp witness_queues.cpp world.cpp)
 target_link_libraries(waybill_simulation PUBLIC waybill_rules waybill_format waybill_limits
                       waybill_storage waybill_fault_env CapnProto::capnp)
+target_compile_options(waybill_simulation PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O2>)
 add_executable(waybill-simulate main.cpp)
 target_link_libraries(waybill-simulate PRIVATE waybill_simulation CLI11::CLI11
                       nlohmann_json::nlohmann_json)
+target_compile_options(waybill-simulate PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 
-waybill_test(simulation_test SERIAL SOURCES simulation_test.cpp LIBRARIES waybill_simulation
+waybill_test(simulation_test OPTIMISED SOURCES simulation_test.cpp LIBRARIES waybill_simulation
              TIMEOUT 600)
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
              disk_stories_test.cpp
              LIBRARIES waybill_simulation)
-waybill_program_test(simulate_command COMMAND waybill-simulate --seed 1 --histories 50
+waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 500
                      PROGRAMS waybill-simulate)
 
-waybill_test(relay_test SOURCES relay_test.cpp relay_process.cpp relay_world.cpp
+waybill_test(relay_test OPTIMISED SOURCES relay_test.cpp relay_process.cpp relay_world.cpp
              LIBRARIES waybill_rules waybill_relay_rules)

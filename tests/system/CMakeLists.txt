@@ -10,7 +10,8 @@ waybill_program_test(examples
 # Kills: short forms of what `waybill-kill-run --kills 20` and `main_job.py` do at length.
 add_executable(waybill-kill-run kill_run.cpp)
 target_link_libraries(waybill-kill-run PRIVATE waybill_client CLI11::CLI11)
-add_test(NAME kill_run COMMAND waybill-kill-run --waybilld $<TARGET_FILE:waybilld> --kills 4)
+add_test(NAME kill_run COMMAND waybill-kill-run --waybilld $<TARGET_FILE:waybilld> --kills 4
+         --seed ${WAYBILL_TEST_SEED})
 waybill_label(kill_run LABELS system sanitize)
 add_dependencies(sanitized_tests waybill-kill-run waybilld)
 add_test(NAME main_job COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/main_job.py
@@ -45,7 +46,7 @@ waybill_label(poison_in_step LABELS system)
 # What a scrape costs, and whether that is too much: no test, for a machine has its own pace.
 add_executable(waybill-scrape-bench scrape_bench.cpp)
 target_link_libraries(waybill-scrape-bench PRIVATE waybill_figures waybill_http CLI11::CLI11)
-target_compile_options(waybill-scrape-bench PRIVATE -O2)
+target_compile_options(waybill-scrape-bench PRIVATE -O1)
 
 # Entries and files that are damaged by hand; and a second reader of the directory, which shares no
 # code with the node.

@@ -1,15 +1,12 @@
 // Failures between actors: what CAF says when an actor is not there, as clients hear it.
 #include "actors/context.hpp"
+#include "tests/unit/actors/local_system.hpp"
 
 #include <catch2/catch.hpp>
 
 using namespace waybill;
 
 namespace {
-
-struct system_config : caf::actor_system_config {
-  system_config() { add_message_types<caf::id_block::waybill>(); }
-};
 
 /// What a question to `whom` ends in.
 failure ask(caf::actor_system& system, const caf::actor& whom) {
@@ -29,7 +26,7 @@ TEST_CASE("a failure comes back from CAF's error as it was") {
 }
 
 TEST_CASE("who asks an actor that ends, or is not there, may ask again") {
-  system_config config;
+  test::local_config config;
   caf::actor_system system{config};
   const auto ended = system.spawn([](caf::event_based_actor* self) -> caf::behavior {
     return {[self](atom::stop) { self->quit(); }, [](atom::list) { return done{}; }};

@@ -21,7 +21,7 @@ std::unique_ptr<store> open_store(test::fault_env& env) {
   return *std::move(opened);
 }
 
-struct scene {
+struct lists_scene {
   test::fault_env env;
   std::unique_ptr<store> data = open_store(env);
   words told;
@@ -48,7 +48,7 @@ struct scene {
 } // namespace
 
 TEST_CASE("an alarm stands for a list until it is removed, also for the next process", "[lost]") {
-  scene s;
+  lists_scene s;
   CHECK(s.look().empty());
   s.lose("orders", 5, 8);
   CHECK(s.look().empty()); // it may still grow
@@ -69,7 +69,7 @@ TEST_CASE("an alarm stands for a list until it is removed, also for the next pro
 }
 
 TEST_CASE("what is lost besides is news", "[lost]") {
-  scene s;
+  lists_scene s;
   s.lose("orders", 5, 8);
   s.look();
   s.look();
@@ -85,7 +85,7 @@ TEST_CASE("what is lost besides is news", "[lost]") {
 }
 
 TEST_CASE("a file that is no list raises nothing, and one that cannot be read does", "[lost]") {
-  scene s;
+  lists_scene s;
   REQUIRE(
       s.data->append_lost("orders-0.done", "orders/0/1@1.2.00000000000000010000000000000001\n"));
   s.lose("orders", 5, 8);

@@ -12,6 +12,7 @@
 #include "actors/rules/replication/partition_record.hpp"
 #include "storage/model/entries_codec.hpp"
 #include "tests/support/fault_env.hpp"
+#include "tests/unit/actors/local_system.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -22,10 +23,6 @@ using namespace waybill;
 namespace {
 
 constexpr std::chrono::seconds patience{20};
-
-struct system_config : caf::actor_system_config {
-  system_config() { add_message_types<caf::id_block::waybill>(); }
-};
 
 /// Everyone whom a partition supervisor looks for; itself it has no role.
 struct scene {
@@ -60,7 +57,7 @@ struct scene {
   }
 
   test::fault_env env;
-  system_config config;
+  test::local_config config;
   caf::actor_system system{config};
   context_ptr node;
 };

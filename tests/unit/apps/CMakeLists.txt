@@ -5,11 +5,11 @@ waybill_test(cli_parts_test
   export_file_test.cpp
   batch_numbers_test.cpp csv_test.cpp message_reader_test.cpp
   LIBRARIES waybill_cli_parts)
-waybill_test(trace_text_test SOURCES trace_text_test.cpp LIBRARIES waybill_commands)
-waybill_test(groups_text_test SOURCES backlog_test.cpp why_text_test.cpp LIBRARIES waybill_commands)
-waybill_test(message_record_test SOURCES message_record_test.cpp LIBRARIES waybill_commands)
-waybill_test(other_input_test SOURCES other_input_test.cpp LIBRARIES waybill_commands)
-waybill_test(usage_test SOURCES usage_test.cpp LIBRARIES waybill_commands)
-waybill_test(ends_test SOURCES ends_test.cpp LIBRARIES waybill_commands)
+waybill_test(trace_text_test PROGRAM command_tests SOURCES trace_text_test.cpp LIBRARIES waybill_commands)
+waybill_test(groups_text_test PROGRAM command_tests SOURCES backlog_test.cpp why_text_test.cpp LIBRARIES waybill_commands)
+waybill_test(message_record_test PROGRAM command_tests SOURCES message_record_test.cpp LIBRARIES waybill_commands)
+waybill_test(other_input_test PROGRAM command_tests SOURCES other_input_test.cpp LIBRARIES waybill_commands)
+waybill_test(usage_test PROGRAM command_tests SOURCES usage_test.cpp LIBRARIES waybill_commands)
+waybill_test(ends_test PROGRAM command_tests SOURCES ends_test.cpp LIBRARIES waybill_commands)
 waybill_test(service_manager_test SOURCES service_manager_test.cpp LIBRARIES waybill_service)
 waybill_test(manual_words_test SOURCES manual_test.cpp LIBRARIES waybill_described)

@@ -1,0 +1,45 @@
+# The long runs of `./check --long`. ctest sees them only with `-C long`.
+set(WAYBILL_PREVIOUS_BUILD "" CACHE PATH "A build directory of the previous release, for long_upgrade")
+add_custom_target(long_tests)
+
+# waybill_long_run(NAME HOURS limit COMMAND word… [PROGRAMS target…] [ENVIRONMENT name=value…])
+function(waybill_long_run name)
+  cmake_parse_arguments(T "" "HOURS" "COMMAND;PROGRAMS;ENVIRONMENT" ${ARGN})
+  add_test(NAME long_${name} CONFIGURATIONS long COMMAND ${T_COMMAND})
+  math(EXPR seconds "${T_HOURS} * 3600")
+  waybill_label(long_${name} SERIAL LABELS long TIMEOUT ${seconds})
+  set_property(TEST long_${name} APPEND PROPERTY ENVIRONMENT ${T_ENVIRONMENT})
+  # A target for each run, so that only the chosen ones are built.
+  add_custom_target(long_${name})
+  add_dependencies(long_tests long_${name})
+  if(T_PROGRAMS)
+    add_dependencies(long_${name} ${T_PROGRAMS})
+  endif()
+endfunction()
+
+set(tests ${PROJECT_SOURCE_DIR}/tests)
+set(apps ${PROJECT_BINARY_DIR}/apps)
+set(seed ${WAYBILL_TEST_SEED})
+
+waybill_long_run(kills HOURS 1 PROGRAMS waybilld waybill-kill-run
+  COMMAND waybill-kill-run --waybilld $<TARGET_FILE:waybilld> --kills 20 --seed ${seed})
+waybill_long_run(held HOURS 1 PROGRAMS waybilld waybill-held-run
+  COMMAND waybill-held-run --waybilld $<TARGET_FILE:waybilld>)
+waybill_long_run(poison HOURS 1 PROGRAMS waybilld waybill waybill-fragile-consumer
+  COMMAND ${tests}/system/poison_run.py --bin ${apps} --consumer $<TARGET_FILE:waybill-fragile-consumer>)
+waybill_long_run(main_job HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/main_job.py --bin ${apps})
+waybill_long_run(power_cuts HOURS 1 PROGRAMS node_service_tests ENVIRONMENT WAYBILL_POWER_CUTS=20
+  COMMAND node_service_tests --rng-seed ${seed} --filenames-as-tags "[#power_cut_test]")
+waybill_long_run(simulation HOURS 12 PROGRAMS waybill-simulate
+  COMMAND waybill-simulate --seed ${seed} --histories 1000000)
+waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
+  COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
+waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment
+  COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
+          --kills 50 --seed ${seed})
+waybill_long_run(relay HOURS 1 PROGRAMS relay_test ENVIRONMENT WAYBILL_RELAY_HISTORIES=20000
+  COMMAND relay_test --rng-seed ${seed})
+waybill_long_run(upgrade HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/finalize_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
+waybill_long_run(fuzz HOURS 2 COMMAND ${tests}/amqp/fuzz/run 3600)
