@@ -161,7 +161,7 @@ TEST_CASE("an epoch comes once, also when the record was put back from a backup"
 }
 
 TEST_CASE("a mirror misses no change, whatever is lost") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   const auto pick = [&](unsigned below) { return static_cast<unsigned>(random() % below); };

@@ -217,7 +217,7 @@ TEST_CASE("the command line's text names a database, and never shows a password"
 TEST_CASE("random records and merges agree with a plain set") {
   const store shop{each_dialect()};
   const auto db = shop.db();
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   CAPTURE(seed);
   std::mt19937 random{seed};
   std::set<std::pair<std::string, std::uint64_t>> done;

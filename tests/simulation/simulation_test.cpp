@@ -6,7 +6,6 @@
 #include <catch2/catch.hpp>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <iostream>
 #include <string_view>
@@ -16,10 +15,9 @@
 namespace waybill::simulation {
 namespace {
 
-using clock = std::chrono::steady_clock;
-
-constexpr std::uint64_t histories_least = 3'000;
-constexpr std::chrono::seconds time_for_histories{150};
+/// The first histories are searched by the case of the rare ways; the main search follows them.
+constexpr std::uint64_t rare_way_histories = 2'000;
+constexpr std::uint64_t further_histories = 10'000;
 
 /// So many as WAYBILL_HISTORIES_PERCENT says of those that are usual; all of them without it.
 std::uint64_t histories(std::uint64_t usual) {
@@ -38,19 +36,13 @@ void require_well(const search_result& result, const search_options& how) {
 
 TEST_CASE("whatever goes wrong, every promise is kept, and when it ends all goes on",
           "[simulation]") {
-  const auto least = histories(histories_least);
-  const auto began = clock::now();
-  const search_options how{.seed = first_seed(),
-                           .histories = 10'000'000,
-                           .jobs = processors(),
-                           .progress = [&](std::uint64_t done) {
-                             return done < least || (least == histories_least &&
-                                                     clock::now() - began < time_for_histories);
-                           }};
+  const search_options how{.seed = first_seed() + rare_way_histories,
+                           .histories = histories(further_histories),
+                           .jobs = processors()};
   const auto result = search(how);
   require_well(result, how);
   std::cout << result.histories << " histories: every promise was kept\n";
-  CHECK(result.histories >= least);
+  CHECK(result.histories >= how.histories);
 }
 
 /// A search that never gets there proves nothing.
@@ -63,7 +55,8 @@ void require_seen(const search_result& result, std::initializer_list<const char*
 }
 
 TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation]") {
-  const search_options how{.seed = first_seed(), .histories = 2'000, .jobs = processors()};
+  const search_options how{
+      .seed = first_seed(), .histories = rare_way_histories, .jobs = processors()};
   const auto result = search(how);
   require_well(result, how);
   require_seen(result, {"acks or attempts damaged",

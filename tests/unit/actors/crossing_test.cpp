@@ -269,7 +269,7 @@ TEST_CASE("a message that was cut short anywhere is an error") {
 
 TEST_CASE(
     "damaged bytes are an error or another message, and take no memory that a length asks for") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   const auto kilobytes_at_most = [] {

@@ -286,7 +286,7 @@ TEST_CASE("who makes too many of its actors known is cut off") {
 }
 
 TEST_CASE("every question is answered when the line breaks, wherever it does") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   for (int round = 0; round < 20; ++round) {
@@ -324,7 +324,7 @@ TEST_CASE("an actor that outlives a line keeps nothing of it") {
 }
 
 TEST_CASE("damaged messages are refused, cut the line or are others, and the actors live") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   named_config near_config, far_config;

@@ -72,7 +72,7 @@ TEST_CASE("no input has no batch", "[batch_cutter]") { CHECK(cut_all({}).empty()
 
 TEST_CASE("an input that has grown at its end gives the same batches for its beginning",
           "[batch_cutter]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   for (int round = 0; round < 200; ++round) {

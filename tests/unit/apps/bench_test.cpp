@@ -20,7 +20,7 @@ using namespace waybill::cli::bench;
 using namespace std::chrono_literals;
 
 TEST_CASE("a percentile is at most 0.4 % above the true one", "[histogram]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937_64 random{seed};
   histogram h, one_half, other_half;

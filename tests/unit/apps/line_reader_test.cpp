@@ -124,7 +124,7 @@ TEST_CASE("an input that cannot be read is a failure with a reason", "[line_read
 }
 
 TEST_CASE("any bytes, cut and joined again, are the same bytes", "[line_reader]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   for (int round = 0; round < 20; ++round) {

@@ -36,7 +36,7 @@ TEST_CASE("what is known out of order is given in order", "[outcomes]") {
 
 TEST_CASE("receipts stand in the order of the lines, whatever the order of the answers",
           "[outcomes]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   const scratch here;
   const auto path = here.file("receipts");

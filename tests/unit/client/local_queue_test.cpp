@@ -85,7 +85,7 @@ TEST_CASE("what is settled leaves the local queue, and nothing else does", "[con
 }
 
 TEST_CASE("the local queue agrees with a plain list whatever is done", "[consumer]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   const auto draw = [&](std::uint32_t below) { return random() % below; };

@@ -69,7 +69,7 @@ TEST_CASE("sends in flight survive a restart of the node", "[producer][trouble]"
 
 TEST_CASE("whatever goes wrong, in any order, each message is in the log once and in order",
           "[producer][trouble]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   fake_depot depot{{.topics = {{"orders", 3}}}};
@@ -111,7 +111,7 @@ TEST_CASE("whatever goes wrong, in any order, each message is in the log once an
 
 TEST_CASE("whatever is given up, no message is doubled, and every confirmed one is in the log",
           "[producer][trouble]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   fake_depot depot{{.topics = {{"orders", 2}}}};

@@ -187,7 +187,7 @@ TEST_CASE("a consumer of several leaders stays with the client's own server", "[
 
 TEST_CASE("whoever leads, and whatever connections break, each message is there once and in order",
           "[routing]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   fake_depot one{{.topics = {{"orders", 4}}}};

@@ -205,7 +205,7 @@ TEST_CASE("a file that is missing, a directory or too long is refused by name", 
 }
 
 TEST_CASE("bytes at random are read or refused with their place, never more", "[config]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   constexpr std::string_view letters = "[]net.listen = \"'\\;\n\r\t\0\x7f\xff#0123s";

@@ -3,6 +3,8 @@
 
 #include "storage/model/records.hpp"
 
+#include <catch2/catch.hpp>
+
 #include <algorithm>
 #include <cstdint>
 #include <random>
@@ -10,7 +12,7 @@
 
 namespace waybill::test {
 
-inline std::uint64_t new_seed() { return std::random_device{}(); }
+inline std::uint64_t new_seed() { return Catch::rngSeed(); }
 
 class random_values {
 public:

@@ -67,7 +67,7 @@ TEST_CASE("without an interval nothing is audited unasked", "[ledger]") {
 }
 
 TEST_CASE("audits take a tenth of the time at most, and every partition has its turn", "[ledger]") {
-  const std::uint64_t seed = Catch::rngSeed() != 0 ? Catch::rngSeed() : std::random_device{}();
+  const std::uint64_t seed = Catch::rngSeed();
   CAPTURE(seed);
   std::mt19937_64 random{seed};
   audit_rota rota{1s};

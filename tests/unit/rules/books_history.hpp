@@ -219,7 +219,7 @@ private:
 
 /// Runs `check` over random histories; a seed that fails is printed.
 inline void for_histories(const std::function<void(books_history&)>& check) {
-  const auto base = std::random_device{}();
+  const auto base = Catch::rngSeed();
   for (std::uint64_t i = 0; i < 60; ++i) {
     const std::uint64_t seed = base + i;
     INFO("seed " << seed);

@@ -493,7 +493,7 @@ void history::drain() {
 
 TEST_CASE("the rules of delivery do what the plain reference does, whatever happens",
           "[delivery][model]") {
-  const std::uint64_t seed = Catch::rngSeed() != 0 ? Catch::rngSeed() : std::random_device{}();
+  const std::uint64_t seed = Catch::rngSeed();
   sightings seen;
   for (std::uint64_t i = 0; i < 400; ++i) {
     INFO("seed " << seed + i);

@@ -134,7 +134,7 @@ TEST_CASE("the commit index waits for whoever would be added and is near", "[in-
 TEST_CASE("whatever is known of replicas, the next set keeps its leader, its least and what is "
           "committed",
           "[in-sync]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937_64 random{seed};
   const auto draw = [&](std::uint64_t below) { return random() % below; };

@@ -74,7 +74,7 @@ std::string frame(link_frame head, std::string_view piece = {}) {
 } // namespace
 
 TEST_CASE("messages arrive whole and in their lane's order, however the line cuts their bytes") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   link_lanes lanes;
@@ -196,7 +196,7 @@ TEST_CASE("a length that is not allowed is refused by its head, before anything 
 }
 
 TEST_CASE("random and damaged bytes are messages or refused, and what is gathered stays bounded") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   link_lanes lanes;

@@ -25,7 +25,7 @@ TEST_CASE("a greeting arrives as it was, and is refused when it is cut anywhere"
 }
 
 TEST_CASE("damaged greetings are read as others, or not at all") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   const auto whole = encode(two);

@@ -54,7 +54,7 @@ TEST_CASE("ranges that touch become one, and one that is cut becomes two", "[off
 }
 
 TEST_CASE("a set of ranges holds what a set of single offsets holds", "[offset_set]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   CAPTURE(seed);
   std::mt19937 random{seed};
   const auto below = [&](std::uint64_t n) { return random() % n; };

@@ -174,7 +174,7 @@ private:
 
 TEST_CASE("in any history a batch is taken once, and all replicas remember the same",
           "[producers]") {
-  const auto base = std::random_device{}();
+  const auto base = Catch::rngSeed();
   tally verdicts;
   for (std::uint64_t i = 0; i < 400; ++i) {
     const std::uint64_t seed = base + i;

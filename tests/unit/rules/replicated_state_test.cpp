@@ -262,7 +262,7 @@ private:
 
 TEST_CASE("a leader and a follower come to the same checkpoint by the same log",
           "[replicated-state]") {
-  const std::uint64_t seed = Catch::rngSeed() != 0 ? Catch::rngSeed() : std::random_device{}();
+  const std::uint64_t seed = Catch::rngSeed();
   sightings seen;
   for (std::uint64_t i = 0; i < 50; ++i) {
     INFO("seed " << seed + i);

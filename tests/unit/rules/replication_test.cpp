@@ -219,7 +219,7 @@ TEST_CASE("nobody is in the settled set that the commit index did not wait for",
 }
 
 TEST_CASE("in any order of answers exactly what all members have is committed", "[replication]") {
-  const auto base = std::random_device{}();
+  const auto base = Catch::rngSeed();
   for (std::uint64_t i = 0; i < 500; ++i) {
     const std::uint64_t seed = base + i;
     INFO("seed " << seed);
@@ -410,7 +410,7 @@ void grow(std::vector<log_position>& log, std::uint64_t written, std::uint64_t c
 TEST_CASE("in any order of messages a follower's log becomes its leader's and keeps what is "
           "committed",
           "[replication]") {
-  const auto base = std::random_device{}();
+  const auto base = Catch::rngSeed();
   for (std::uint64_t i = 0; i < 500; ++i) {
     const std::uint64_t seed = base + i;
     INFO("seed " << seed);

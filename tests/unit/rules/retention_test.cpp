@@ -224,7 +224,7 @@ TEST_CASE("how old a message will be at its time is told as retention counts it"
 
 /// Against every single entry, remembered.
 TEST_CASE("a boundary is never too early, and little too late, with few marks", "[retention]") {
-  const std::uint64_t seed = Catch::rngSeed() != 0 ? Catch::rngSeed() : std::random_device{}();
+  const std::uint64_t seed = Catch::rngSeed();
   CAPTURE(seed);
   std::mt19937_64 random{seed};
   const auto below = [&](std::uint64_t n) { return random() % n; };

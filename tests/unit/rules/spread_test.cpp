@@ -125,7 +125,7 @@ TEST_CASE("replicas on nodes that are away stay where they are", "[spread]") {
 }
 
 TEST_CASE("any spread becomes an even one, and stays as it is then", "[spread]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   const auto below = [&](std::size_t n) {

@@ -10,7 +10,7 @@ using namespace waybill;
 
 TEST_CASE("the longest wait is that of those that wait still, whoever came and went",
           "[timed-waits]") {
-  const auto seed = std::random_device{}();
+  const auto seed = Catch::rngSeed();
   INFO("seed " << seed);
   std::mt19937 random{seed};
   timed_waits waits;

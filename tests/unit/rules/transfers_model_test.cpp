@@ -343,7 +343,7 @@ private:
 TEST_CASE(
     "in any history of transfers no dead letter is lost or doubled, and no doubt is guessed away",
     "[transfers][model]") {
-  const std::uint64_t seed = Catch::rngSeed() != 0 ? Catch::rngSeed() : std::random_device{}();
+  const std::uint64_t seed = Catch::rngSeed();
   sightings seen;
   for (std::uint64_t i = 0; i < 3'000; ++i) {
     INFO("seed " << seed + i);
