@@ -3,6 +3,8 @@
 
 #include "actors/extension_board.hpp"
 #include "actors/links/system_name.hpp"
+#include "config/advertised.hpp"
+#include "config/environment.hpp"
 #include "config/hand_over.hpp"
 #include "storage/model/assert.hpp"
 
@@ -12,6 +14,8 @@
 
 #include <algorithm>
 #include <thread>
+
+#include <unistd.h>
 
 namespace waybill {
 
@@ -135,13 +139,21 @@ node_config::node_config() {
 
 result<std::unique_ptr<node_config>> node_config::parse(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + std::min(argc, 1), argv + argc);
+  std::vector<std::string> environment;
+  for (char** each = environ; each && *each; ++each)
+    environment.emplace_back(*each);
   auto made = std::make_unique<node_config>();
-  if (auto done = made->read(arguments); !done)
+  if (auto done = made->read(arguments, environment); !done)
     return done.error();
   return made;
 }
 
 result<void> node_config::read(std::span<const std::string> arguments) {
+  return read(arguments, {});
+}
+
+result<void> node_config::read(std::span<const std::string> arguments,
+                               std::span<const std::string> environment) {
   auto line = parse_command_line(arguments);
   if (!line)
     return line.error();
@@ -158,6 +170,11 @@ result<void> node_config::read(std::span<const std::string> arguments) {
     if (auto done = apply(*assignments, values, set_at); !done)
       return done;
   }
+  const auto variables = parse_environment(environment);
+  if (!variables)
+    return variables.error();
+  if (auto done = apply(*variables, values, set_at); !done)
+    return done;
   if (auto done = apply(line->flags, values, set_at); !done)
     return done;
   if (auto done = check(values, set_at); !done)
@@ -260,10 +277,11 @@ result<void> node_config::check(const node_settings& values, const places& set_a
   if (!is_single && values.net.listen.port == 0)
     return refused("net.listen = " + to_string(values.net.listen) + where(set_at, "net.listen") +
                    " does not tell clients where to connect: in a cluster it needs a port.");
-  if (!is_single && (actors.host == "*" || actors.port == 0))
+  if (!is_single && (advertised_to_nodes(values).host == "*" || actors.port == 0))
     return refused(
         "node.actor-listen = " + to_string(actors) + where(set_at, "node.actor-listen") +
-        " does not tell other nodes where to connect: name this machine's address, and a port.");
+        " does not tell other nodes where to connect: name this machine's address, and a port. "
+        "With *, set node.actor-advertise.");
   if (const auto& http = values.http.listen;
       http && !http->is_loopback() && values.net.listen.is_loopback() && !values.net.allow_insecure)
     return refused(

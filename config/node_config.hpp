@@ -27,7 +27,7 @@ public:
   /// All keys at their defaults: a development node on loopback.
   node_config();
 
-  /// A new configuration, read from the arguments of `main`.
+  /// A new configuration, read from the arguments of `main` and the environment.
   /// @errors as `read`
   [[nodiscard]] static result<std::unique_ptr<node_config>> parse(int argc, char** argv);
 
@@ -37,6 +37,10 @@ public:
   /// @errors `bad_argument`, `not_found` (the file): one sentence that names the key, the place,
   /// the value given and what is allowed
   [[nodiscard]] result<void> read(std::span<const std::string> arguments);
+  /// The same, with variables such as `WAYBILLD_NODE_ID` between the file and the flags.
+  /// @param environment `NAME=VALUE` each
+  [[nodiscard]] result<void> read(std::span<const std::string> arguments,
+                                  std::span<const std::string> environment);
 
   // ---- Extensions -------------------------------------------------------------------------------
   // A program of one's own adds these before it calls `read` (docs/extending.md). A name must be

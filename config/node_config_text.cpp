@@ -124,7 +124,9 @@ std::string help_before_keys() {
     append(help, {"  ", flag, std::string(flag_says_at - 2 - flag.size(), ' '),
                   wrapped(says, flag_says_at, flag_says_at), "\n"});
   append(help, {"\nExample:\n", indented(parts.example), "\n\nIn a file the same is written as\n",
-                indented(parts.file), "\n",
+                indented(parts.file),
+                "\nIn the environment, which overrides the file but not the flags:\n"
+                "  WAYBILLD_NODE_DATA_DIR=/var/lib/waybill WAYBILLD_DELIVERY_LEASE=1m\n\n",
                 wrapped("Exit status: " + std::string{parts.exit_status}, 0, 0),
                 "\n\nEvery key, with its default:\n"});
   return help;

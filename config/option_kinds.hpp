@@ -2,6 +2,7 @@
 // setting's member in `node_settings`. For the table of keys alone.
 #pragma once
 
+#include "config/advertised.hpp"
 #include "config/options.hpp"
 
 #include <algorithm>
@@ -99,6 +100,14 @@ option placing(std::string_view key, std::string allowed, std::string_view says,
     return true;
   };
   return made;
+}
+
+/// An address that others are told.
+template <class Place>
+option advertise(std::string_view key, std::string_view says, Place place) {
+  return placing(
+      key, "HOST or HOST:PORT, such as depot-1.example.org or [fd00::1]; or an empty text", says,
+      place, [](const std::string& text) { return text.empty() || parse_advertised(text); });
 }
 
 } // namespace waybill::option_kinds

@@ -237,6 +237,11 @@ void add_coordinator(std::vector<option>& to) {
 void add_net(std::vector<option>& to) {
   to.push_back(listen(
       "net.listen", "Where clients connect.", [](auto& in) -> auto& { return in.net.listen; }));
+  to.push_back(advertise(
+      "net.advertise",
+      "Where clients are told to connect; empty: net.listen, with the host that other nodes use in "
+      "place of *.",
+      [](auto& in) -> auto& { return in.net.advertise; }));
   to.push_back(placing(
       "net.socket", "a path of 100 bytes at most that begins with a slash, or an empty text",
       "A Unix socket at which clients of this machine connect besides, and root administers.",
@@ -304,6 +309,11 @@ option max_threads() {
 
 void add_http(std::vector<option>& to) {
   to.push_back(http_listen());
+  to.push_back(advertise(
+      "http.advertise",
+      "Where the consoles of other nodes link to; empty: http.listen, with the host that clients "
+      "use in place of *.",
+      [](auto& in) -> auto& { return in.http.advertise; }));
   to.push_back(optional_listen(
       "http.probe-listen",
       "Where health and metrics alone are served, to other machines too: whoever reaches it reads "
@@ -331,9 +341,16 @@ void add_amqp(std::vector<option>& to) {
   to.push_back(optional_listen(
       "amqp.listen", "Where AMQP 0-9-1 clients connect, usually at port 5672; empty: nowhere.",
       [](auto& in) -> auto& { return in.amqp.listen; }));
+  to.push_back(advertise(
+      "amqp.advertise",
+      "The address that the log gives for amqp.listen; empty: as for http.advertise.",
+      [](auto& in) -> auto& { return in.amqp.advertise; }));
   to.push_back(optional_listen(
       "amqp.tls-listen", "Where they connect with TLS alone, usually at port 5671; empty: nowhere.",
       [](auto& in) -> auto& { return in.amqp.tls_listen; }));
+  to.push_back(advertise(
+      "amqp.tls-advertise", "The same for amqp.tls-listen.",
+      [](auto& in) -> auto& { return in.amqp.tls_advertise; }));
   to.push_back(placing(
       "amqp.product", "a text of 1 to 128 bytes",
       "The name that the node gives to AMQP clients, for programs that insist on RabbitMQ.",
@@ -357,6 +374,11 @@ std::vector<option> make_options() {
       "node.allow-single",
       "Whether a node without a coordinator, so without replicas, may serve other machines.",
       [](auto& in) -> auto& { return in.node.allow_single; }));
+  all.push_back(toggle(
+      "node.allow-volatile",
+      "Whether the data directory may be on tmpfs or overlayfs, which raises an alarm; false in "
+      "the container image.",
+      [](auto& in) -> auto& { return in.node.allow_volatile; }));
   all.push_back(choice(
       "node.log-level", "The least severe messages that are logged.",
       {"trace", "debug", "info", "warning", "error", "off"},
@@ -364,6 +386,9 @@ std::vector<option> make_options() {
   all.push_back(listen(
       "node.actor-listen", "Where the other nodes of the cluster connect.",
       [](auto& in) -> auto& { return in.node.actor_listen; }));
+  all.push_back(advertise(
+      "node.actor-advertise", "Where other nodes are told to connect; empty: node.actor-listen.",
+      [](auto& in) -> auto& { return in.node.actor_advertise; }));
   all.push_back(placing(
       "node.rack", "a text of 128 bytes at most",
       "What the node shares with others that may fail together; replicas are spread over racks.",

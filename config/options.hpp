@@ -41,6 +41,8 @@ struct node_settings {
     listen_address actor_listen{"127.0.0.1", 7412}; ///< for other nodes; used with a coordinator
     std::string rack; ///< nodes of one rack may fail together; empty: not said
     milliseconds replica_lag{3'000};
+    std::string actor_advertise{}; ///< HOST or HOST:PORT, like all advertised addresses; or empty
+    bool allow_volatile = true;    ///< false: `data_dir` on tmpfs or overlayfs is refused
   } node;
   struct {
     std::string servers; ///< of ZooKeeper: HOST:PORT, with commas between; empty: none, one node
@@ -56,6 +58,7 @@ struct node_settings {
     std::string socket{};                 ///< the path of a Unix socket; empty: there is none
     std::string proxy_from{};             ///< networks of load balancers, with commas between
     std::string local_logins = "machine"; ///< where a system user is recognised; or `socket`
+    std::string advertise{};
   } net;
   struct {
     std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: no HTTP is served
@@ -64,6 +67,7 @@ struct node_settings {
     std::optional<listen_address> probe_listen; ///< for probes and metrics alone; none: nowhere
     std::string access = "all";                 ///< or `look`: nothing is changed over HTTP
     bool bodies = true;                         ///< false: keys, headers and bodies are not shown
+    std::string advertise{};
   } http;
   struct {
     std::string policy = "handover"; ///< or CAF's own: sharing, stealing
@@ -87,6 +91,7 @@ struct node_settings {
     std::string product = "Waybill";
     bool nack_counts = true;
     bool keep_expired = false;
+    std::string advertise{}, tls_advertise{};
   } amqp{};
 };
 

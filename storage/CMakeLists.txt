@@ -23,6 +23,6 @@ add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_director
   store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp worker.cpp
   segments/frame.cpp segments/machine_disk.cpp segments/segment_files.cpp segments/segment_pool.cpp
   segments/segment_scan.cpp segments/segment_writer.cpp segments/synced_mark.cpp
-  letter_index.cpp letters.cpp room.cpp state_garbage.cpp)
+  letter_index.cpp letters.cpp room.cpp state_garbage.cpp file_system.cpp)
 set_target_properties(waybill_storage PROPERTIES UNITY_BUILD_BATCH_SIZE 36)
 target_link_libraries(waybill_storage PUBLIC waybill_nouns PRIVATE leveldb::leveldb)

@@ -2,10 +2,8 @@
 // writes that give room back. Source: docs/internals/storage.md.
 #include "storage/store_impl.hpp"
 
+#include "storage/file_system.hpp"
 #include "storage/model/records_codec.hpp"
-
-#include <linux/magic.h>
-#include <sys/statfs.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -45,11 +43,11 @@ result<std::uint64_t> store_impl::disk_free() const {
 }
 
 bool store_impl::is_in_memory() const {
-  struct statfs about {};
-  if (options_.env || ::statfs(options_.directory.c_str(), &about) != 0)
-    return false;
-  const auto kind = static_cast<std::uint32_t>(about.f_type);
-  return kind == TMPFS_MAGIC || kind == RAMFS_MAGIC;
+  return !options_.env && file_system_of(options_.directory) == file_system_kind::memory;
+}
+
+bool store_impl::is_on_overlay() const {
+  return !options_.env && file_system_of(options_.directory) == file_system_kind::overlay;
 }
 
 /// For the buffers that LevelDB is about to turn into tables. LevelDB never recovers from ENOSPC,

@@ -314,6 +314,8 @@ public:
   [[nodiscard]] virtual std::uint64_t reserved_bytes() const { return 0; }
   /// Whether the directory lies on tmpfs or ramfs, where a sync keeps nothing.
   [[nodiscard]] virtual bool is_in_memory() const { return false; }
+  /// Whether it is on overlayfs, which a container engine deletes with the container.
+  [[nodiscard]] virtual bool is_on_overlay() const { return false; }
 };
 
 } // namespace waybill

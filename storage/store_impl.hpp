@@ -125,6 +125,7 @@ public:
   result<std::uint64_t> disk_free() const override;
   std::uint64_t reserved_bytes() const override;
   bool is_in_memory() const override;
+  bool is_on_overlay() const override;
 
 private:
   friend class recovery;

@@ -125,6 +125,21 @@ result<node_record> parse_node_record(std::string_view text) {
   });
 }
 
+std::string to_text(const stop_reservation& r) {
+  return json{{"node", r.node},
+              {"process", r.process.value},
+              {"expires", r.expires.time_since_epoch().count()}}
+      .dump();
+}
+
+result<stop_reservation> parse_stop_reservation(std::string_view text) {
+  return parse<stop_reservation>(text, "stop reservation", [](const json& from) {
+    return stop_reservation{from.at("node").get<std::string>(),
+                            process_id{from.at("process").get<std::uint64_t>()},
+                            wall_time{milliseconds{from.at("expires").get<std::int64_t>()}}};
+  });
+}
+
 result<version_record> parse_version_record(std::string_view text) {
   if (text.empty())
     return version_record{};

@@ -3,6 +3,7 @@
 // Source: docs/internals/replication.md.
 #pragma once
 
+#include "actors/rules/replication/can_stop.hpp"
 #include "actors/rules/replication/partition_record.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "storage/model/error.hpp"
@@ -56,6 +57,8 @@ struct version_record {
 
 inline constexpr std::string_view cluster_prefix = "cluster/";
 inline constexpr std::string_view version_key = "cluster/version";
+/// Release 0.1.0 reads nothing below this prefix, so it may be written before `finalize`.
+inline constexpr std::string_view stop_reservation_key = "restarts/reservation";
 inline constexpr std::string_view topic_prefix = "topics/";
 inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string topic_key(std::string_view name);
@@ -67,10 +70,12 @@ inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string to_text(const partition_record& r);
 [[nodiscard]] std::string to_text(const node_record& r);
 [[nodiscard]] std::string to_text(const version_record& r);
-/// All four @errors `damaged`: not such a record.
+[[nodiscard]] std::string to_text(const stop_reservation& r);
+/// All five @errors `damaged`: not such a record.
 [[nodiscard]] result<topic_record> parse_topic_record(std::string_view text);
 [[nodiscard]] result<partition_record> parse_partition_record(std::string_view text);
 [[nodiscard]] result<node_record> parse_node_record(std::string_view text);
+[[nodiscard]] result<stop_reservation> parse_stop_reservation(std::string_view text);
 /// @param text empty: there is no record
 [[nodiscard]] result<version_record> parse_version_record(std::string_view text);
 

@@ -3,6 +3,8 @@
 
 #include "actors/rules/replication/can_stop.hpp"
 
+#include <algorithm>
+
 namespace waybill {
 
 namespace {
@@ -14,6 +16,9 @@ struct stop_survey_state {
   context_ptr node;
   milliseconds patience{};
   std::function<void(stop_verdict)> then;
+  stop_request kind = stop_request::ask;
+  std::uint64_t reservation_version = 0;
+  running_nodes running;
   std::set<std::string> away;
   std::vector<replica_standing> standings;
   std::size_t unread = 0; ///< topics
@@ -33,7 +38,38 @@ struct stop_survey_state {
       answer({false, "Unknown: " + to_failure(why).detail + ".\n"});
   }
 
+  [[nodiscard]] coordinator_actor coordinator() const {
+    return find_role<coordinator_actor>(self->system(), role::coordinator);
+  }
+
+  /// The reservation is read first. If it is unchanged when this node takes it, all that was read
+  /// after it already shows the effect of the last holder's stop.
   void start() {
+    if (!node->cluster.is_clustered)
+      return read_topics();
+    self->request(coordinator(), patience, atom::get_v, std::string{stop_reservation_key})
+        .then([this](const versioned_record& stored) { read_nodes(stored); },
+              [this](const caf::error& why) { fail(why); });
+  }
+
+  void read_nodes(const versioned_record& reservation) {
+    reservation_version = reservation.version;
+    const auto held = parse_stop_reservation(reservation.value); // an unreadable one is replaced
+    self->request(coordinator(), patience, atom::list_v, std::string{node_prefix})
+        .then(
+            [this, held](const versioned_list& records) {
+              for (const auto& [key, stored] : records)
+                if (const auto record = parse_node_record(stored.value))
+                  running[key.substr(node_prefix.size())] = record->process;
+              if (kind == stop_request::reserve && held &&
+                  must_wait_for(*held, node->node, running, now_of(*self).wall))
+                return answer({false, "Not now: node " + held->node + " is about to stop.\n"});
+              read_topics();
+            },
+            [this](const caf::error& why) { fail(why); });
+  }
+
+  void read_topics() {
     const auto partitions =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
     const auto failed = [this](const caf::error& why) { fail(why); };
@@ -58,9 +94,8 @@ struct stop_survey_state {
       return judge();
     }
     unread = topics.size();
-    const auto coordinator = find_role<coordinator_actor>(self->system(), role::coordinator);
     for (const auto& topic : topics)
-      self->request(coordinator, patience, atom::list_v, partition_prefix(topic->id))
+      self->request(coordinator(), patience, atom::list_v, partition_prefix(topic->id))
           .then([this, topic](const versioned_list& records) { take(*topic, records); },
                 [this](const caf::error& why) { fail(why); });
     if (unread == 0)
@@ -76,7 +111,8 @@ struct stop_survey_state {
       replica_standing each{
           topic.name + "/" + number, {}, topic.min_in_sync, record->replicas.size() == 1};
       for (const auto& member : record->in_sync)
-        each.in_sync.push_back(member.node);
+        if (member.node == node->node || running.contains(member.node)) // links notice later
+          each.in_sync.push_back(member.node);
       standings.push_back(std::move(each));
     }
     if (--unread == 0 && then)
@@ -85,21 +121,41 @@ struct stop_survey_state {
 
   void judge() {
     const auto waiting = waiting_without(node->node, standings, away);
-    answer({waiting.empty(), to_text(node->node, waiting)});
+    const bool has_waited = std::ranges::all_of(waiting, &waits_without::is_alone);
+    stop_verdict verdict{waiting.empty(), to_text(node->node, waiting),
+                         has_waited && !waiting.empty()};
+    if (kind == stop_request::reserve && has_waited && node->cluster.is_clustered)
+      return reserve(std::move(verdict));
+    answer(std::move(verdict));
+  }
+
+  void reserve(stop_verdict verdict) {
+    const auto mine = to_text(stop_reservation{node->node, node->process,
+                                               now_of(*self).wall + stop_reservation_duration});
+    self->request(coordinator(), patience, atom::put_v, std::string{stop_reservation_key},
+                  reservation_version, mine)
+        .then(
+            [this, mine, verdict = std::move(verdict)](const versioned_record& stored) {
+              if (stored.value == mine)
+                return answer(verdict);
+              answer({false, "Not now: another node is about to stop.\n"});
+            },
+            [this](const caf::error& why) { fail(why); });
   }
 };
 
 } // namespace
 
-void survey_stop(caf::actor_system& system, context_ptr node, milliseconds patience,
-                 std::function<void(stop_verdict)> then) {
+void survey_stop(caf::actor_system& system, context_ptr node, stop_request kind,
+                 milliseconds patience, std::function<void(stop_verdict)> then) {
   // The function takes an argument because CAF reads the arguments even if there are none, and a
   // sanitizer objects.
-  const auto survey = [patience, then](caf::stateful_actor<stop_survey_state>* self,
-                                       const context_ptr& here) -> caf::behavior {
+  const auto survey = [kind, patience, then](caf::stateful_actor<stop_survey_state>* self,
+                                             const context_ptr& here) -> caf::behavior {
     auto& state = self->state;
     state.self = self;
     state.node = here;
+    state.kind = kind;
     state.patience = patience;
     state.then = then;
     state.start();

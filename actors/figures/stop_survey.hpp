@@ -9,13 +9,20 @@
 
 namespace waybill {
 
+enum class stop_request : std::uint8_t {
+  ask,
+  /// Also waits for another node's `stop_reservation`, and takes one unless told to wait.
+  reserve
+};
+
 struct stop_verdict {
   bool can_stop = false;
-  std::string text; ///< lines for people: why not, or that it can
+  std::string text;      ///< lines for people: why not, or that it can
+  bool is_final = false; ///< it cannot, and waiting does not help
 };
 
 /// Calls back once, from a thread of the actors. @param patience for each actor that is asked
-void survey_stop(caf::actor_system& system, context_ptr node, milliseconds patience,
-                 std::function<void(stop_verdict)> then);
+void survey_stop(caf::actor_system& system, context_ptr node, stop_request kind,
+                 milliseconds patience, std::function<void(stop_verdict)> then);
 
 } // namespace waybill

@@ -37,7 +37,8 @@ address_list addresses_of(const host_and_port& at, int flags) {
   wanted.ai_socktype = SOCK_STREAM;
   wanted.ai_flags = flags;
   addrinfo* found = nullptr;
-  if (getaddrinfo(at.host.c_str(), at.port.c_str(), &wanted, &found) != 0)
+  const auto* host = at.host == "*" ? nullptr : at.host.c_str();
+  if (getaddrinfo(host, at.port.c_str(), &wanted, &found) != 0)
     return nullptr;
   return address_list{found};
 }

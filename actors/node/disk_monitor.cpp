@@ -29,6 +29,14 @@ bool is_temporary(const std::string& directory) {
          ::stat(temporary.c_str(), &other) == 0 && own.st_dev == other.st_dev;
 }
 
+/// In a container /tmp shares its file system with all else, so only the path tells.
+bool is_below_temporary(const std::string& directory) {
+  std::error_code unknown;
+  const auto temporary = std::filesystem::temp_directory_path(unknown);
+  const auto below = std::filesystem::relative(directory, temporary, unknown);
+  return !below.empty() && *below.begin() != "..";
+}
+
 } // namespace
 
 disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
@@ -37,14 +45,21 @@ disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
                                                   near_limit::bites::below}},
       watch_{free_bytes_min_of(node)} {
   look();
-  if (!node_.data->is_in_memory())
+  const bool is_on_overlay = node_.data->is_on_overlay();
+  if (!is_on_overlay && !node_.data->is_in_memory())
     return;
   alarm_report report{"data-in-memory", node_.node, alarm_level::notice,
                       "the data directory " + node_.label.data_dir +
                           " is in memory (tmpfs or ramfs): a restart of the machine loses every "
                           "message that this node has confirmed",
                       true};
-  if (is_temporary(node_.label.data_dir))
+  if (is_on_overlay) {
+    report.name = "data-in-container";
+    report.detail =
+        "the data directory " + node_.label.data_dir +
+        " is on overlayfs: removing the container loses every message that this node has confirmed";
+  }
+  if (is_on_overlay ? is_below_temporary(node_.label.data_dir) : is_temporary(node_.label.data_dir))
     tell_event(self_, std::move(report));
   else
     raise_alarm(self_, std::move(report));

@@ -46,11 +46,12 @@ struct link_supervisor_state {
 
   void start(link_supervisor_args a) {
     args = std::move(a);
-    const auto at = *split_address(args.record.actors); // of this node's own configuration
+    const auto listen = args.listen.empty() ? args.record.actors : args.listen;
+    const auto at = *split_address(listen); // of this node's own configuration
     hub = link_hub::open(self->system(), at, options_of_hub());
     if (!hub)
       return self->quit(to_error(
-          {ec::bad_argument, "cannot listen on node.actor-listen = " + args.record.actors +
+          {ec::bad_argument, "cannot listen on node.actor-listen = " + listen +
                                  ": the port is in use, or the address is not this machine's"}));
     tick();
   }

@@ -10,9 +10,10 @@ namespace waybill {
 
 struct link_supervisor_args {
   context_ptr node;
-  node_record record;  ///< of this node: where it listens
+  node_record record;  ///< of this node: where others find it
   std::string cluster; ///< `coordinator.root`
   link_terms terms{};
+  std::string listen{}; ///< HOST:PORT, or *:PORT; empty: `record.actors`
 };
 
 /// The part of the link supervisor that other nodes ask first. A node that greets gets this handle.
@@ -20,7 +21,7 @@ using link_door_actor =
     caf::typed_actor<caf::replies_to<atom::hello, node_greeting>::with<node_greeting>,
                      caf::replies_to<atom::ping>::with<std::int64_t>>;
 
-/// Listens at `record.actors`. Ends with `bad_argument` if it cannot.
+/// Listens at `listen`. Ends with `bad_argument` if it cannot.
 [[nodiscard]] link_supervisor_actor spawn_link_supervisor(caf::actor_system& system,
                                                           link_supervisor_args args);
 

@@ -90,9 +90,9 @@ struct node_supervisor_state {
     if (what == role::version_keeper)
       return strong(spawn_version_keeper(system, args.node));
     if (what == role::links)
-      return strong(
-          spawn_link_supervisor(system, {args.node, args.cluster->self,
-                                         args.cluster->coordinator.root, args.cluster->links}));
+      return strong(spawn_link_supervisor(system, {args.node, args.cluster->self,
+                                                   args.cluster->coordinator.root,
+                                                   args.cluster->links, args.cluster->listen}));
     if (what == role::partition_supervisor)
       return strong(spawn_partition_supervisor(system, args.node));
     if (what == role::session_supervisor)

@@ -15,6 +15,7 @@ struct cluster_place {
   zookeeper_options coordinator;
   node_record self;
   link_terms links{};
+  std::string listen{}; ///< for other nodes: HOST:PORT, or *:PORT; empty: `self.actors`
 };
 
 struct node_supervisor_args {

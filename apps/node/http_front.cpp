@@ -7,6 +7,7 @@
 #include "actors/limit_gauge.hpp"
 #include "apps/node/security.hpp"
 #include "apps/waybilld/watchdog.hpp"
+#include "config/advertised.hpp"
 #include "net/api/service.hpp"
 #include "net/http/host_names.hpp"
 #include "net/http/http_server.hpp"
@@ -107,7 +108,7 @@ struct front_state : std::enable_shared_from_this<front_state> {
   std::string trouble; ///< the last check's finding; empty: all is well
   caf::actor_system* system = nullptr;
   context_ptr node;
-  std::vector<answerer> asking; ///< requests that ask whether the node can be stopped
+  std::map<stop_request, std::vector<answerer>> asking; ///< requests that await a survey
 
   std::mutex entering; ///< held while a request enters the service; taken before `guard`
   api::service* service = nullptr;
@@ -155,26 +156,29 @@ struct front_state : std::enable_shared_from_this<front_state> {
   }
 
   /// A request that arrives while another is being answered gets the same answer.
-  void can_stop(const answerer& then) {
+  void can_stop(stop_request kind, const answerer& then) {
     std::unique_lock lock{guard};
     if (now != phase::serving) {
       const auto told = text(503, standing());
       lock.unlock();
       return then(told);
     }
-    asking.push_back(then);
-    if (asking.size() == 1)
-      survey_stop(*system, node, survey_patience,
-                  [self = shared_from_this()](const stop_verdict& found) {
-                    self->answer_all(text(found.can_stop ? 200 : 503, found.text));
+    auto& waiting = asking[kind];
+    waiting.push_back(then);
+    if (waiting.size() == 1)
+      survey_stop(*system, node, kind, survey_patience,
+                  [self = shared_from_this(), kind](const stop_verdict& found) {
+                    const bool is_final = kind == stop_request::reserve && found.is_final;
+                    const unsigned refusal = is_final ? 409 : 503;
+                    self->answer_all(kind, text(found.can_stop ? 200 : refusal, found.text));
                   });
   }
 
-  void answer_all(const answer& told) {
+  void answer_all(stop_request kind, const answer& told) {
     std::vector<answerer> all;
     {
       const std::lock_guard lock{guard};
-      all.swap(asking);
+      all.swap(asking[kind]);
     }
     for (const auto& then : all)
       then(told);
@@ -240,6 +244,13 @@ struct http_front::impl {
   }
 };
 
+/// A reservation needs no login, and delays the other nodes' restarts. Loopback counts even where
+/// it gives no other right, as in a user namespace. A browser's POST has an `Origin`.
+static bool may_reserve_stop(const http::request& what) {
+  return (what.is_local() || listen_address{what.from.address, 0}.is_loopback()) &&
+         !what.headers.contains("origin");
+}
+
 static std::vector<http::route> routes_of(const std::shared_ptr<front_state>& state) {
   return {
       {"/health/live",
@@ -247,7 +258,17 @@ static std::vector<http::route> routes_of(const std::shared_ptr<front_state>& st
       {"/health/ready",
        [state](const http::request&, const answerer& then) { then(state->ready()); }},
       {"/health/can-stop",
-       [state](const http::request&, const answerer& then) { state->can_stop(then); }},
+       [state](const http::request&, const answerer& then) {
+         state->can_stop(stop_request::ask, then);
+       }},
+      {"/health/reserve-stop",
+       [state](const http::request& what, const answerer& then) {
+         if (may_reserve_stop(what))
+           state->can_stop(stop_request::reserve, then);
+         else
+           then(text(403, "Only a program on the node's own machine may reserve a stop.\n"));
+       },
+       true},
       {"/metrics", [state](const http::request& what,
                            const answerer& then) { then(state->page(form_for(what))); }},
       {"/metrics/partitions",
@@ -279,7 +300,10 @@ serve_at(const std::string& key, listen_address address, const node_config& conf
   const bool has_api = options.others != nullptr;
   options.key = key;
   options.listen = to_string(address);
-  options.names = http::host_names(config.values().http.hosts + "," + address.host);
+  const auto& settings = config.values();
+  const auto advertised = advertised_to_clients(settings, address, settings.http.advertise);
+  options.names =
+      http::host_names(settings.http.hosts + "," + address.host + "," + advertised.host);
   options.limits = config.bounds().http;
   options.routes = routes_of(state);
   options.origins = origin_policy_of(config.values());
@@ -298,8 +322,10 @@ serve_at(const std::string& key, listen_address address, const node_config& conf
     log(log_level::info, "health and metrics are served at http://" + to_string(address));
     const bool needs_tls = !address.is_loopback() && !config.values().net.allow_insecure;
     if (has_api)
-      log(log_level::info, std::string{"the console and its API are served at "} +
-                               (needs_tls ? "https://" : "http://") + to_string(address));
+      log(log_level::info,
+          std::string{"the console and its API are served at "} +
+              (needs_tls ? "https://" : "http://") +
+              to_string(advertised_to_clients(settings, address, settings.http.advertise)));
   }
   return started;
 }

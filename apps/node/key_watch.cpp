@@ -2,6 +2,7 @@
 #include "apps/node/key_watch.hpp"
 
 #include "actors/rules/alarms/certificate_ends.hpp"
+#include "config/advertised.hpp"
 #include "net/tls/authority.hpp"
 #include "net/tls/private_file.hpp"
 
@@ -27,6 +28,10 @@ bool faces_other_machines(const node_settings& of) {
 /// All names by which a client may dial this machine, as far as the machine knows them.
 std::vector<std::string> own_names(const node_settings& of) {
   std::set<std::string> further{"localhost", of.net.listen.host};
+  for (const auto& each :
+       {of.net.advertise, of.http.advertise, of.amqp.advertise, of.amqp.tls_advertise})
+    if (const auto address = parse_advertised(each))
+      further.insert(address->host);
   std::array<char, NI_MAXHOST> text{};
   if (::gethostname(text.data(), text.size() - 1) == 0 && is_valid_name(text.data()))
     further.emplace(text.data());
@@ -122,7 +127,7 @@ result<std::unique_ptr<key_watch>> key_watch::open(const node_settings& settings
         ec::bad_argument,
         "this node can be reached from other machines, and there are no certificates in " +
             made->folder() + " (tls.directory): make them with `waybill certs new certs " +
-            settings.node.id + "=" + settings.node.actor_listen.host + " …`, and copy certs/" +
+            settings.node.id + "=" + advertised_to_nodes(settings).host + " …`, and copy certs/" +
             settings.node.id + " there. On a sealed network " +
             "net.allow-insecure = true does without"};
   return made;

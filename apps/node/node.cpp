@@ -3,13 +3,14 @@
 
 #include "actors/extension_board.hpp"
 #include "actors/limit_gauge.hpp"
-#include "actors/links/link_stream.hpp"
 #include "actors/node/alarm_log.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/node_supervisor.hpp"
 #include "actors/node/version_keeper.hpp"
 #include "apps/node/http_front.hpp"
+#include "apps/node/preflight.hpp"
 #include "apps/node/security.hpp"
+#include "config/advertised.hpp"
 #include "config/memory_plan.hpp"
 #include "net/amqp/gateway.hpp"
 #include "net/rpc/rpc_server.hpp"
@@ -55,40 +56,20 @@ std::optional<cluster_place> place_of(const node_settings& from, const node_cont
   if (!context.cluster.is_clustered)
     return std::nullopt;
   const auto& c = from.coordinator;
-  auto clients = from.net.listen;
-  if (clients.host == "*")
-    clients.host = from.node.actor_listen.host;
+  const auto clients = advertised_to_clients(from, from.net.listen, from.net.advertise);
   cluster_place place{{c.servers, c.session_timeout, c.root, {}, {}},
-                      {context.process, to_string(from.node.actor_listen), to_string(clients),
+                      {context.process, to_string(advertised_to_nodes(from)), to_string(clients),
                        from.node.rack, context.cluster_version, context.started}};
+  place.listen = to_string(from.node.actor_listen);
   closed.close(place);
   return place;
 }
 
 node_label label_of(const node_settings& from, std::optional<listen_address> http) {
-  if (http && http->host == "*")
-    http->host = from.node.actor_listen.host;
+  if (http)
+    http = advertised_to_clients(from, *http, from.http.advertise);
   const auto version = version_text();
   return {version.substr(version.find(' ') + 1), http ? to_string(*http) : "", from.node.data_dir};
-}
-
-/// Other nodes resolve this node's name themselves. They would find another address than the one it
-/// listens at.
-result<void> look_at_door(const node_settings& from) {
-  const auto& own = from.node.actor_listen;
-  const auto servers = parse_server_list(from.coordinator.servers);
-  if (!servers || servers->empty() || own.is_loopback() || !leads_to_loopback(own.host))
-    return {};
-  if (std::ranges::all_of(*servers, [](const std::string& each) {
-        const auto at = split_address(each);
-        return at && leads_to_loopback(at->host);
-      }))
-    return {}; // all of the cluster is on this machine
-  return failure{ec::bad_argument,
-                 "node.actor-listen = " + to_string(own) + " leads to this machine alone, for " +
-                     own.host +
-                     " is a loopback address here (look into /etc/hosts): name an "
-                     "address at which the other nodes reach this one"};
 }
 
 /// The actors that a node cannot serve without. The storage readers are left out: a long walk of
@@ -162,8 +143,10 @@ struct node::impl {
     fit_memory();
     if (auto free = look_at_port(); !free)
       return free;
-    if (auto found = look_at_door(config.values()); !found)
+    if (auto found = check_link_address(config.values()); !found)
       return found;
+    if (auto durable = check_data_directory(config.values()); !durable)
+      return durable;
     auto secured = security::open(config.values(), [log = options.log](const std::string& line) {
       log(log_level::info, line);
     });
@@ -296,6 +279,8 @@ struct node::impl {
       const bool is_tls_only = serving.gateway_doors[at].is_tls_only;
       auto address = is_tls_only ? *asked.tls_listen : *asked.listen;
       address.port = server->gateway_ports()[at];
+      address = advertised_to_clients(settings, address,
+                                      is_tls_only ? asked.tls_advertise : asked.advertise);
       options.log(log_level::info, std::string{"AMQP clients connect to "} +
                                        (is_tls_only ? "amqps://" : "amqp://") + to_string(address));
     }

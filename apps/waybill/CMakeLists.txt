@@ -32,7 +32,7 @@ add_library(waybill_commands STATIC
   tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp tables/parts.cpp
   tables/relay_command.cpp tables/database_arguments.cpp work/init_process.cpp
   copy/acknowledger.cpp copy/command.cpp copy/copy_run.cpp copy/partition_copier.cpp copy/routing.cpp
-  lost_messages.cpp)
+  lost_messages.cpp node_can_stop.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)

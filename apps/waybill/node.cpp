@@ -1,6 +1,7 @@
 // `waybill node`: list, drain.
 #include "actors/rules/cluster_version.hpp"
 #include "apps/waybill/backlog.hpp"
+#include "apps/waybill/node_can_stop.hpp"
 #include "apps/waybill/output.hpp"
 #include "apps/waybill/partition_moves.hpp"
 #include "apps/waybill/table.hpp"
@@ -102,6 +103,7 @@ void add_node_commands(CLI::App& app, context& c) {
                 "Example: waybill node drain 3");
   empty->callback([s, &c] { c.run = [s, &c] { return drain(c, *s); }; });
 
+  add_can_stop_command(all, c);
   add_standing(*all.add_subcommand("ban", "Shut a node out whose key is in the wrong hands")
                     ->footer("No node keeps or makes a link with it. Whoever has its folder has "
                              "ZooKeeper's secret too: see docs/security.md.\n"

@@ -96,6 +96,7 @@ using answerer = std::function<void(answer)>;
 struct route {
   std::string path;
   std::function<void(const request&, answerer)> serve;
+  bool is_post = false; ///< serves `POST` instead
 };
 
 /// A peer's text, made safe for an answer or a log.

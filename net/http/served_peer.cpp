@@ -229,7 +229,12 @@ kj::Promise<answer> served_peer::dispatch() {
   const bool has_route = found != options.routes.end();
   if (!has_route && !options.others)
     return refusal(404, nothing_at(what.path));
-  if (has_route && what.method != "GET" && what.method != "HEAD") {
+  if (has_route && found->is_post && what.method != "POST") {
+    auto told = refusal(405, "Only POST is allowed here.\n");
+    told.headers.emplace_back("Allow", "POST");
+    return told;
+  }
+  if (has_route && !found->is_post && what.method != "GET" && what.method != "HEAD") {
     auto told = refusal(405, "Only GET and HEAD are allowed here.\n");
     told.headers.emplace_back("Allow", "GET, HEAD");
     return told;

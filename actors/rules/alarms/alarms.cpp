@@ -29,6 +29,11 @@ constexpr std::array kinds{
                "a restart of the machine loses confirmed messages.",
                "No action is needed for a trial or a test. Otherwise stop the node, and move "
                "node.data-dir to a disk."},
+    alarm_kind{"data-in-container",
+               "The data directory is on overlayfs, a container's own file system: removing the "
+               "container loses confirmed messages.",
+               "No action is needed for a trial or a test. Otherwise stop the node, and move "
+               "node.data-dir to a volume."},
     alarm_kind{
         "memory-full",
         "Unconfirmed messages fill their share of memory.bytes-max, so publishers are blocked.",

@@ -64,4 +64,11 @@ std::string to_text(const std::string& node, std::span<const waits_without> wait
   return text;
 }
 
+bool must_wait_for(const stop_reservation& held, const std::string& node,
+                   const running_nodes& running, wall_time now) {
+  const auto holder = running.find(held.node);
+  return held.node != node && now < held.expires && holder != running.end() &&
+         holder->second == held.process;
+}
+
 } // namespace waybill

@@ -2,7 +2,11 @@
 // before each step. Pure. Source: docs/internals/replication.md.
 #pragma once
 
+#include "storage/model/types.hpp"
+
+#include <chrono>
 #include <cstddef>
+#include <map>
 #include <set>
 #include <span>
 #include <string>
@@ -35,5 +39,21 @@ struct waits_without {
 
 /// For people: whether `node` may be stopped, and if not, what would wait and what helps.
 [[nodiscard]] std::string to_text(const std::string& node, std::span<const waits_without> waiting);
+
+/// The process of each node that has a session with the coordinator.
+using running_nodes = std::map<std::string, process_id>;
+
+/// A node has been told that it can stop, and has not stopped yet. Without this, two nodes that ask
+/// at once would each count on the other.
+struct stop_reservation {
+  std::string node;
+  process_id process;
+  wall_time expires{}; ///< in case the node is not stopped after all
+};
+inline constexpr std::chrono::minutes stop_reservation_duration{2};
+
+/// Whether `node` must wait for the holder to stop.
+[[nodiscard]] bool must_wait_for(const stop_reservation& held, const std::string& node,
+                                 const running_nodes& running, wall_time now);
 
 } // namespace waybill

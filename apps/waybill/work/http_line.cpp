@@ -87,6 +87,12 @@ http_reply http_line::post(const std::vector<std::string>& fields, std::string_v
   return perform(fields, resending::forbidden);
 }
 
+http_reply http_line::get() {
+  ::curl_easy_setopt(handle_.get(), CURLOPT_HTTPGET, 1L);
+  ::curl_easy_setopt(handle_.get(), CURLOPT_CUSTOMREQUEST, "GET");
+  return perform({}, resending::allowed);
+}
+
 http_reply http_line::probe(const std::vector<std::string>& fields) {
   ::curl_easy_setopt(handle_.get(), CURLOPT_HTTPGET, 1L); // without the last request's body
   ::curl_easy_setopt(handle_.get(), CURLOPT_CUSTOMREQUEST, "OPTIONS");

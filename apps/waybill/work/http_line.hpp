@@ -34,6 +34,7 @@ public:
   /// Blocks, and sends the request once at most. @param fields `Name: value` each, without control
   /// characters
   [[nodiscard]] http_reply post(const std::vector<std::string>& fields, std::string_view body);
+  [[nodiscard]] http_reply get();
   /// Asks with OPTIONS, which changes nothing at a server.
   [[nodiscard]] http_reply probe(const std::vector<std::string>& fields);
 

@@ -68,3 +68,17 @@ TEST_CASE("people are told what would wait, and for whom", "[can-stop]") {
   const auto cut = to_text("1", waiting_without("1", many, {}));
   CHECK(cut.ends_with("and 150 more\n"));
 }
+
+TEST_CASE("a reserved stop holds other nodes back until its process ends, or it expires",
+          "[can-stop]") {
+  const wall_time now{std::chrono::hours{1}};
+  const stop_reservation held{"2", process_id{7}, now + stop_reservation_duration};
+  const running_nodes running{{"1", process_id{6}}, {"2", process_id{7}}};
+  CHECK(must_wait_for(held, "1", running, now));
+  CHECK(!must_wait_for(held, "2", running, now));
+  CHECK(!must_wait_for(held, "1", running, held.expires));
+  const running_nodes stopped{{"1", process_id{6}}};
+  CHECK(!must_wait_for(held, "1", stopped, now));
+  const running_nodes restarted{{"1", process_id{6}}, {"2", process_id{8}}};
+  CHECK(!must_wait_for(held, "1", restarted, now));
+}

@@ -1,0 +1,16 @@
+// Checks of a node's settings against its machine, before the node starts anything.
+#pragma once
+
+#include "config/options.hpp"
+#include "storage/model/error.hpp"
+
+namespace waybill {
+
+/// Other nodes resolve this node's name themselves.
+/// @errors `bad_argument`: they would find another address than the one it listens at
+[[nodiscard]] result<void> check_link_address(const node_settings& settings);
+
+/// @errors `bad_argument`: the data directory is volatile, and `node.allow-volatile` is false
+[[nodiscard]] result<void> check_data_directory(const node_settings& settings);
+
+} // namespace waybill
