@@ -47,7 +47,7 @@ find_package(nlohmann_json REQUIRED)
 find_package(CAF 0.17.6 EXACT REQUIRED)
 find_package(zookeeper REQUIRED)
 find_package(SQLite3 3.35 REQUIRED)
-find_package(pqxx REQUIRED)
+find_package(pqxx 6.4...<8 REQUIRED)
 
 waybill_precompile(caf HEADERS <caf/all.hpp> LIBRARIES CAF::core)
 

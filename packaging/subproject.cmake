@@ -3,7 +3,7 @@
 # no options, tests or programs along, and nothing to install.
 option(WAYBILL_NODE "Besides waybill::client, waybill::node: needs CAF, LevelDB and ZooKeeper" OFF)
 option(WAYBILL_SQLITE "waybill::sqlite, outbox and inbox: needs SQLite" OFF)
-option(WAYBILL_POSTGRESQL "waybill::postgresql, outbox and inbox: needs libpqxx 6" OFF)
+option(WAYBILL_POSTGRESQL "waybill::postgresql, outbox and inbox: needs libpqxx 6 or 7" OFF)
 
 add_compile_options(-w) # a warning in here is nothing that the other project could mend
 if(NOT DEFINED CMAKE_UNITY_BUILD)
@@ -21,7 +21,7 @@ if(WAYBILL_SQLITE)
   find_package(SQLite3 3.35 REQUIRED)
 endif()
 if(WAYBILL_POSTGRESQL)
-  find_package(pqxx REQUIRED)
+  find_package(pqxx 6.4...<8 REQUIRED)
 endif()
 add_subdirectory(storage)
 add_subdirectory(net)

@@ -15,8 +15,13 @@ if(WAYBILL_SQLITE)
   target_link_libraries(waybill_sqlite PUBLIC waybill_ends SQLite::SQLite3)
 endif()
 if(WAYBILL_POSTGRESQL)
-  add_library(waybill_postgresql STATIC postgresql.cpp call_watchdog.cpp postgresql_values.cpp)
+  add_library(waybill_postgresql STATIC postgresql.cpp call_watchdog.cpp postgresql_values.cpp
+    postgresql_connection.cpp)
   target_link_libraries(waybill_postgresql PUBLIC waybill_ends pqxx::pqxx)
+  if(pqxx_VERSION VERSION_GREATER_EQUAL 7)
+    # It deprecates the calls that it shares with libpqxx 6, which the driver and its tests use.
+    target_compile_options(waybill_postgresql PUBLIC $<BUILD_INTERFACE:-Wno-deprecated-declarations>)
+  endif()
 endif()
 
 # Both drivers, chosen by a text: for this tree's own programs.

@@ -1,13 +1,13 @@
-// The driver for PostgreSQL, over libpqxx 6. The session sends BEGIN and COMMIT itself, so that
+// The driver for PostgreSQL, over libpqxx. The session sends BEGIN and COMMIT itself, so that
 // each shares its round trip with another statement.
 #include "net/ends/postgresql.hpp"
 
 #include "net/ends/call_watchdog.hpp"
 #include "net/ends/parts.hpp"
+#include "net/ends/postgresql_connection.hpp"
 #include "net/ends/postgresql_values.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <libpq-fe.h>
 #include <map>
@@ -85,60 +85,14 @@ sql_error error_for(const std::string& name, const pqxx::failure& e) {
   return {kind::other, text};
 }
 
-/// Connects as libpqxx does, and remembers libpq's connection, which libpqxx does not show.
-struct remembering_policy final : pqxx::connect_direct {
-  using connect_direct::connect_direct;
-  handle do_startconnect(handle old) override { return raw = connect_direct::do_startconnect(old); }
-  handle do_disconnect(handle old) noexcept override {
-    return raw = connect_direct::do_disconnect(old);
-  }
-  handle raw = nullptr;
-};
-
-/// A base class, since the policy must be constructed before the connection.
-struct policy_holder {
-  remembering_policy policy;
-};
-
-class server_connection final : policy_holder, public pqxx::connection_base {
-public:
-  explicit server_connection(const std::string& options)
-      : policy_holder{remembering_policy{options}}, connection_base{policy} {
-    init();
-  }
-  ~server_connection() { close(); }
-
-  /// Asks the server to cancel the current statement; any thread. libpq waits for the server
-  /// without a timeout, so the request gets a thread that shares nothing with the session.
-  [[nodiscard]] std::function<void()> canceller() const {
-    return [key = std::shared_ptr<PGcancel>{PQgetCancel(policy.raw), PQfreeCancel}] {
-      try {
-        std::thread{[key] {
-          std::array<char, 256> unread{};
-          PQcancel(key.get(), unread.data(), unread.size());
-        }}.detach();
-      } catch (const std::system_error&) {
-        // The connection is closed all the same.
-      }
-    };
-  }
-  [[nodiscard]] std::string_view last_error() const {
-    return policy.raw ? PQerrorMessage(policy.raw) : "";
-  }
-};
-
 class postgresql_session final : public session {
 public:
   postgresql_session(const std::string& connection, std::string name, postgresql_options options,
                      std::shared_ptr<std::atomic<bool>> has_given_up)
-      : name_{std::move(name)}, options_{std::move(options)},
-        has_given_up_{std::move(has_given_up)}, connection_{connection}, quiet_{connection_},
-        watchdog_{connection_.sock(), connection_.canceller(), options_.is_stopping} {
-    // Else libpqxx connects again by itself, and the rest of a transaction runs outside of it.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-    connection_.inhibit_reactivation(true);
-#pragma GCC diagnostic pop
+      : name_{std::move(name)}, options_{std::move(options)}, has_given_up_{std::move(
+                                                                  has_given_up)},
+        connection_{connection}, watchdog_{connection_.sock(), connection_.canceller(),
+                                           options_.is_stopping} {
     guarded(sql_timeout::routine, cancellation::allowed, [&] { return set_up(); });
   }
 
@@ -331,21 +285,14 @@ private:
     if (!keeps_statements_ || prepared_.size() >= prepared_statements_max)
       return nullptr;
     const auto name = "waybill_" + std::to_string(prepared_.size());
-    connection_.prepare(name, statement);
-    try {
-      connection_.prepare_now(name);
-    } catch (const std::exception&) {
-      connection_.unprepare(name);
-      throw;
-    }
+    connection_.prepare_on_server(name, statement);
     return &prepared_.emplace(statement, name).first->second;
   }
 
   std::string name_;
   postgresql_options options_;
   std::shared_ptr<std::atomic<bool>> has_given_up_;
-  server_connection connection_;
-  pqxx::quiet_errorhandler quiet_; // the server's notices are not for stderr
+  ends::server_connection connection_;
   mutable call_watchdog watchdog_;
   std::optional<pqxx::nontransaction> tx_;
   sql_timeout timeout_ = sql_timeout::work, armed_ = sql_timeout::routine;

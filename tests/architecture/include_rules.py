@@ -79,7 +79,7 @@ LIBRARIES = {
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
-    "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql(_values)?\.[ch]pp$|examples/|tests/"),
+    "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql(_connection|_values)?\.[ch]pp$|examples/|tests/"),
     "OpenSSL": (r"openssl/", r"net/tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
     "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite\.[ch]pp$|examples/|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
