@@ -39,6 +39,8 @@ public:
   message_line& operator=(const message_line&) = delete;
   /// Names the network that writes here. Its queue tells whether more is about to come.
   void serve(capnp::TwoPartyVatNetwork& network) { network_ = &network; }
+  /// Whether that network has messages queued for this line.
+  [[nodiscard]] bool has_queued() const { return network_ && network_->getCurrentQueueCount() > 0; }
 
   /// Messages are read through `input` instead of from the socket. It must outlive the line.
   void read_from(kj::AsyncInputStream& input) { input_ = &input; }
@@ -55,14 +57,15 @@ public:
   }
 
   kj::Promise<void> writeMessage(kj::ArrayPtr<const int>, segments message) override {
-    if (!may_wait(message) || ++unhurried_ >= unhurried_max)
-      is_awaited_ = true;
+    note(message);
     kj::AsyncOutputStream& out = *this;
     return capnp::writeMessage(out, message);
   }
 
+  /// Cap'n Proto 1 writes every message this way, also a single one.
   kj::Promise<void> writeMessages(kj::ArrayPtr<segments> messages) override {
-    is_awaited_ = true;
+    for (const auto each : messages)
+      note(each);
     kj::AsyncOutputStream& out = *this;
     return capnp::writeMessages(out, messages);
   }
@@ -84,6 +87,11 @@ private:
     capnp::SegmentArrayMessageReader reader{message};
     const auto what = reader.getRoot<capnp::rpc::Message>();
     return what.isFinish() || (what.isReturn() && side_ == capnp::rpc::twoparty::Side::CLIENT);
+  }
+
+  void note(segments message) {
+    if (is_awaited_ || !may_wait(message) || ++unhurried_ >= unhurried_max)
+      is_awaited_ = true;
   }
 
   kj::Promise<void> write(const void* bytes, std::size_t size) override {

@@ -1,10 +1,30 @@
 // Counts a peer's calls and answers, and pauses reading when the peer is too far ahead.
 #include "net/rpc/heedful_stream.hpp"
 
+#include <capnp/any.h>
 #include <capnp/message.h>
 #include <kj/debug.h>
 
 namespace waybill::rpc {
+
+namespace {
+
+/// Cap'n Proto 1 sets `noFinishNeeded` in an answer without capabilities, and has no option against
+/// that. The peer would then not finish the call, and it would count for ever. The flag is only a
+/// hint, so it is cleared, in the RPC system's own buffer.
+void require_finish([[maybe_unused]] message_line::segments message) {
+#if CAPNP_VERSION_MAJOR >= 1
+  capnp::SegmentArrayMessageReader reader{message};
+  const auto what = reader.getRoot<capnp::rpc::Message>();
+  if (!what.isReturn() || !what.getReturn().getNoFinishNeeded())
+    return;
+  constexpr unsigned flag_bit = 33; // of `Return` in rpc.capnp
+  const auto fields = capnp::AnyStruct::Reader{what.getReturn()}.getDataSection();
+  const_cast<kj::byte&>(fields[flag_bit / 8]) ^= 1u << flag_bit % 8;
+#endif
+}
+
+} // namespace
 
 bool heedful_stream::is_stranger() {
   is_known_ = is_known_ || has_logged_in_();
@@ -32,39 +52,48 @@ heedful_stream::tryReadMessage(kj::ArrayPtr<kj::AutoCloseFd> descriptors,
 }
 
 void heedful_stream::count(capnp::MessageReader& message) {
-  if (writing_)
+  if (has_answers())
     ++ahead_;
   const auto what = message.getRoot<capnp::rpc::Message>();
   switch (what.which()) {
   case capnp::rpc::Message::CALL:
     if (is_stranger())
       asked_ = what.getCall().getQuestionId();
-    [[fallthrough]];
+    open_call(what.getCall().getQuestionId());
+    break;
   case capnp::rpc::Message::BOOTSTRAP:
-    KJ_REQUIRE(++calls_ <= calls_max_,
-               "the unfinished calls need more memory than net.connection-bytes-max allows");
-    KJ_REQUIRE(calls_ <= stranger_calls_max || !is_stranger(),
-               "too many unfinished calls from a peer that has not logged in");
+    open_call(what.getBootstrap().getQuestionId());
     break;
   case capnp::rpc::Message::FINISH:
-    calls_ -= calls_ > 0 ? 1 : 0; // the RPC system disconnects a peer that finishes an unknown call
+    calls_.erase(what.getFinish().getQuestionId()); // Cap'n Proto 1 accepts an unknown question
     break;
   default:
     break;
   }
 }
 
+void heedful_stream::open_call(std::uint32_t question) {
+  calls_.insert(question);
+  KJ_REQUIRE(calls_.size() <= calls_max_,
+             "the unfinished calls need more memory than net.connection-bytes-max allows");
+  KJ_REQUIRE(calls_.size() <= stranger_calls_max || !is_stranger(),
+             "too many unfinished calls from a peer that has not logged in");
+}
+
 kj::Promise<void>
 heedful_stream::writeMessage(kj::ArrayPtr<const int> descriptors,
                              kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>> segments) {
   look_for_answer(segments);
+  require_finish(segments);
   return watch(inner_.writeMessage(descriptors, segments));
 }
 
 kj::Promise<void> heedful_stream::writeMessages(
     kj::ArrayPtr<kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>>> messages) {
-  for (const auto each : messages)
+  for (const auto each : messages) {
     look_for_answer(each);
+    require_finish(each);
+  }
   return watch(inner_.writeMessages(messages));
 }
 

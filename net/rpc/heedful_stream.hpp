@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <optional>
+#include <unordered_set>
 
 namespace waybill::rpc {
 
@@ -45,9 +46,12 @@ private:
   static constexpr std::uint64_t stranger_bytes_max = 16u << 10;
   static constexpr std::size_t stranger_calls_max = 16;
 
-  [[nodiscard]] bool must_wait() const { return (writing_ && ahead_ >= ahead_max) || asked_; }
+  /// Cap'n Proto 1 starts to write queued answers only when its loop has nothing else to do.
+  [[nodiscard]] bool has_answers() const { return writing_ || inner_.has_queued(); }
+  [[nodiscard]] bool must_wait() const { return (has_answers() && ahead_ >= ahead_max) || asked_; }
   [[nodiscard]] bool is_stranger();
   void count(capnp::MessageReader& message);
+  void open_call(std::uint32_t question);
   void look_for_answer(kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>> message);
   kj::Promise<void> watch(kj::Promise<void> written);
   void resume();
@@ -60,7 +64,7 @@ private:
   /// A stranger's unanswered call. Reading waits for the answer, because a client may send large
   /// calls right after its login.
   std::optional<std::uint32_t> asked_;
-  std::size_t calls_ = 0;                      ///< not ended by the peer
+  std::unordered_set<std::uint32_t> calls_;    ///< the questions that the peer has not finished
   bool writing_ = false;                       ///< the RPC system writes one message at a time
   std::size_t ahead_ = 0;                      ///< read since the peer last had all its answers
   kj::Own<kj::PromiseFulfiller<void>> reader_; ///< waits for the peer; null: no reader waits

@@ -7,6 +7,8 @@
 #include "tests/node/traffic.hpp"
 
 #include <capnp/ez-rpc.h>
+#include <capnp/rpc.capnp.h>
+#include <capnp/serialize.h>
 #include <catch2/catch.hpp>
 #include <kj/async-io.h>
 
@@ -206,6 +208,21 @@ TEST_CASE("who has not logged in is given no room for a large message") {
     memory.look();
   }
   CHECK(memory.growth() < 32 * mib);
+  house.finish();
+}
+
+TEST_CASE("finishing calls that were never made makes no room for more calls") {
+  peaceful_house house{{"--net.login-timeout=60s"}};
+  capnp::MallocMessageBuilder finish;
+  finish.initRoot<capnp::rpc::Message>().initFinish().setQuestionId(1'000);
+  const auto flat = capnp::messageToFlatArray(finish);
+  raw_calls calls;
+  std::string bytes;
+  for (int i = 0; i < 50; ++i)
+    bytes += calls.bootstrap().append(flat.asChars().begin(), flat.asChars().size());
+  raw_peer peer{house.port()};
+  peer.send(bytes, 2s);
+  CHECK(peer.is_closed_within(20s));
   house.finish();
 }
 

@@ -2,6 +2,8 @@
 // producers and subscriptions.
 #include "tests/support/fake_depot_server.hpp"
 
+#include "tests/support/cancellable.hpp"
+
 #include <kj/debug.h>
 
 namespace waybill::testing {
@@ -22,7 +24,7 @@ capnp::ReaderOptions reader_options() {
 /// Until the connection goes. Without leave to cancel, the call would hold its object for ever.
 template <class Context>
 kj::Promise<void> never(Context& context) {
-  context.allowCancellation();
+  allow_cancellation(context);
   return kj::NEVER_DONE;
 }
 
@@ -32,7 +34,7 @@ std::uint64_t simple_hash(const std::string& bytes) { return std::hash<std::stri
 
 // ---- producers --------------------------------------------------------------------------------
 
-class fake_depot::server::producer final : public wire::Producer::Server {
+class fake_depot::server::producer final : public cancellable<wire::Producer::Server> {
 public:
   producer(server& s, std::string topic, std::string name, kept_openings opened)
       : server_{s}, topic_{std::move(topic)}, name_{std::move(name)}, opened_{std::move(opened)} {}
@@ -94,7 +96,7 @@ public:
     if (how.what == kind::held) {
       auto wait = kj::newPromiseAndFulfiller<void>();
       server_.held.push_back(kj::mv(wait.fulfiller));
-      context.allowCancellation();
+      allow_cancellation(context);
       return kj::mv(wait.promise);
     }
     return kj::READY_NOW;
@@ -123,7 +125,7 @@ private:
 
 // ---- consumers --------------------------------------------------------------------------------
 
-class fake_depot::server::subscription final : public wire::Subscription::Server {
+class fake_depot::server::subscription final : public cancellable<wire::Subscription::Server> {
 public:
   subscription(server& s, std::string topic, std::string group, std::uint32_t credit,
                wire::Receiver::Client receiver)
@@ -287,7 +289,7 @@ void fake_depot::server::end_leases(const std::string& topic, std::uint32_t part
 
 // ---- sessions ---------------------------------------------------------------------------------
 
-class fake_depot::server::session final : public wire::Session::Server {
+class fake_depot::server::session final : public cancellable<wire::Session::Server> {
 public:
   explicit session(server& s) : server_{s} {}
 
@@ -475,7 +477,7 @@ private:
   server& server_;
 };
 
-class fake_depot::server::depot final : public wire::Depot::Server {
+class fake_depot::server::depot final : public cancellable<wire::Depot::Server> {
 public:
   explicit depot(server& s) : server_{s} {}
   kj::Promise<void> login(LoginContext context) override {

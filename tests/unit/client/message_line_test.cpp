@@ -8,6 +8,7 @@
 
 #include <capnp/serialize.h>
 
+#include <array>
 #include <vector>
 
 namespace {
@@ -94,6 +95,18 @@ TEST_CASE("messages that nobody waits for go with the next call, in order", "[li
   CHECK(s.socket.writes == written{s.finish.bytes + s.answer.bytes + s.call.bytes});
 }
 
+TEST_CASE("messages that come as a list are held as single ones are", "[line]") {
+  line_scene s;
+  std::array<message_line::segments, 2> list{s.finish.built.getSegmentsForOutput(),
+                                             s.answer.built.getSegmentsForOutput()};
+  s.line.writeMessages(kj::arrayPtr(list.data(), list.size())).wait(s.scope);
+  CHECK(s.socket.writes.empty());
+  list[1] = s.call.built.getSegmentsForOutput();
+  s.line.writeMessages(kj::arrayPtr(list.data(), list.size())).wait(s.scope);
+  CHECK(s.socket.writes ==
+        written{s.finish.bytes + s.answer.bytes + s.finish.bytes + s.call.bytes});
+}
+
 TEST_CASE("a node's answer is never held", "[line]") {
   line_scene s{line_side::SERVER};
   s.write(s.answer);
@@ -169,7 +182,8 @@ TEST_CASE("answers that wait in line are written together, up to a limit", "[lin
   CHECK(s.socket.writes.size() <= 1 + all.size() / message_line::held_bytes_max);
   std::string came;
   for (const auto& each : s.socket.writes) {
-    CHECK(each.size() <= message_line::held_bytes_max + s.answer.bytes.size());
+    if (CAPNP_VERSION_MAJOR < 1) // later versions hand over their whole queue, and nothing is held
+      CHECK(each.size() <= message_line::held_bytes_max + s.answer.bytes.size());
     came += each;
   }
   CHECK(came == all);
