@@ -10,7 +10,7 @@ namespace waybill::manual {
 namespace {
 
 /// In single quotes, with a backslash before each of `special`.
-std::string quoted(std::string_view text, std::string_view special) {
+std::string zsh_escaped(std::string_view text, std::string_view special) {
   std::string result;
   for (const char each : text) {
     if (each == '\'') {
@@ -50,7 +50,7 @@ std::string argument(const described_option& option) {
   return (option.repeatable ? "*:"
           : option.required ? ":"
                             : "::") +
-         quoted(option.names.front(), "\\:") + ":" + action(option);
+         zsh_escaped(option.names.front(), "\\:") + ":" + action(option);
 }
 
 /// `'(--help -h)--help[What it does]:VALUE:action'`, for each name of the option.
@@ -61,9 +61,9 @@ std::vector<std::string> option_words(const described_option& option, value_form
     auto word = before + name;
     if (!option.value.empty())
       word += form == value_form::joined ? "=-" : "=";
-    word += "[" + quoted(option.says, "\\[]") + "]";
+    word += "[" + zsh_escaped(option.says, "\\[]") + "]";
     if (!option.value.empty())
-      word += ":" + quoted(option.value, "\\:") + ":" + action(option);
+      word += ":" + zsh_escaped(option.value, "\\:") + ":" + action(option);
     words.push_back("'" + word + "'");
   }
   return words;
@@ -118,7 +118,8 @@ void add_functions(const described_program& program, const described_command& co
         " \\\n    '1:command:->command' \\\n    '*::argument:->argument'\n"
         "  case $state in\n    command)\n      commands=(";
   for (const auto& each : command.commands)
-    to += "\n        '" + quoted(last_word(each), "\\:") + ":" + quoted(each.says, "\\") + "'";
+    to += "\n        '" + zsh_escaped(last_word(each), "\\:") + ":" + zsh_escaped(each.says, "\\") +
+          "'";
   to += ")\n      _describe command commands\n      ;;\n    argument)\n      case $words[1] in\n";
   for (const auto& each : command.commands)
     to += "        " + last_word(each) + ") " + function_name(each) + " ;;\n";

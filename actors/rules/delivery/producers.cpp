@@ -74,11 +74,14 @@ const pending_batch* find_batch(const std::deque<pending_batch>& batches, batch_
   return found == batches.rend() ? nullptr : &*found;
 }
 
-std::string quoted(std::string_view producer) { return "producer '" + std::string{producer} + "'"; }
+std::string producer_label(std::string_view producer) {
+  return "producer '" + std::string{producer} + "'";
+}
 
 failure reused(const batch_claim& claim) {
   return {ec::number_reused,
-          quoted(claim.producer) + " has already sent batch " + std::to_string(claim.number.value) +
+          producer_label(claim.producer) + " has already sent batch " +
+              std::to_string(claim.number.value) +
               " to this partition with different content: give a new batch a new number"};
 }
 
@@ -311,8 +314,9 @@ batch_verdict producers::impl::judge_repeat(const batch_claim& claim) const {
     }
   }
   return failure{ec::too_old_to_know,
-                 "batch " + std::to_string(claim.number.value) + " of " + quoted(claim.producer) +
-                     " is older than the " + std::to_string(limits.remembered_batches) +
+                 "batch " + std::to_string(claim.number.value) + " of " +
+                     producer_label(claim.producer) + " is older than the " +
+                     std::to_string(limits.remembered_batches) +
                      " batches that this partition remembers (producers.remembered-batches): it is "
                      "unknown whether it was committed"};
 }
@@ -321,24 +325,24 @@ batch_verdict producers::judge(const batch_claim& claim) const {
   if (claim.number == batch_number{} || claim.previous >= claim.number)
     return failure{ec::bad_argument, "batch number " + std::to_string(claim.number.value) +
                                          " after " + std::to_string(claim.previous.value) + " of " +
-                                         quoted(claim.producer) +
+                                         producer_label(claim.producer) +
                                          ": numbers must begin at 1 and increase"};
   const auto holder = impl_->holder(claim.producer);
   if (holder && claim.opened < *holder)
     return failure{
         ec::fenced,
-        quoted(claim.producer) +
+        producer_label(claim.producer) +
             " has since been opened by another client: only the newest instance may publish"};
   if (!holder || claim.opened > *holder)
     return failure{ec::unknown_producer,
-                   quoted(claim.producer) +
+                   producer_label(claim.producer) +
                        " is not open in this partition, or was forgotten: open it again"};
   const auto last = impl_->last_number(claim.producer);
   if (claim.number <= last)
     return impl_->judge_repeat(claim);
   if (claim.previous != last)
     return failure{ec::out_of_order, "batch " + std::to_string(claim.number.value) + " of " +
-                                         quoted(claim.producer) + " follows batch " +
+                                         producer_label(claim.producer) + " follows batch " +
                                          std::to_string(claim.previous.value) +
                                          ", but its last batch in this partition is " +
                                          std::to_string(last.value) + ": resend in order"};
@@ -358,8 +362,8 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
                                          bool take_over, naming named,
                                          const std::string& user) const {
   if (instance == 0)
-    return failure{ec::bad_argument,
-                   quoted(producer) + " was opened with instance 0: it must be a random number"};
+    return failure{ec::bad_argument, producer_label(producer) +
+                                         " was opened with instance 0: it must be a random number"};
   const append_opening opening{
       {producer, producer_epoch{impl_->highest + 1}, instance, named, user}};
   const auto* known = impl_->find(producer);
@@ -368,7 +372,7 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
   if (!user.empty() && ((known && is_another(*known)) ||
                         (waiting && std::ranges::any_of(waiting->openings, is_another))))
     return failure{ec::not_allowed,
-                   quoted(producer) + " belongs to another user: choose another name"};
+                   producer_label(producer) + " belongs to another user: choose another name"};
   if (take_over)
     return opening;
   if (waiting && !waiting->openings.empty()) {
@@ -382,9 +386,9 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
   }
   if (!impl_->holder(producer))
     return failure{ec::unknown_producer,
-                   quoted(producer) +
+                   producer_label(producer) +
                        " is not open in this partition, or was forgotten: open it again"};
-  return failure{ec::fenced, quoted(producer) + " has since been opened by another client"};
+  return failure{ec::fenced, producer_label(producer) + " has since been opened by another client"};
 }
 
 void producers::appended(const producer_record& r) {
