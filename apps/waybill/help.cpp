@@ -71,6 +71,13 @@ option_facts facts_of(const CLI::Option& option) {
   return result;
 }
 
+// The versions of CLI11 differ in the blank lines between these parts.
+std::string help_layout::make_help(const CLI::App* app, std::string name,
+                                   CLI::AppFormatMode mode) const {
+  return make_description(app) + make_usage(app, std::move(name)) + make_positionals(app) +
+         make_groups(app, mode) + make_subcommands(app, mode) + "\n" + make_footer(app);
+}
+
 std::string help_layout::make_description(const CLI::App* app) const {
   return wrapped(app->get_description(), 0, 0) + "\n";
 }

@@ -19,6 +19,8 @@ struct option_facts {
 
 class help_layout : public CLI::Formatter {
 public:
+  std::string make_help(const CLI::App* app, std::string name,
+                        CLI::AppFormatMode mode) const override;
   std::string make_description(const CLI::App* app) const override;
   std::string make_usage(const CLI::App* app, std::string name) const override;
   std::string make_option(const CLI::Option* option, bool is_argument) const override;
