@@ -101,7 +101,7 @@ def header_of(source: str) -> bytes:
 
 def a_proxied_client_is_never_the_owner(b: Balanced) -> None:
     status, said = b.native("", "topic", "list")
-    must("the command line needs a login", status != 0 and "nobody without a name" in said, said)
+    must("the command line needs a login", status != 0 and "requires a login" in said, said)
     must("so does AMQP", b.amqp_refuses("amqp", "guest", "guest") and b.amqp_refuses("amqps", "guest", "guest"))
     api = Api(f"127.0.0.1:{b.balanced['http']}", tls=b.tls())
     api.refused(401, "not_allowed", "GET", "/v1/session")
@@ -128,9 +128,9 @@ def the_real_address_counts(b: Balanced) -> None:
     must("each protocol's visit has the address", len(visits) >= 3 and {each["from"] for each in visits} == {CLIENT}, visits)
     b.logs(f'"from":"{CLIENT}"')
     must("plain text from another machine is refused", b.amqp_refuses("amqp", "far", far, has_tls=False))
-    b.logs(f"a client from {CLIENT} is refused: it came without TLS")
+    b.logs(f"a client from {CLIENT} is refused: it connected without TLS")
     must("and from this one not", b'"user":"near"' in answer_to(b.direct["http"], header_of("::ffff:127.0.0.9"), token=near))
-    must("IPv6 is read", b"over TLS only" in answer_to(b.direct["http"], header_of("2001:db8::7"), token=near))
+    must("IPv6 is read", b"requires TLS for connections from other machines" in answer_to(b.direct["http"], header_of("2001:db8::7"), token=near))
 
 
 def a_crowd_with_one_password_gets_in(b: Balanced) -> None:
@@ -141,7 +141,7 @@ def a_crowd_with_one_password_gets_in(b: Balanced) -> None:
 
 
 def a_bad_header_is_refused_with_its_reason(b: Balanced) -> None:
-    for header, words in ((b"PROXY TCP4 192.0.2.7 192.0.2.1 1 2\r\n", "it speaks version 1 of the PROXY protocol"),
+    for header, words in ((b"PROXY TCP4 192.0.2.7 192.0.2.1 1 2\r\n", "it uses version 1 of the PROXY protocol"),
                           (SIGNATURE + b"\x31\x11\0\0", "its PROXY header has an unknown version"),
                           (SIGNATURE + b"\x21\x11\0\4" + bytes(4), "its PROXY header is too short"),
                           (SIGNATURE + b"\x21\x12\0\x0c" + bytes(12), "its PROXY header names a protocol other than TCP")):
@@ -150,7 +150,7 @@ def a_bad_header_is_refused_with_its_reason(b: Balanced) -> None:
             b.logs(f"is refused{place}: {words}")
     with socket.create_connection(("127.0.0.1", b.direct["amqp"]), timeout=60, source_address=("127.0.0.2", 0)) as line:
         line.sendall(header_of(CLIENT))
-        b.logs("a client from 127.0.0.2 is refused: it speaks the PROXY protocol, and is not listed in net.proxy-from")
+        b.logs("a client from 127.0.0.2 is refused: it uses the PROXY protocol, and is not listed in net.proxy-from")
 
 
 def tls_ends_with_close_notify(b: Balanced) -> None:
@@ -165,7 +165,7 @@ def tls_ends_with_close_notify(b: Balanced) -> None:
 def local_logins_can_be_left_to_the_socket(binaries: pathlib.Path, work: pathlib.Path) -> None:
     with a_node(binaries, "--net.local-logins=socket", f"--net.socket={work}/socket") as s:
         status, said = s.waybill.try_call("topic", "list")
-        must("TCP knows no owner", status != 0 and "nobody without a name" in said, said)
+        must("TCP knows no owner", status != 0 and "requires a login" in said, said)
         s.api.refused(401, "not_allowed", "GET", "/v1/session")
         token = s.waybill.call("--server", f"unix:{work}/socket", "user", "add", "ops", "--administer", "--token").strip()
         s.api.with_token(token).call("PUT", "/v1/topics/orders")

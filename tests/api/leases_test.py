@@ -117,11 +117,11 @@ def bad_requests_are_named(served: Served) -> None:
     cases: list[tuple[str, dict[str, Any], Any, str]] = [
         ("take", {"most": 0}, None, "most"), ("take", {"lease": "0"}, None, "1ms"),
         ("take", {"wait": "1h"}, None, "http.wait-max"),
-        ("ack", {}, "\n", "no lease"), ("ack", {}, "bad/0/0", "is no lease"), ("ack", {}, [17], "as JSON"),
-        ("ack", {}, f"0.{2**64 - 1}.0123456789abcdef", "is no lease"),
+        ("ack", {}, "\n", "no lease"), ("ack", {}, "bad/0/0", "is not a lease"), ("ack", {}, [17], "as JSON"),
+        ("ack", {}, f"0.{2**64 - 1}.0123456789abcdef", "is not a lease"),
         ("ack", {}, [f"0.{i}.0123456789abcdef" for i in range(1_001)], "in parts"),
         ("nack", {}, {"leases": [lease], "reason": "x"}, "in the query"),
-        ("nack", {"bury": True, "delay": "1s"}, lease, "leave out"),
+        ("nack", {"bury": True, "delay": "1s"}, lease, "omit `delay`"),
         ("extend", {"lease": "25h"}, lease, "delivery.lease-max")]
     for how, query, body, words in cases:
         told = g.api.refused(400, "bad_argument", "POST", g.link + how, query, body)

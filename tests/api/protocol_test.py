@@ -98,7 +98,7 @@ def rare_forms_are_understood(s: Served) -> None:
         purged = s.api.call("POST", "/v1/topics/orders/purge", {"confirm": "orders"}, {"dry_run": word})
         must(f"{word} is a boolean", purged["dry_run"] == is_dry, purged)
     detail = s.api.refused(400, "bad_argument", "PUT", "/v1/topics/new", body={"partitions": None})["detail"]
-    must("a null is named", detail == "`partitions` is null: give it a value, or leave it out", detail)
+    must("a null is named", detail == "`partitions` is null: give it a value, or omit it", detail)
 
 
 def a_websocket_is_closed_in_good_order(s: Served) -> None:

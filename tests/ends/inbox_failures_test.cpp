@@ -240,7 +240,7 @@ TEST_CASE("a full SQLite file costs no attempt, though the handler throws its ow
   bool has_room = false;
   auto options = quick();
   options.log = [&](const std::string& line) {
-    has_room |= line.ends_with("messages wait for it");
+    has_room |= line.ends_with("messages are waiting for it");
   };
   std::uint32_t attempt = 0;
   const auto work = [&](const message& m, any_step& step) {
@@ -313,7 +313,8 @@ TEST_CASE("while the database is away, messages wait and lose no attempt") {
   int waits = 0;
   auto options = quick();
   options.log = [&](const std::string& line) {
-    if (line.ends_with("messages wait for it") && ++waits == 7) // more than the group's attempts
+    if (line.ends_with("messages are waiting for it") &&
+        ++waits == 7) // more than the group's attempts
       shared_server().start();
   };
   std::uint32_t attempt = 0;

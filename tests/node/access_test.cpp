@@ -333,7 +333,7 @@ TEST_CASE("what users do is in the access log's topic; what a full disk keeps ou
   keeper.delete_topic("orders");
   CHECK(comes_true(long_enough, [&] { return h.has_alarm("access-log-behind"); }));
   CHECK(comes_true(long_enough,
-                   [&] { return h.node.has_said("not in the topic waybill.access: 1 "); }));
+                   [&] { return h.node.has_said("missing from the topic waybill.access: 1 "); }));
   *free = 100ull << 30;
   CHECK(comes_true(long_enough, [&] { return !h.has_alarm("access-log-behind"); }));
   const auto all = h.logged();

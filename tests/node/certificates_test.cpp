@@ -67,8 +67,8 @@ TEST_CASE("a client that wants TLS of a node without certificates is told so, an
   auto options = quiet();
   options.tls = tls_use::always;
   CHECK_THROWS_WITH(client(node.server(), options).list_topics(),
-                    Catch::Contains("does not speak TLS: has it certificates?"));
-  CHECK(node.has_said("it wants TLS, and there are no certificates in"));
+                    Catch::Contains("does not use TLS: does it have certificates?"));
+  CHECK(node.has_said("it requires TLS, and there are no certificates in"));
 }
 
 TEST_CASE("a user logs in by its certificate, and one that is refused hears why") {
@@ -85,12 +85,12 @@ TEST_CASE("a user logs in by its certificate, and one that is refused hears why"
                     Contains("not that of any user"));
   CHECK_THROWS_WITH(h.trusting("trusted.crt", h.users.sign({"shop.example.org"}, between(-9h, -1h)))
                         .list_topics(),
-                    Contains("refused this side's certificate, which has ended"));
+                    Contains("refused this side's certificate, which has expired"));
   CHECK(h.says("its certificate (shop.example.org) ended on"));
   CHECK_THROWS_WITH(h.trusting("trusted.crt", h.nodes.sign({"waybill-1"})).list_topics(),
                     Contains("a CA that it does not trust"));
   CHECK_THROWS_WITH(h.trusting("users-ca.crt").list_topics(),
-                    Contains("whom nobody here trusts: --ca FILE"));
+                    Contains("which is not a CA that this side trusts: --ca FILE"));
   h.trusting("trusted.crt", h.users.sign({"shop.example.org"}, between(-99h, 9h))).list_topics();
   CHECK(h.says("ALARM certificate-expires (user shop)"));
 }
@@ -98,7 +98,7 @@ TEST_CASE("a user logs in by its certificate, and one that is refused hears why"
 TEST_CASE("a node does not start with one CA for nodes and users") {
   secured_house h;
   h.put({{"users-ca.crt", h.nodes.own.chain}});
-  CHECK_THAT(h.node.try_start().error().detail, Catch::Contains("give users a CA of their own"));
+  CHECK_THAT(h.node.try_start().error().detail, Catch::Contains("give users their own CA"));
 }
 
 TEST_CASE("new connections get a new certificate, and who publishes meanwhile notices nothing") {
@@ -124,7 +124,7 @@ TEST_CASE("files that are of no use are an alarm, and the node goes on with thos
   h.node.start();
   const auto good = h.nodes.files_of("waybill-1");
   h.reload({{"node.key", good.at("node.key").substr(0, 80)}});
-  CHECK(h.says("no whole private key"));
+  CHECK(h.says("no complete, unencrypted private key"));
   const auto mend = [&] {
     CHECK_NOTHROW(h.trusting().list_topics());
     CHECK(comes_true(in_time, [&] { return h.alarm("certificate-unusable") == "warning"; }));

@@ -207,18 +207,18 @@ TEST_CASE("a compressed batch that is not right is refused by name, and others n
   };
   const std::string magic{"\x28\xb5\x2f\xfd", 4};
   const std::vector<bad> all{
-      {good.substr(0, good.size() / 2), ec::malformed_batch, "cut short or damaged"},
+      {good.substr(0, good.size() / 2), ec::malformed_batch, "truncated or damaged"},
       {magic, ec::malformed_batch, "ends within its header"},
       {wrong, ec::malformed_batch, "damaged"},
-      {good + "x", ec::malformed_batch, "1 bytes behind its frame"},
-      {good + good, ec::malformed_batch, "behind its frame"},
+      {good + "x", ec::malformed_batch, "1 bytes after its frame"},
+      {good + good, ec::malformed_batch, "after its frame"},
       // No content size; a dictionary; more bytes than any memory has.
       {magic + std::string{"\0\0\x29\0\0hello", 10}, ec::malformed_batch,
        "how many bytes it holds"},
       {magic + std::string{"\x21\x07\x05\x29\0\0hello", 11}, ec::malformed_batch, "dictionary"},
       {magic + "\xe0\x7f\x7f\x7f\x7f\x7f\x7f\x7f\x7f", ec::batch_too_large, "net.batch-bytes-max"},
       {compressed(std::string(1u << 20, '\0')), ec::batch_too_large, "net.batch-bytes-max"},
-      {compressed(std::string(1u << 10, '\0')), ec::malformed_batch, "behind its end"},
+      {compressed(std::string(1u << 10, '\0')), ec::malformed_batch, "after its end"},
       {compressed(malformed), ec::malformed_batch, "the batch"},
       {compressed(text_batch(501)), ec::limit_reached, "net.batch-messages-max"},
       {compressed(text_batch(2, 65u << 10)), ec::message_too_large, "net.message-bytes-max"}};

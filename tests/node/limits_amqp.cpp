@@ -48,7 +48,7 @@ void amqp_heartbeat() {
   without.open();
   CHECK(silent.open(1s).offered_heartbeat == 1);
   CHECK(silent.is_dropped());
-  CHECK(house.node().has_said("it has sent nothing for two heartbeats"));
+  CHECK(house.node().has_said("it has missed two heartbeats"));
   CHECK(without.declare_queue("jobs").what == amqp::id::queue_declare_ok);
   house.finish();
 }

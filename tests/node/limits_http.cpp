@@ -17,7 +17,7 @@ void http_connections() {
   house.expect_near("http.connections-max");
   raw_peer further{port};
   CHECK(further.is_closed_within(patience));
-  CHECK(house.node().has_said("connections over HTTP are refused: http.connections-max"));
+  CHECK(house.node().has_said("HTTP connections are refused: the limit of http.connections-max"));
   CHECK_NOTHROW(house.admin().list_topics());
   peers.clear();
   house.expect_over("http.connections-max");

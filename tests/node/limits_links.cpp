@@ -15,7 +15,7 @@ void expect_near(hosted_hub& of, std::string_view key) {
   REQUIRE(limit);
   std::string end{limit->at_end};
   end.pop_back(); // who shows the alarm ends its sentence
-  CHECK(of.is_told("what happens at its end: " + end));
+  CHECK(of.is_told("at the limit: " + end));
   alarms_met().insert(std::string{key});
 }
 
@@ -25,7 +25,7 @@ void link_connections() {
   while (lines.size() < 6)
     lines.push_back(dial(one.address(), patience));
   CHECK(ends(*lines.back().line));
-  CHECK(one.is_told("a connection was closed at once"));
+  CHECK(one.is_told("a connection was refused"));
   expect_near(one, "links.connections-max");
 }
 
@@ -77,7 +77,7 @@ void waiting_bytes() {
   REQUIRE(door);
   CHECK(ask(one, *door, std::string(16 * one_mib, 'x'), patience) == "timed_out");
   expect_near(one, "links.waiting-bytes-max");
-  CHECK(one.is_told("bytes wait to be sent"));
+  CHECK(one.is_told("bytes are waiting to be sent"));
   CHECK(one.call(two.address(), "depot-2"));
 }
 

@@ -55,7 +55,7 @@ void connections() {
   house.expect_near("net.connections-max");
   raw_peer further{house.port()};
   CHECK(further.is_closed_within(patience));
-  CHECK(house.node().has_said("connections are refused: net.connections-max"));
+  CHECK(house.node().has_said("connections are refused: the limit of net.connections-max"));
   CHECK_NOTHROW(house.admin().list_topics());
   for (auto& each : peers)
     CHECK_FALSE(each.is_closed_within(1ms));

@@ -214,16 +214,16 @@ house_plan with_deaf_sink(std::string bound) {
 void listener_timeout() {
   small_house house{with_deaf_sink("--extensions.listener-timeout=50ms")};
   CHECK(fail_auditor(house)); // something to tell
-  house.expect_alarm("ALARM sink-behind (deaf): the alarm sink deaf was not told of 1 alarms: "
-                     "it did not answer within");
+  house.expect_alarm(
+      "ALARM sink-behind (deaf): the alarm sink deaf missed 1 alarms: it did not answer within");
   house.finish();
 }
 
 void listener_queue() {
   small_house house{with_deaf_sink(flag("extensions.waiting-max", 1))};
   CHECK(fail_auditor(house)); // it is raised, and over: one of the two finds no room
-  house.expect_alarm("ALARM sink-behind (deaf): the alarm sink deaf was not told of 1 alarms: as "
-                     "many wait");
+  house.expect_alarm("ALARM sink-behind (deaf): the alarm sink deaf missed 1 alarms: its queue of "
+                     "notifications is full");
   house.finish();
 }
 

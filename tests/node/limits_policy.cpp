@@ -163,8 +163,8 @@ void stuck_after() {
   house.admin().create_topic("orders", 1);
   house.admin().set_group("orders", "billing", {});
   const auto ids = house.send("orders", 3);
-  house.expect_alarm("ALARM group-stuck (orders/0, group billing): nothing of orders/0, group "
-                     "billing was settled");
+  house.expect_alarm(
+      "ALARM group-stuck (orders/0, group billing): orders/0, group billing has settled nothing");
   house.expect_messages("orders", "billing", ids);
   house.expect_alarm("group-stuck is over");
   house.finish();
@@ -184,7 +184,8 @@ void dead_letters_alarm() {
   house.expect_alarm("ALARM dead-letters-growing (orders/0, group billing)");
   house.admin().list_dead_letters("orders", "billing", 0, {}, false,
                                   [](const auto&) { return true; });
-  house.expect_alarm("dead-letters-growing is over: somebody has looked");
+  house.expect_alarm(
+      "dead-letters-growing is over: the dead letters of orders/0, group billing were listed");
   CHECK(from.ack(2) == ec::none);
   house.finish();
 }

@@ -39,7 +39,7 @@ void user_partitions() {
   house.admin().create_topic("not.of.shop", 5);
   shop.create_topic("shop.one", 2);
   CHECK_THROWS_WITH(shop.create_topic("shop.two", 2),
-                    Catch::Contains("would have 4 partitions, and may have 3"));
+                    Catch::Contains("would have 4 partitions, and the limit is 3"));
   shop.create_topic("shop.two", 1);
   shop.delete_topic("shop.one");
   CHECK_NOTHROW(shop.create_topic("shop.three", 2));

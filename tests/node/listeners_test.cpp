@@ -106,7 +106,8 @@ TEST_CASE("a flood of dead letters finds a listener's queue bounded") {
   for (int i = 0; i < 50; ++i)
     bodies.push_back(std::to_string(i));
   g.bury(bodies);
-  CHECK(comes_true(patience, [&] { return g.node.has_said("as many wait for it"); }));
+  CHECK(
+      comes_true(patience, [&] { return g.node.has_said("its queue of notifications is full"); }));
   CHECK(g.held() == 51);
 }
 
@@ -118,7 +119,7 @@ TEST_CASE("what a listener that hangs was told or is to be told is bounded in by
     bodies.emplace_back(14u << 20, 'x');
   g.bury(bodies);
   CHECK(comes_true(patience, [&] {
-    return g.node.has_said("was not told of 1 dead letters: those that it has in hand");
+    return g.node.has_said("missed 1 dead letters: its pending notifications");
   }));
   CHECK(g.held() == bodies.size());
 }

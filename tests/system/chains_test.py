@@ -79,13 +79,13 @@ def files_that_peers_would_refuse_are_not_taken(w: Watched) -> None:
     certify("for-servers", "root", 999, IS_CA, "extendedKeyUsage=serverAuth")
     certify("no-ca", "root", 999, "basicConstraints=critical,CA:FALSE")
     for signer, extension, because in (("ended", "", "and not now"),
-                                       ("root", "extendedKeyUsage=serverAuth", "when this node dials"),
+                                       ("root", "extendedKeyUsage=serverAuth", "when this node connects to them"),
                                        ("root", "extendedKeyUsage=clientAuth", "clients and nodes will refuse"),
                                        ("for-servers", "", "purpose of the CA"), ("no-ca", "", "invalid CA")):
         certify("next", signer, 365, IS_NODE, extension)
         w.refuses("node", "next", signer, because=because)
     certify("next", "public", 365, IS_NODE)
-    w.refuses("node", "next", "for-servers", because="who is not in ca.crt")
+    w.refuses("node", "next", "for-servers", because="which is not in ca.crt")
 
 
 def the_earliest_end_of_the_chain_counts(w: Watched) -> None:
@@ -138,10 +138,10 @@ def a_node_starts_with_the_only_files_it_has(w: Watched) -> None:
     certify("next", "root", 365, IS_NODE, "extendedKeyUsage=serverAuth")
     install("node", "next")
     w.node.start()
-    w.has_alarm("certificate-unusable", "when this node dials")
+    w.has_alarm("certificate-unusable", "when this node connects to them")
     certify("next", "root", 365, IS_NODE, "extendedKeyUsage=serverAuth")
     w.takes("node", "next")
-    must("the alarm stays", any("dials" in each for each in w.alarms()))
+    must("the alarm stays", any("connects to them" in each for each in w.alarms()))
 
 
 def main(binaries: pathlib.Path) -> None:

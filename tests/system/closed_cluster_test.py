@@ -122,7 +122,7 @@ def certificates_that_ended_yesterday_still_link(w: World) -> None:
     w.sh(w.on(1, "waybill publish orders --body late"))
     alarms = alarms_of(w, 1)
     must("a critical alarm says so", re.search(r"critical.*certificate-expires.*node.crt ended on", alarms), alarms)
-    w.refused("waybill topic list", "ended on")
+    w.refused("waybill topic list", "expired on")
     w.sh("waybill certs renew certs")
     w.hand_out_certificates()
     until("all is well", lambda: w.try_sh("waybill cluster status")[0] == 0)

@@ -59,17 +59,17 @@ def a_url_is_all_that_a_client_needs(w: World) -> str:
          "waybill consume orders --group billing --max 1 --exec 'env > handed; cat /proc/$PPID/environ >> handed'")
     w.refused(f"WAYBILL_URL='{url}' waybill --server 10.0.0.1:7411 topic create mails", "shop may not")
     must("a command gets no secret", "wb_" not in pathlib.Path("handed").read_text())
-    w.refused(f"WAYBILL_URL='{url[:-4]}0000' waybill topic list", "whom nobody here trusts")
+    w.refused(f"WAYBILL_URL='{url[:-4]}0000' waybill topic list", "which is not a CA that this side trusts")
     w.refused(f"waybill --server '{url}' topic list", "never an argument")
     w.refused("waybill --secret canary topic list", "never an argument")
     w.sh(f"cp {w.files(1)}/lib/waybill/tls/ca.crt .; chmod 644 token")
     as_shop = "waybill --server 10.0.0.1 --secret-file token topic list"
     w.refused(f"{as_shop} --ca ca.crt", "chmod o-rw token")
     w.sh(f"chmod 600 token; {as_shop} --ca ca.crt")
-    w.refused(as_shop, "whom nobody here trusts", "--ca FILE")
-    w.refused("waybill --server 10.0.0.1 --ca ca.crt topic list", "takes nobody without a name")
-    w.refused("waybill --server 10.0.0.1 --plain topic list", "speaks TLS only")
-    must("the node says so too", "a client from 10.0.0.254 is refused: it came without TLS" in w.log(1), w.log(1))
+    w.refused(as_shop, "which is not a CA that this side trusts", "--ca FILE")
+    w.refused("waybill --server 10.0.0.1 --ca ca.crt topic list", "requires a login")
+    w.refused("waybill --server 10.0.0.1 --plain topic list", "requires TLS: use a newer client")
+    must("the node says so too", "a client from 10.0.0.254 is refused: it connected without TLS" in w.log(1), w.log(1))
     say("other machines: TLS and a name, or a sentence that says what is missing")
     return url
 
@@ -83,7 +83,7 @@ def http_has_the_same_doors(w: World) -> None:
             (w.on(1, here, "waybill"), '"by":"owner"'),
             (w.on(1, here, "bert"), '"user":"bert"'),
             (w.on(1, here), "the system user root is not known"),
-            (f"{curl} {bearer} http://10.0.0.1:7413/v1/session", "over TLS only"),
+            (f"{curl} {bearer} http://10.0.0.1:7413/v1/session", "requires TLS for connections from other machines"),
             (f"{secured} https://10.0.0.1:7413/v1/topics", " 401"),
             (f"{secured} https://10.0.0.1:7413/metrics", " 403"),
             (f"{secured} https://10.0.0.1:7413/health/ready", " 200"),
@@ -99,7 +99,7 @@ def http_has_the_same_doors(w: World) -> None:
 def no_secret_leaves_in_plain(w: World) -> None:
     with socket.create_server(("10.0.0.254", 7000)) as door:
         w.refused(w.on(1, "WAYBILL_SECRET=canary waybill --server 10.0.0.254:7000 --plain topic list"),
-                  "no secret is sent to another machine")
+                  "refusing to send a secret to another machine")
         must("nothing was sent", door.accept()[0].recv(100) == b"")
     say("--plain: no secret is sent")
 
@@ -117,7 +117,7 @@ def old_tls_is_refused(w: World) -> None:
             must(f"{version.name} with {ciphers} is refused", is_taken)
         except ssl.SSLError as error:
             must(f"{version.name} with {ciphers} is taken", not is_taken, error)
-    for words in ("its version of TLS is too old", "none of the ciphers"):
+    for words in ("its TLS version is too old", "none of this side's ciphers"):
         until(f"the node says: {words}", lambda: words in w.log(1))
     say("TLS 1.1 and old ciphers are refused")
 
@@ -143,7 +143,7 @@ def strangers_harm_nobody(w: World, url: str) -> None:
     must("a thousand handshakes take less than 64 MiB", resident_mib(w) - before < 64, resident_mib(w) - before)
     w.sh(f"WAYBILL_URL='{url}' waybill publish orders --body 'beside strangers'")
     must("a slow handshake is ended", slow.recv(1) == b"" and time.monotonic() - began >= 4.9)
-    until("the node says why", lambda: "10.0.0.7 is refused: its handshake of TLS has taken more than 5 s" in w.log(1))
+    until("the node says why", lambda: "10.0.0.7 is refused: its TLS handshake took more than 5 s" in w.log(1))
     must("most of one address went sooner", "too many connections have not logged in" in w.log(1))
     say("a thousand half-open handshakes and a slow one: a client works beside them")
 
@@ -153,7 +153,7 @@ def who_guesses_waits(w: World) -> None:
     log_in = "waybill login 10.0.0.1 --user anna --ca ca.crt"
     for _ in range(6):  # the sixth waits for its turn
         w.refused(f"echo canary-wrong | {log_in}", "user or secret is wrong")
-    w.refused(f"echo {PASSWORD} | {log_in} --timeout 500ms", "too many wrong logins")
+    w.refused(f"echo {PASSWORD} | {log_in} --timeout 500ms", "too many failed logins")
     w.sh(w.on(1, f"WAYBILL_SECRET={PASSWORD} waybill --server 127.0.0.1 --user anna topic list", "bert"))
     w.sh(log_in, PASSWORD + "\n")
     must("she is logged in", "login-" in w.sh("waybill user show anna"))
@@ -167,7 +167,7 @@ def who_guesses_waits(w: World) -> None:
 def plain_may_be_allowed(w: World, url: str) -> None:
     w.stop(1)
     w.start(1, CONFIGURATION + "tls = allowed\n")
-    w.refused("waybill --server 10.0.0.1 topic list", "takes nobody without a name")
+    w.refused("waybill --server 10.0.0.1 topic list", "requires a login")
     w.sh(w.on(1, "waybill user add anonymous --publish orders"))
     w.sh("seq 20000 | waybill --server 10.0.0.1 publish orders & plain=$!\n"
          f"seq 20000 | WAYBILL_URL='{url}' waybill publish orders; wait $plain")
@@ -199,7 +199,7 @@ def old_data_stay_open_on_their_machine(w: World) -> None:
         w.start(2, CONFIGURATION)
         must("another system user reads on", "two boxes" in w.sh(as_bert))
         until("the alarm stands", lambda: "anonymous-allowed" in w.try_sh(w.on(2, "waybill alarms"))[1])
-        w.refused(f"waybill --server 10.0.0.2 --ca {w.files(2)}/lib/waybill/tls/ca.crt topic list", "without a name")
+        w.refused(f"waybill --server 10.0.0.2 --ca {w.files(2)}/lib/waybill/tls/ca.crt topic list", "requires a login")
         w.stop(2)
     w.start(2)
     w.sh(w.on(2, f"waybill verify --file {SAMPLE}/receipts.txt; waybill user remove anonymous --yes"))
@@ -232,7 +232,7 @@ def a_forwarded_port_has_no_owner(w: World) -> None:
         for door in '--plain' '--ca rootless/tls/ca.crt'; do waybill --server 10.0.2.100 $door topic list || true; done
         curl -sS --noproxy '*' --cacert rootless/tls/ca.crt -w 'status %{http_code}' https://10.0.2.100:7413/v1/topics"""
     said = w.sh(f"unshare --map-root-user --net sh -ec {shlex.quote(inside)}")
-    must("a visitor needs TLS and a name", all(each in said for each in ("TLS only", "without a name", "status 401")), said)
+    must("a visitor needs TLS and a name", all(each in said for each in ("requires TLS", "requires a login", "status 401")), said)
     say("a user namespace: the owner comes over loopback alone")
 
 

@@ -165,7 +165,7 @@ def a_node_that_goes(cli: programs.CommandLine, node: programs.Node) -> None:
         pass
     node.kill()
     told = run.communicate(timeout=120)[1]
-    spans = re.findall(r"obody has answered for topic 'orders' for (\d+) s", told)
+    spans = re.findall(r"o node has responded for topic 'orders' for (\d+) s", told)
     must("that is said when the silence would be over", run.returncode == 1 and spans and int(spans[0]) < 15, told)
     say("--idle-exit: a node that goes is told soon")
 

@@ -57,7 +57,7 @@ def main():
         must("a topic that is gone is named", status == 1 and '"gone", which does not exist' in said, said)
         billing.write_text("something else\n")
         status, said = cli.try_call("audit", "--with", billing)
-        must("a file that is none is refused", status == 1 and "is not a ledger" in said, (status, said))
+        must("a file that is none is refused", status == 1 and "is not a Waybill ledger" in said, (status, said))
         say("who has more is told, and where")
 
         late = work / "late.ledger"

@@ -74,7 +74,7 @@ def partitions_move(cluster):
             moved = cli.objects("--server", server, "partition", "move", "orders", "0", "--to", ",".join(nodes))[0]
             must("it is where it was sent, led by the first", (moved["replicas"], sorted(moved["in_sync"]), moved["leader"])
                  == (nodes, sorted(nodes), nodes[0]), moved)
-    for words, wanted in ((("0", "--to", "1,9"), "no live node"), (("0", "--to", "1,1"), "not several"),
+    for words, wanted in ((("0", "--to", "1,9"), "no live node"), (("0", "--to", "1,1"), "only one replica"),
                           (("6", "--to", "1,2"), "partitions 0 to 5")):
         status, said = cli.try_call("partition", "move", "orders", *words)
         must("what cannot be is refused, with the reason", status == 1 and wanted in said, (status, said))
@@ -164,7 +164,7 @@ def a_leader_by_force(cluster, leaves="stop", comes_back="start"):
     kept = cluster.directory / "kept"
     cli.call("publish", "risky", "--receipts", kept, lines=["kept"])
     status, said = cli.try_call("partition", "force-leader", "risky", "0", second, "--yes-lose-data")
-    must("nobody is forced while there is a leader", status == 1 and "nothing is gained" in said, (status, said))
+    must("nobody is forced while there is a leader", status == 1 and "no need to force a leader" in said, (status, said))
     cluster.do("stop", second)
     until("the other one is alone", lambda: partitions(cli, "risky")[0]["in_sync"] == [first])
     cli.call("publish", "risky", lines=["lost"] * 3)

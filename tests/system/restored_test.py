@@ -144,7 +144,7 @@ def a_cluster_is_put_back(binaries, work):
         until("that one has seen what it lacks", lambda: "copy-renewed" in
               (cluster.directory / f"node-{member}.log").read_text())
         there = cluster.servers[int(member) - 1]
-        until("an alarm tells it", lambda: "given up: the copy has lost entries" in
+        until("an alarm tells it", lambda: "discarded: the replica has lost at least entries" in
               programs.in_one_line(cli.try_call("--server", there, "alarms")[1]))
         until("the alarm names the cause, and the way out", lambda: re.search(
             "every replica is older than ZooKeeper's record.*force-leader --all",

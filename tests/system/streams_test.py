@@ -177,7 +177,7 @@ def nobody_answers(binaries):
             node.kill_if_alive()
         for run in runs:
             told = run.communicate(timeout=60)[0]
-            must("nobody answered", run.returncode == 1 and "nobody has answered" in told.lower(), (run.returncode, told))
+            must("nobody answered", run.returncode == 1 and "no node has responded" in told.lower(), (run.returncode, told))
         status, told = cli.try_call("--timeout", "1s", "consume", "ten", "--group", "g", "--idle-exit", "1")
         must("and where no node is at all", status == 1, told)
     say("--idle-exit: that nobody answers is an error")

@@ -71,7 +71,7 @@ def it_outlives_its_leader(cluster, work, receipt, story):
 
 
 def wrong_words(cli):
-    for words, status, wanted in ((("orders",), 2, "TOPIC/PARTITION/OFFSET"), (("orders/0/99",), 1, "none yet"),
+    for words, status, wanted in ((("orders",), 2, "TOPIC/PARTITION/OFFSET"), (("orders/0/99",), 1, "does not exist yet"),
                                   (("orders/7/0",), 1, "partitions 0 to 0"), (("bills/0/0",), 1, "bills")):
         found = cli.try_call("trace", *words)
         must(f"trace {' '.join(words)} is refused, with the reason", found[0] == status and wanted in found[1], found)

@@ -115,7 +115,7 @@ def the_old_data_are_whole(w: World) -> None:
     alarms = w.try_sh(f"waybill alarms {SERVERS}")[1]
     must("alarms say that it is open", all(each in alarms for each in ("plain-allowed", "anonymous-allowed", "link-plain")),
          alarms)
-    w.refused(f"waybill user add anna --token {SERVERS}", "whoever reaches ZooKeeper")
+    w.refused(f"waybill user add anna --token {SERVERS}", "anyone who can reach ZooKeeper")
     say("one stop: receipts, group and dead letter of the first release are there, for clients without a name")
 
 
@@ -133,7 +133,7 @@ def test(w: World) -> None:
     must("who comes without a name is listed", "steady" in w.sh(f"waybill user show anonymous {AS_ANNA}"))
     published = nameless.finish()
     w.sh(f"waybill user remove anonymous --yes {AS_ANNA}")
-    w.refused(f"waybill topic list {SERVERS}", "takes nobody without a name")
+    w.refused(f"waybill topic list {SERVERS}", "requires a login")
     for number in NODES:
         await_in_sync(w, AS_ANNA)
         w.stop(number)

@@ -50,7 +50,7 @@ def no_queue_goes_with_what_others_need(node: AmqpNode, connection: Any) -> None
         other.queue_delete("buried", if_empty=True)
     node.waybill.call("topic", "create", "native", "--partitions", "1")
     node.waybill.call("group", "set", "native", "queue")
-    with refused(connection, 406, "is no queue") as other:
+    with refused(connection, 406, "is not a queue") as other:
         other.queue_declare("native", exclusive=True)
     channel.queue_declare("shared", auto_delete=True)
     node.waybill.call("group", "set", "shared", "archive")
@@ -197,7 +197,7 @@ def a_retry_may_keep_its_headers(node: AmqpNode, connection: Any) -> None:
     channel.queue_declare("circle-0", arguments=dead_letters_to("circle-1", message_ttl=1))
     channel.queue_declare("circle-1", arguments=dead_letters_to("circle-0", message_ttl=1))
     channel.basic_publish("", "circle-0", "x", properties)
-    until("a real circle still ends", lambda: "leads in a circle" in log_of(node))
+    until("a real circle still ends", lambda: "routes them in a cycle" in log_of(node))
 
 
 def cleanup_spares_an_exchange_that_was_declared_again(node: AmqpNode, connection: Any) -> None:
@@ -224,7 +224,7 @@ def a_message_beyond_timed_max_gets_its_nack_at_once(node: AmqpNode, connection:
         except pika.exceptions.NackError:
             nacked += 1
     must("only those beyond are nacked", (nacked, ready_in(channel, "timed")) == (10, 2 * TIMED_MAX + 10), nacked)
-    must("none has waited for its timeout", "timed has not taken the message" not in log_of(node))
+    must("none has waited for its timeout", "timed did not accept the message" not in log_of(node))
 
 
 def headers_of_other_types_are_read_or_refused(node: AmqpNode, connection: Any) -> None:

@@ -33,7 +33,7 @@ def topics_are_open_to_both_sides(node: AmqpNode, connection: Any) -> None:
          == ("orders", {"waybill-key": "native"}, b"two boxes"), properties)
     with refused(connection, 404, "no topic 'ordres'") as other:
         other.basic_publish("waybill.topics", "ordres", "")
-    with refused(connection, 406, "is no queue") as other:
+    with refused(connection, 406, "is not a queue") as other:
         other.queue_declare("orders")
     channel.queue_declare("mail")
     channel.queue_declare("mail/retry")

@@ -58,7 +58,7 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
     with refused(shop, 406, "authenticated user was 'shop'") as channel:
         channel.basic_publish("shop.events", "", "x", pika.BasicProperties(user_id="bank"))
     for own in lambda c: c.queue_declare("", exclusive=True), lambda c: c.basic_consume("amq.rabbitmq.reply-to", print, True):
-        with refused(shop, 403, "the node names this queue") as channel:
+        with refused(shop, 403, "the node generates this queue's name") as channel:
             own(channel)
     grants = [word for name in ("amq.gen-*", "amq.rabbitmq.reply-to*") for word in ("--manage", name, "--consume", name + "/*")]
     with connect(node.address, "asker", token_of(node, "asker", "--manage", "bank", *grants)) as asker:

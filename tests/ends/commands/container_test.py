@@ -54,7 +54,7 @@ def a_named_home_follows_its_name_and_nothing_else(desk: Desk) -> None:
     shutil.copy(desk.folder / "named.db", desk.folder / "beside.db")
     for words in (("named.db",), ("named.db", "--outbox-home", "staging"), ("beside.db", "--outbox-home", "shop")):
         desk.says(1, "outbox-copied", "outbox", "flush", *words)
-    desk.says(2, "no name", "outbox", "status", "named.db", "--outbox-home", "a:b")
+    desk.says(2, "not a valid name", "outbox", "status", "named.db", "--outbox-home", "a:b")
     must("only the home has sent", desk.bodies("named") == ["one", "two", "three"], desk.bodies("named"))
     desk.call("outbox", "moved", "named.db", "--outbox-home", "renamed")
     desk.says(0, "1 message sent", "outbox", "flush", "named.db", "--outbox-home", "renamed")

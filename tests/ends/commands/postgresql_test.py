@@ -113,7 +113,7 @@ def a_silent_database_costs_a_message_no_attempt(desk: Desk, server: Postgresql)
         # The server never hears that this transaction was given up, and must free its record by itself.
         proxy.freezes_at, proxy.freezes_new = b"in the work", True
         desk.call("publish", "frozen", "--body", "in the work")
-        until("the message is given back", lambda: "messages wait for it" in consume.text())
+        until("the message is given back", lambda: "messages are waiting for it" in consume.text())
         proxy.freezes_new = False
         until("it is done later", lambda: desk.is_settled("frozen", "g"))
         desk.stop(consume)
@@ -140,7 +140,7 @@ def a_full_database_makes_no_dead_letters(desk: Desk, server: Postgresql) -> Non
             CREATE TRIGGER refuse BEFORE INSERT ON charges EXECUTE FUNCTION refuse()""")
         consumers.append((db, desk.begin(f"waybill consume {name} --group g --inbox {db.text} --sql '{CHARGE}' --together 2")))
     for db, consume in consumers:
-        until("messages wait", lambda: "messages wait for it" in consume.text())
+        until("messages wait", lambda: "messages are waiting for it" in consume.text())
         db.rows("DROP TRIGGER refuse ON charges")
         until("all are done when there is room", lambda: desk.is_settled(db.name, "g"))
         desk.stop(consume)

@@ -58,8 +58,8 @@ TEST_CASE("another node, another version and garbage are refused, with words for
   const auto other = one.call(two.address(), "depot-4");
   REQUIRE_FALSE(other);
   CHECK(other.error().code == ec::version_unsupported);
-  CHECK(other.error().detail.find("looks for node depot-4") != std::string::npos);
-  CHECK(two.is_told("looks for node depot-4"));
+  CHECK(other.error().detail.find("tried to connect to node depot-4") != std::string::npos);
+  CHECK(two.is_told("tried to connect to node depot-4"));
   const auto version = one.call(newer.address(), "depot-3");
   REQUIRE_FALSE(version);
   CHECK(version.error().detail.find("version 7") != std::string::npos);
@@ -97,7 +97,7 @@ TEST_CASE("who says nothing is closed after its time, and further connections at
   for (auto& each : all)
     CHECK(ends(*each.line));
   CHECK(one.is_told("links.connections-max"));
-  CHECK(one.is_told("nobody has greeted in time"));
+  CHECK(one.is_told("the handshake timed out"));
   hosted_hub two{"depot-2"};
   CHECK(two.call(one.address(), "depot-1"));
 }
@@ -145,7 +145,7 @@ TEST_CASE("a node that was asleep itself takes no other one for silent") {
     REQUIRE(stranger->write({&part, 1}) == garbage.size());
     std::this_thread::sleep_for(1'200ms); // so long it sleeps
   }
-  CHECK(one.is_told("no frame of another node's"));
+  CHECK(one.is_told("not a frame from another node"));
   CHECK(ask(two, *door, "hello", link_patience) == "hello");
 }
 

@@ -62,12 +62,12 @@ TEST_CASE("a user's certificate opens no link, nor does another node's") {
   secured_hub user{"depot-1", of_user, "depot-1"};
   const auto refused = user.call_over_tls(three.address(), "depot-3");
   REQUIRE_FALSE(refused);
-  CHECK(three.is_told("is signed by \"Users\", whom nobody here trusts"));
+  CHECK(three.is_told("is signed by \"Users\", which is not a CA that this side trusts"));
 
   secured_hub thief{"depot-2", ca.files_of("depot-9"), "depot-9"};
   secured_hub four{"depot-4", ca}; // a hub tells one refusal now and then
   CHECK_FALSE(thief.call_over_tls(four.address(), "depot-4"));
-  CHECK(four.is_told("node depot-2 has shown the certificate of depot-9"));
+  CHECK(four.is_told("node depot-2 presented the certificate of depot-9"));
 }
 
 TEST_CASE("a link that stands ends when its node is banned, or its CA goes") {
@@ -84,7 +84,7 @@ TEST_CASE("a link that stands ends when its node is banned, or its CA goes") {
   }
   SECTION("another CA") {
     two.ring->put(*tls::make_keys(authority{"Next"}.files_of("depot-2"), "depot-2", {}));
-    CHECK(two.is_told("has left ca.crt"));
+    CHECK(two.is_told("is no longer in ca.crt"));
   }
   CHECK_FALSE(one.call_over_tls(two.address(), "depot-2"));
 }

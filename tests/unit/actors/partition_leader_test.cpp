@@ -309,7 +309,7 @@ TEST_CASE("a partition with fewer replicas than were asked for is told of, until
   const auto small = std::ranges::find(told, "under-replicated", &alarm_report::name);
   REQUIRE(small != told.end());
   CHECK(small->detail ==
-        "only 2 of 3 replicas of orders/0 are in sync, and only 2 nodes are to have one");
+        "only 2 of 3 replicas of orders/0 are in sync, and only 2 nodes are assigned one");
   CHECK(std::ranges::count(told, "set-at-minimum", &alarm_report::name) == 1);
   asker->send(leader, atom::retain_v, retention_settings{}, std::uint32_t{2});
   wait_for(0);

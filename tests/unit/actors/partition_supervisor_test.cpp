@@ -456,7 +456,7 @@ TEST_CASE("a topic's replicas become as many as are asked for, and never fewer t
   CHECK(ask_for(4).code == ec::limit_reached);
   const auto too_few = ask_for(1);
   CHECK(too_few.code == ec::bad_argument);
-  CHECK_THAT(too_few.detail, Catch::Contains("it needs as many at least, not 1"));
+  CHECK_THAT(too_few.detail, Catch::Contains("it needs at least that many, not 1"));
   CHECK(ask_for(2).code == ec::none);
   CHECK(replicas() == std::vector<std::string>{"node-2", "node-1"});
 }

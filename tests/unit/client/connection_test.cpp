@@ -34,7 +34,7 @@ TEST_CASE("a node that hangs is left for another one, and not waited for by thos
   p.send("before");
   const auto hanging = first.hang();
   p.send("while it hangs");
-  CHECK(said->count("it answers nothing any more") == 1);
+  CHECK(said->count("it has stopped responding") == 1);
   CHECK(second.logins() == 2);
 
   client late{first.address() + "," + second.address(), quick()};

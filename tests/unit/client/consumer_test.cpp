@@ -63,7 +63,7 @@ TEST_CASE("a consumer holds no more than its credit, and what is over it goes ba
   client c{depot.address(), quick(said)};
   auto consumer = c.subscribe("orders", "g", {.credit_messages = 10});
   REQUIRE(depot.eventually([&] { return depot.given_back() >= 5; }));
-  CHECK(said->count("more of 'orders' than the credit") == 1);
+  CHECK(said->count("more messages of 'orders' than the credit") == 1);
   std::set<std::string> seen;
   while (seen.size() < 40) {
     const auto m = consumer.next(10s);

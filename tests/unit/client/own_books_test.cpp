@@ -105,7 +105,8 @@ TEST_CASE("why a ledger cannot be kept, or read, is told") {
   REQUIRE(::mkfifo((file.folder / "pipe").c_str(), 0600) == 0);
   for (const auto* const strange : {"", "empty", "pipe"}) {
     CAPTURE(strange);
-    CHECK_THAT(said_of((file.folder / strange).string()), Catch::Contains("is not a ledger"));
+    CHECK_THAT(said_of((file.folder / strange).string()),
+               Catch::Contains("is not a Waybill ledger"));
   }
   CHECK_THAT(said_of((file.folder / "no" / "folder").string()),
              Catch::Contains("No such file or directory"));

@@ -443,7 +443,7 @@ TEST_CASE("after a partition has lost its end, a producer goes on with all that 
   CHECK(failure_of(r) == "none");
   p.send("d");
   CHECK(depot.log("orders", 0) == std::vector<std::string>{"a", "c", "d"});
-  CHECK(said->count("the partition has lost what came last") == 1);
+  CHECK(said->count("the partition has lost its latest batches") == 1);
 }
 
 TEST_CASE("an opening is repeated until the node can do it", "[producer][trouble]") {

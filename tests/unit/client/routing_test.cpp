@@ -118,16 +118,16 @@ TEST_CASE("an address that leads nowhere from here does no harm, and is told onc
   auto p = c.producer("orders", patient());
   REQUIRE(one.eventually([&] {
     p.send({.body = "x", .partition = 1});
-    return said->count("is not reached directly") > 0;
+    return said->count("cannot be reached directly") > 0;
   }));
   for (int i = 0; i < 50; ++i)
     p.send({.body = "x", .partition = 1});
-  CHECK(said->count("is not reached directly") == 1);
+  CHECK(said->count("cannot be reached directly") == 1);
   CHECK(last_node(one, 1) == "1");
   client another{one.address(), quick(said)};
   const auto from = another.subscribe("orders", "billing");
   CHECK(one.subscriptions() == 1);
-  CHECK(said->count("is not reached directly") == 2); // once for each client
+  CHECK(said->count("cannot be reached directly") == 2); // once for each client
   CHECK(stranger.log("orders").empty());
   CHECK(one.log("orders", 1).size() == one.publishes().size());
 }

@@ -109,7 +109,7 @@ TEST_CASE("what is not served is refused with a sentence", "[http]") {
   const house h;
   const auto lost = h.ask("GET /welll");
   CHECK(lost.status == 404);
-  CHECK(lost.body == "There is nothing at /welll. This node answers at:\n/well\n/late\n/large\n");
+  CHECK(lost.body == "There is nothing at /welll. This node serves:\n/well\n/late\n/large\n");
   CHECK(h.ask("GET /well/").status == 404);
   CHECK(h.ask("GET /../well").status == 404);
   const auto changing = h.ask("DELETE /well");

@@ -149,7 +149,7 @@ TEST_CASE("a batch is one frame and nothing else", "[nouns]") {
   for (const auto& tail : {std::string(1, '\0'), std::string(8, 'x'), frame, skippable}) {
     const auto why = refusal_of(frame + tail);
     CHECK(why.code == ec::malformed_batch);
-    CHECK_THAT(why.detail, Catch::Contains(std::to_string(tail.size()) + " bytes behind"));
+    CHECK_THAT(why.detail, Catch::Contains(std::to_string(tail.size()) + " bytes after"));
   }
   CHECK_FALSE(is_compressed(skippable + frame));
 }

@@ -199,7 +199,7 @@ TEST_CASE("what a record's type forbids is refused, though its bytes are well fo
             r.setProducer("till");
             r.setNaming(3);
           })),
-          "naming number 3");
+          "naming code 3");
   damaged(decode_group_record(made_by_hand<format::GroupRecord>([](auto r) {
             r.setAction(1);
             r.setGroup("no such name");
@@ -218,7 +218,7 @@ TEST_CASE("what a record's type forbids is refused, though its bytes are well fo
           })),
           "number");
   damaged(decode_dead_letter(made_by_hand<format::DeadLetter>([](auto r) { r.setWhy(6); })),
-          "why number 6");
+          "reason code 6");
   damaged(decode_delivery_record(made_by_hand<format::DeliveryRecord>([](auto r) {
             auto group = r.initGroups(1)[0];
             group.setGroup("billing");

@@ -92,7 +92,7 @@ TEST_CASE("what is broken or UTF-32 is refused by name", "[text_encoding]") {
   CHECK(why("\0\0\xfe\xff\0\0\0a"s).find("UTF-32") != std::string::npos);
   for (const auto& bytes : {"\xff\xfe\x61\0\x62"s, "\xff\xfe\x3d\xd8"s, "\xff\xfe\x3d\xd8\x61\0"s,
                             "\xff\xfe\xe6\xdc"s, "\xff\xfe\x3d\xd8\x3d\xd8"s})
-    CHECK(why(bytes) == "it is UTF-16 with half a character in it");
+    CHECK(why(bytes) == "it is UTF-16 with an incomplete character");
 }
 
 TEST_CASE("a whole text is UTF-8 without its mark", "[text_encoding]") {

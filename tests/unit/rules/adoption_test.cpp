@@ -56,7 +56,7 @@ TEST_CASE("a copy that is damaged does not lead", "[adoption]") {
   CHECK(plan.found == 1);
   CHECK(plan.promised == epoch{10}); // whoever promised it must not refuse the next leader
   CHECK(plan_adoption(with_copies({{"a", {damaged}}}), {}).front().hindrance ==
-        "none of its copies is sound");
+        "none of its replicas is intact");
 }
 
 TEST_CASE("it is told when none of the copies that are there may have been in sync", "[adoption]") {

@@ -47,9 +47,8 @@ TEST_CASE("the only replica is missed by its partition", "[can-stop]") {
 TEST_CASE("nobody is told to wait for replicas that a partition shall not have", "[can-stop]") {
   std::vector<replica_standing> all{{"orders/0", {"1"}, 1, true}};
   CHECK(to_text("1", waiting_without("1", all, {})) ==
-        "Not without a break: node 1 has the only replica of 1 partition.\n"
-        "It is away while the node is.\n"
-        "orders/0 (it has no other replica)\n");
+        "Not without downtime: node 1 has the only replica of 1 partition.\nIt is unavailable "
+        "while the node is down.\norders/0 (it has no other replica)\n");
   all.push_back({"mails/7", {"1", "3"}, 2});
   const auto text = to_text("1", waiting_without("1", all, {}));
   CHECK(text.starts_with("Not now: without node 1, 2 partitions confirm nothing. Wait until"));
@@ -57,12 +56,12 @@ TEST_CASE("nobody is told to wait for replicas that a partition shall not have",
 }
 
 TEST_CASE("people are told what would wait, and for whom", "[can-stop]") {
-  CHECK(to_text("1", {}) == "Node 1 can be stopped: every partition goes on without it.\n");
+  CHECK(to_text("1", {}) == "Node 1 can be stopped: every partition stays available without it.\n");
   const std::vector<replica_standing> two{{"orders/0", {"1", "2"}, 2}, {"mails/7", {"1", "3"}, 2}};
   const auto text = to_text("1", waiting_without("1", two, {}));
   CHECK(text.starts_with("Not now: without node 1, 2 partitions confirm nothing."));
-  CHECK(text.find("\norders/0 (in sync besides: 2; it takes 2)\n") != std::string::npos);
-  CHECK(text.find("\nmails/7 (in sync besides: 3; it takes 2)\n") != std::string::npos);
+  CHECK(text.find("\norders/0 (other replicas in sync: 2; required: 2)\n") != std::string::npos);
+  CHECK(text.find("\nmails/7 (other replicas in sync: 3; required: 2)\n") != std::string::npos);
 
   const std::vector<replica_standing> many(250, {"orders/0", {"1"}, 1});
   const auto cut = to_text("1", waiting_without("1", many, {}));

@@ -64,7 +64,7 @@ TEST_CASE("a silent member that may leave is waited for when it does not", "[com
   CHECK(wait->nodes == node_names{"3"});
   CHECK(to_text(*wait, "orders/0 has confirmed nothing", 2, wall_time{}) ==
         "orders/0 has confirmed nothing since 1970-01-01T00:00:00Z: it waits for node 3, which "
-        "cannot leave the in-sync set while the coordinator does not record that");
+        "cannot leave the in-sync set until the coordinator records the change");
 }
 
 TEST_CASE("people are told how many of which nodes are waited for", "[commit_wait]") {
@@ -73,13 +73,13 @@ TEST_CASE("people are told how many of which nodes are waited for", "[commit_wai
                               wall_time{1'700'000'000'123ms});
     const std::string before = "It has done nothing since 2023-11-14T22:13:20Z: it waits for ";
     REQUIRE(text.starts_with(before));
-    return text.substr(before.size(), text.rfind(", since") - before.size());
+    return text.substr(before.size(), text.rfind(", because") - before.size());
   };
   CHECK(told({"2"}, 1) == "node 2");
   CHECK(told({"2", "3"}, 1) == "node 2 or 3");
   CHECK(told({"2", "3"}, 2) == "nodes 2 and 3");
   CHECK(told({"2", "3", "4"}, 2) == "2 of the nodes 2, 3, 4");
-  CHECK(told({}, 1) == "a further replica");
+  CHECK(told({}, 1) == "another replica");
 }
 
 } // namespace

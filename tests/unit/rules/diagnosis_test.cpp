@@ -91,7 +91,7 @@ TEST_CASE("consumers that hold messages and settle none are told by name", "[dia
   CHECK(found.messages == 40);
   CHECK(found.first == at(1'041));
   CHECK(found.since == noon - 5min);
-  CHECK(says(found, "crm-8 holds 40 messages since 2026-01-01T11:55:00.000Z"));
+  CHECK(says(found, "crm-8 has held 40 messages since 2026-01-01T11:55:00.000Z"));
   CHECK(says(found, "the first at 2026-01-01T12:02:00.000Z"));
   CHECK(found.command == "waybill trace orders/2/1041");
   SECTION("not those who have settled something since") {
@@ -100,13 +100,13 @@ TEST_CASE("consumers that hold messages and settle none are told by name", "[dia
   }
   SECTION("but those who answer nothing, too") {
     f.consumers = {{.name = "crm-1", .is_silent = true}};
-    CHECK(says(diagnose(f), "crm-1 answers nothing since a lease of it ran out."));
+    CHECK(says(diagnose(f), "crm-1 has not responded since one of its leases expired."));
   }
   SECTION("ten of them at the most") {
     f.consumers.assign(12, holder("crm", 1, 5min));
     CHECK(diagnose(f).consumers.size() == 10);
     CHECK(diagnose(f).messages == 12);
-    CHECK(says(diagnose(f), "So do 2 others."));
+    CHECK(says(diagnose(f), "The same applies to 2 others."));
   }
 }
 
@@ -129,7 +129,7 @@ TEST_CASE("failures with one reason are found, whatever numbers it has in it", "
   const auto found = diagnose(f);
   CHECK(found.why == finding::cause::fails);
   CHECK(says(found, "4 messages failed with \"timeout calling 10.0.0.7\""));
-  CHECK(says(found, "orders/2/1, 3 times of 3"));
+  CHECK(says(found, "orders/2/1, has failed 3 times out of 3"));
   CHECK(found.command == "waybill trace orders/2/1");
   SECTION("and are not what holds up many others") {
     waits(f, 10'000);
@@ -156,12 +156,12 @@ TEST_CASE("a limit that holds the group back is named, and else its pace counts"
   waits(f, 6'000);
   f.pace = pace_watch::pace{20, 120};
   CHECK(diagnose(f).why == finding::cause::slow);
-  CHECK(says(diagnose(f), "all is settled at 2026-01-01T12:01:00.000Z"));
+  CHECK(says(diagnose(f), "the backlog will be cleared at 2026-01-01T12:01:00.000Z"));
   f.pace = pace_watch::pace{120, 20};
   CHECK(says(diagnose(f), "more consumers are needed"));
   f.passed = {"delivery.settled-ranges-max"};
   CHECK(diagnose(f).why == finding::cause::held_back);
-  CHECK(says(diagnose(f), "delivery.settled-ranges-max is passed"));
+  CHECK(says(diagnose(f), "delivery.settled-ranges-max is exceeded"));
 }
 
 TEST_CASE("a pace is told from looks that lie apart, and not from old ones", "[diagnosis]") {

@@ -19,7 +19,7 @@ TEST_CASE("a dead letter that is missing, extra or told twice is named", "[ledge
     case 0:
       h.dead_letters.erase(h.dead_letters.begin() + static_cast<long>(place));
       REQUIRE(names(h.audit(), name + message));
-      REQUIRE(names(h.audit(), "the dead letter is missing in the store"));
+      REQUIRE(names(h.audit(), "the dead letter is missing from the store"));
       REQUIRE(names(h.audit(), std::to_string(offset.value)));
       break;
     case 1:
@@ -29,7 +29,7 @@ TEST_CASE("a dead letter that is missing, extra or told twice is named", "[ledge
       break;
     default:
       h.dead_letters.push_back(h.dead_letters[place]);
-      REQUIRE(names(h.audit(), name + "the store told a dead letter twice"));
+      REQUIRE(names(h.audit(), name + "the store returned a dead letter twice"));
     }
     const auto books = h.audit();
     REQUIRE_FALSE(books.balances);
@@ -48,7 +48,7 @@ TEST_CASE("what a seek skipped, and is to come back, is named where the log has 
     ++seen;
     h.basis.state.groups[0].skipped[wall_time{milliseconds{5'000}}] = {just(gone->offsets.first)};
     const auto books = h.audit();
-    REQUIRE(names(books, "skipped by a seek, to come back, and no longer in the log"));
+    REQUIRE(names(books, "skipped by a reversible seek, and no longer in the log"));
     REQUIRE_FALSE(books.balances);
   });
   CHECK(seen > 0);
@@ -83,7 +83,7 @@ TEST_CASE("dead letters that came or went while they were read are no fault", "[
     h.dead_letters.erase(own);
     h.dead_letters.emplace_back("early", message_offset{needed});
     REQUIRE(names(audit_at_work(h, later), "message " + std::to_string(gone.value) +
-                                               ": the dead letter is missing in the store"));
+                                               ": the dead letter is missing from the store"));
     REQUIRE(names(audit_at_work(h, later), "message " + std::to_string(needed) +
                                                ": the store has a dead letter that the group"));
     group.dead_letters.erase(gone);
@@ -165,7 +165,7 @@ TEST_CASE("a message is in one place for its group", "[ledger]") {
       const auto one = held.leased[h.draw(held.leased.size())];
       spoilt.basis.out[0].delayed.push_back(one);
       REQUIRE(
-          names(spoilt.audit(), name + text_of(one) + ": both out with a consumer and waiting"));
+          names(spoilt.audit(), name + text_of(one) + ": both unacked and waiting for delivery"));
       REQUIRE_FALSE(spoilt.audit().groups[0].balances);
       spoilt = h;
       spoilt.basis.out[0].leased.push_back(one);
@@ -205,8 +205,7 @@ TEST_CASE("a replica whose groups' books are others than its leader's is told so
   const auto name = "group '" + leader.groups[0].group + "'";
   auto other = replica;
   ++other.groups[0].acked.count;
-  CHECK(differences(leader, other) ==
-        std::vector{name + ": its books are others than its leader's"});
+  CHECK(differences(leader, other) == std::vector{name + ": its books differ from its leader's"});
   other = replica;
   other.groups.erase(other.groups.begin());
   CHECK(differences(leader, other) == std::vector{name + " is missing"});

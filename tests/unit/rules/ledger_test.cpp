@@ -142,7 +142,7 @@ TEST_CASE("an entry that is there twice is named", "[ledger]") {
     INFO(all_of(books));
     REQUIRE_FALSE(books.balances);
     REQUIRE(names(books, "entry " + std::to_string(twice.index.value) + ", with " +
-                             text_of(offsets_of(twice)) + ", is in the log although"));
+                             text_of(offsets_of(twice)) + ", is at the wrong position in the log"));
   });
 }
 
@@ -221,7 +221,7 @@ TEST_CASE("fields that do not fit are found although the chain is whole", "[ledg
   }
   SECTION("messages that lie in no entry") {
     s.log[1].first_offset = message_offset{3};
-    finds("message 2 should lie before entry 2, but no entry has them");
+    finds("message 2 should come before entry 2, but no entry has them");
   }
   SECTION("an epoch that falls") {
     s.log[1].written = epoch{4};
@@ -229,7 +229,7 @@ TEST_CASE("fields that do not fit are found although the chain is whole", "[ledg
   }
   SECTION("a stamp that falls") {
     s.log[2].stamped = wall_time{milliseconds{9}};
-    finds("entry 3, with messages 4 to 5, has an earlier stamp");
+    finds("entry 3, with messages 4 to 5, has an earlier timestamp");
   }
   SECTION("messages in an entry that carries none, and a batch without any") {
     s.log[1].kind = entry_kind::delivery;
@@ -282,11 +282,13 @@ TEST_CASE("a dropped range whose edges do not fit is named", "[ledger]") {
       {[](auto&, auto& r) { ++r.before.low; }, {"does not follow the entry before it: the chain"}},
       {[](auto&, auto& r) { ++r.after.low; },
        {"does not follow the entry before it: the chain", "does not end with the hash"}},
-      {[](auto&, auto& r) { ++r.entries.last.value; }, {"is in the log although", "reaches past"}},
-      {[](auto&, auto& r) { ++r.entries.first.value; }, {"is missing", "does not begin behind"}},
+      {[](auto&, auto& r) { ++r.entries.last.value; },
+       {"is at the wrong position in the log", "reaches past"}},
+      {[](auto&, auto& r) { ++r.entries.first.value; },
+       {"is missing", "does not begin directly after"}},
       {[](auto&, auto& r) { ++r.offsets.first.value; }, {"should begin with message"}},
       {[](auto&, auto& r) { ++r.offsets.end.value; }, {"a second time", "the log ends before"}},
-      {[](auto& all, auto&) { ++all.messages; }, {"were counted as they were dropped"}}};
+      {[](auto& all, auto&) { ++all.messages; }, {"were counted when they were dropped"}}};
   for (const auto& each : ways) {
     for_histories([&](books_history& h) {
       auto& ranges = h.dropped.ranges;
@@ -315,10 +317,12 @@ TEST_CASE("dropped ranges that overlap, or run backwards, are named", "[ledger]"
   auto last_wrong = range(1, 3);
   ++last_wrong.after.low;
   const std::vector<std::pair<std::vector<dropped_range>, std::string>> cases{
-      {{range(1, 2), range(2, 3)}, "entries 2 to 3, with messages 2 to 5, does not begin behind"},
-      {{range(1, 3), range(3, 2)}, "entries 3 to 2, with no messages, does not begin behind"},
+      {{range(1, 2), range(2, 3)},
+       "entries 2 to 3, with messages 2 to 5, does not begin directly after"},
+      {{range(1, 3), range(3, 2)},
+       "entries 3 to 2, with no messages, does not begin directly after"},
       {{range(2, 1), range(1, 3)},
-       "entries 2 to 1, with no messages, does not begin behind the entry before it"},
+       "entries 2 to 1, with no messages, does not begin directly after the previous entry"},
       {{last_wrong}, "does not end with the hash that the state has there"}};
   for (const auto& [ranges, words] : cases) {
     auditor a{s.basis, {ranges, 6}};

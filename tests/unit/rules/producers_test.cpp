@@ -5,7 +5,7 @@
 namespace waybill::test {
 namespace {
 
-constexpr auto last_text = "last one of it in this partition is ";
+constexpr auto last_text = "its last batch in this partition is ";
 
 TEST_CASE("a batch is taken once, and its repeats get the first one's receipt", "[producers]") {
   scene s;

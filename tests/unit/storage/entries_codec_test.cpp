@@ -44,8 +44,8 @@ TEST_CASE("entries that are cut, changed, miscounted or not of one log are refus
     const std::vector<entry> both{first, second};
     return refusal(encode_entries(both).view(), 2);
   };
-  CHECK_THAT(pair(log.at(2), log.at(1)), Contains("does not lie behind"));
-  CHECK_THAT(pair(log.at(2), log.at(2)), Contains("does not lie behind"));
+  CHECK_THAT(pair(log.at(2), log.at(1)), Contains("does not come after"));
+  CHECK_THAT(pair(log.at(2), log.at(2)), Contains("does not come after"));
   auto other = log.at(3);
   other.previous.low ^= 1;
   other.hash = chain_hash(other);

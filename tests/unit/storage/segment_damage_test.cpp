@@ -112,7 +112,7 @@ TEST_CASE("zeros over frames are damage, and never a shorter journal", "[segment
   const auto place = s.place_of(s.one.at(3));
   s.lose_power(); // the mark tells nothing
   s.store.env.overwrite(place.file, place.block(), std::string(frames * journal_block_bytes, '\0'));
-  CHECK_THAT(s.refusal(), Contains("no whole frame stands there"));
+  CHECK_THAT(s.refusal(), Contains("there is no complete frame at that position"));
 }
 
 TEST_CASE("an active generation whose segments are not all as they were is refused",
@@ -137,7 +137,7 @@ TEST_CASE("an active generation whose segments are not all as they were is refus
     REQUIRE(env.RenameFile(files[1], files[1] + ".aside").ok());
     REQUIRE(env.RenameFile(files[2], files[1]).ok());
     REQUIRE(env.RenameFile(files[1] + ".aside", files[2]).ok());
-    CHECK_THAT(s.refusal(), Contains("its header names another place"));
+    CHECK_THAT(s.refusal(), Contains("its header names another position"));
   }
 }
 
@@ -209,7 +209,7 @@ TEST_CASE("a sealed segment that is gone damages only those who had entries in i
   s.store.open();
   REQUIRE(s.store->recovered().at(s.one.partition()).damage);
   CHECK_THAT(s.store->recovered().at(s.one.partition()).damage->detail,
-             Contains("missing or cut short"));
+             Contains("missing or truncated"));
   s.check_whole(s.other);
 }
 

@@ -267,7 +267,7 @@ TEST_CASE("a journal that ends before what is known to be written is refused", "
   }
   SECTION("when a checkpoint knows it") {
     raw(logs.store.generation(1))->Delete({}, key_of(19));
-    CHECK_THAT(logs.damage().detail, Contains("its checkpoint stands at 10"));
+    CHECK_THAT(logs.damage().detail, Contains("its checkpoint is at 10"));
   }
 }
 
@@ -279,7 +279,7 @@ TEST_CASE("a checkpoint of another log damages its partition", "[store][damage]"
   forged.body = shared_bytes{std::string(100, 'x')};
   forged.hash = chain_hash(forged);
   raw(logs.store.generation(1))->Put({}, key_of(19), encoded(forged));
-  CHECK_THAT(logs.damage().detail, Contains("is of another log"));
+  CHECK_THAT(logs.damage().detail, Contains("belongs to another log"));
 }
 
 TEST_CASE("a record of one partition that was changed damages that partition", "[store][damage]") {
@@ -302,7 +302,7 @@ TEST_CASE("a partition whose record is gone is damaged, not forgotten", "[store]
   two_logs logs{10, 12};
   logs.store.close();
   raw(logs.store.options.directory / "state")->Delete({}, "c" + key_of(1) + std::string(4, '\0'));
-  CHECK_THAT(logs.damage().detail, Contains("no copy of it was begun"));
+  CHECK_THAT(logs.damage().detail, Contains("no replica of it was created"));
 }
 
 TEST_CASE("a checkpoint that is missing after entries were dropped is damage", "[store][damage]") {

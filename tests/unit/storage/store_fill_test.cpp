@@ -274,7 +274,7 @@ TEST_CASE("what is missing, or not of the leader's log, makes no copy", "[store]
     refused(store->finish_filling(id), "entry 57 is missing");
     refused(store->fill(id, live.first(1)), "is the next one");
     must(store->fill(id, live.last(1))); // what was refused has changed nothing
-    refused(store->fill(id, std::vector<entry>{from.log.next()}), "behind the checkpoint");
+    refused(store->fill(id, std::vector<entry>{from.log.next()}), "after the checkpoint");
     must(store->finish_filling(id));
     check_filled(*store, from);
   }
@@ -328,7 +328,7 @@ TEST_CASE("what is missing, or not of the leader's log, makes no copy", "[store]
     refused(begin(books), "not in order");
     books = from.dropped;
     books.ranges.back().entries.last.value = 100;
-    refused(begin(books), "behind the checkpoint");
+    refused(begin(books), "after the checkpoint");
     from.up_to.needed.insert(from.up_to.needed.begin(), {message_offset{1}, message_offset{2}});
     refused(begin(from.dropped), "message 1 was dropped");
     CHECK(must(store->current(id)).copy == copy_id{5}); // which lives on

@@ -209,7 +209,7 @@ TEST_CASE("an active generation that cannot be read at a start is refused, with 
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == ec::damaged);
   CHECK_THAT(refused.error().detail,
-             Contains("journal/000001") && Contains("is damaged") && Contains("put it aside"));
+             Contains("journal/000001") && Contains("is damaged") && Contains("move it aside"));
 }
 
 } // namespace waybill

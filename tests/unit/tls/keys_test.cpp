@@ -33,14 +33,15 @@ TEST_CASE("a folder is taken as a whole, or refused with the file and what is wr
   CHECK(why_unusable({}).empty());
   CHECK(with("users-ca.crt", other.own.chain).empty());
   CHECK(with("ca.crt", other.own.chain + ca.own.chain).empty());
-  CHECK_THAT(with("node.key", good.at("node.key").substr(0, 90)), Contains("no whole private key"));
+  CHECK_THAT(with("node.key", good.at("node.key").substr(0, 90)),
+             Contains("no complete, unencrypted private key"));
   CHECK_THAT(with("node.crt", good.at("node.crt").substr(0, 300)),
-             Contains("node.crt has a certificate that is cut short"));
+             Contains("node.crt has a certificate that is truncated"));
   CHECK_THAT(with("node.crt", ""), Contains("node.crt holds no certificate"));
   CHECK_THAT(with("node.key", other.own.key), Contains("belongs to another certificate"));
   CHECK_THAT(with("ca.crt", other.own.chain),
-             Contains("signed by \"Nodes\", who is not in ca.crt"));
-  CHECK_THAT(with("users-ca.crt", other.own.chain + ca.own.chain), Contains("a CA of their own"));
+             Contains("signed by \"Nodes\", which is not in ca.crt"));
+  CHECK_THAT(with("users-ca.crt", other.own.chain + ca.own.chain), Contains("their own CA"));
   CHECK_THAT(with("clients.crt", other.own.chain), Contains("and no clients.key"));
   CHECK_THAT(why_unusable(ca.files_of("depot-3")),
              Contains("certificate of depot-3, 127.0.0.1, and node.id is depot-1"));
@@ -51,7 +52,7 @@ TEST_CASE("users' CA may not be the nodes' second one either") {
   auto files = ca.files_of("depot-1");
   files["ca.crt"] += next.own.chain;
   files["users-ca.crt"] = users.own.chain + next.own.chain;
-  CHECK_THAT(why_unusable(files), Catch::Contains("a CA of their own"));
+  CHECK_THAT(why_unusable(files), Catch::Contains("their own CA"));
 }
 
 TEST_CASE("a secret is read as editors save it, and not from a file that everybody can read") {
@@ -68,7 +69,7 @@ TEST_CASE("a secret is read as editors save it, and not from a file that everybo
     CHECK(read(text, tls::readers::group) == "two words");
   CHECK_THAT(read("canary", tls::readers::all),
              Catch::Contains("chmod o-rw") && !Catch::Contains("canary"));
-  CHECK_THAT(read("one\ntwo\n", tls::readers::owner), Catch::Contains("in one line"));
+  CHECK_THAT(read("one\ntwo\n", tls::readers::owner), Catch::Contains("on one line"));
   CHECK_THAT(read({"\xff\xfew\0b\0", 6}, tls::readers::owner), Catch::Contains("UTF-16"));
   CHECK(tls::read_secret_file(file).error().code == ec::not_found);
 }

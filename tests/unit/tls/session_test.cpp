@@ -109,14 +109,15 @@ TEST_CASE(
   const house h;
   meeting ended{h.client(), depot, h.server(between(days{-9}, days{-1}))};
   CHECK_THAT(ended.client_says(),
-             Contains("ended on " + iso_time(tls::time_now() - days{1}).substr(0, 4)));
-  CHECK_THAT(ended.server_says(), Contains("which has ended"));
+             Contains("expired on " + iso_time(tls::time_now() - days{1}).substr(0, 4)));
+  CHECK_THAT(ended.server_says(), Contains("which has expired"));
   meeting early{h.client(), depot, h.server(between(days{1}, days{9}))};
   CHECK_THAT(early.client_says(), Contains("clock right?"));
   CHECK_THAT(early.server_says(), Contains("not valid yet"));
   meeting strange{*tls::context::of_client({.authorities = h.users.own.chain}, {}), depot,
                   h.server()};
-  CHECK_THAT(strange.client_says(), Contains("is signed by \"Nodes\", whom nobody here trusts"));
+  CHECK_THAT(strange.client_says(),
+             Contains("is signed by \"Nodes\", which is not a CA that this side trusts"));
   CHECK_THAT(strange.server_says(), Contains("a CA that it does not trust"));
 }
 
@@ -143,7 +144,7 @@ TEST_CASE("a user's certificate is asked for, not insisted on, and must be good"
 
   meeting ended{h.client(h.users.sign({"shop"}, between(-9h, -1h))), depot, h.server()};
   CHECK_THAT(ended.server_says(), Contains("its certificate (shop) ended on"));
-  CHECK_THAT(ended.client_says(), Contains("refused this side's certificate, which has ended"));
+  CHECK_THAT(ended.client_says(), Contains("refused this side's certificate, which has expired"));
   meeting node{h.client(h.nodes.sign({"depot-2"})), depot, h.server()};
   CHECK_THAT(node.server_says(), Contains("signed by \"Nodes\""));
   CHECK_FALSE(node.server.peer());
