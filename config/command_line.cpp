@@ -14,9 +14,10 @@ failure wrong(std::string what) { return {ec::bad_argument, std::move(what)}; }
 
 result<void> read_flag(const std::string& argument, command_line& to) {
   if (!argument.starts_with("--") || argument.size() == 2)
-    return wrong("the argument '" +
-                 (may_be_secret(argument.substr(0, argument.find('='))) ? "…" : argument) +
-                 "' is no flag: a flag is written --group.key=value; --help-all lists them all.");
+    return wrong(
+        "the argument '" +
+        (may_be_secret(argument.substr(0, argument.find('='))) ? "…" : argument) +
+        "' is not a flag: flags have the form --group.key=value; --help-all lists them all.");
   const auto equals = argument.find('=');
   const bool has_value = equals != std::string::npos;
   const auto name = argument.substr(2, has_value ? equals - 2 : std::string::npos);
@@ -29,7 +30,8 @@ result<void> read_flag(const std::string& argument, command_line& to) {
   }
   if (name == "config-file") {
     if (value.empty())
-      return wrong("the flag --config-file lacks its value: write --config-file=FILE in one word.");
+      return wrong(
+          "the flag --config-file needs a value: write --config-file=FILE as one argument.");
     if (to.config_file)
       return wrong("the flag --config-file was given twice, with '" + *to.config_file + "' and '" +
                    value + "': one file is allowed.");
@@ -39,8 +41,8 @@ result<void> read_flag(const std::string& argument, command_line& to) {
   const auto* known = find_option(name);
   if (known != nullptr && !has_value) {
     if (!std::holds_alternative<bool>(known->read(node_settings{})))
-      return wrong("the flag --" + name + " lacks its value: write --" + name +
-                   "=VALUE in one word, where allowed is " + known->allowed + ".");
+      return wrong("the flag --" + name + " needs a value: write --" + name +
+                   "=VALUE as one argument; expected " + known->allowed + ".");
     to.flags.push_back({name, {"true", false}, "the flag " + argument});
     return {};
   }

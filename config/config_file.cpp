@@ -127,7 +127,7 @@ private:
                    " is neither [group], nor key = value, nor a comment after ; or #");
     if (group_.empty()) {
       const std::string nearest{nearest_group(key.substr(0, key.find('.')))};
-      return wrong("the key " + std::string{key} + " stands outside of a group: put " +
+      return wrong("the key " + std::string{key} + " is outside any group: put " +
                    (nearest.empty() ? "the line of its group, such as [net],"
                                     : "a line [" + nearest + "] or another group's") +
                    " before it");
@@ -151,7 +151,7 @@ private:
   result<void> read_group(std::string_view line) {
     const auto close = line.find(']');
     if (close == std::string_view::npos || !ends_here(line.substr(close + 1)))
-      return wrong(shown(line) + " is no whole line [group]");
+      return wrong(shown(line) + " is not a complete [group] line");
     const std::string name{trim(line.substr(1, close - 1))};
     if (std::ranges::find(option_groups(), name) == option_groups().end()) {
       const std::string nearest{nearest_group(name)};
@@ -174,7 +174,7 @@ private:
     for (std::size_t i = 1; i < text.size(); ++i) {
       if (text[i] == quote) {
         if (!ends_here(text.substr(i + 1)))
-          return wrong(key + " = " + shown(text) + " goes on after its closing quote");
+          return wrong(key + " = " + shown(text) + " has text after its closing quote");
         return value;
       }
       if (text[i] != '\\' || quote == '\'') {
@@ -195,13 +195,13 @@ private:
   /// A value without quotes, and what `#` means in it.
   result<written_value> read_bare(std::string_view text, const std::string& key) {
     if (begins_with_printed_quote(text))
-      return wrong(key + " = " + shown(text) + " has quotes of a word processor: write \"");
+      return wrong(key + " = " + shown(text) + " has typographic quotes: use \"");
     const auto comment = find_comment(text);
     if (comment == std::string_view::npos)
       return written_value{std::string{text}, false};
     if (takes(key, text))
       return wrong(key + " = " + shown(text) +
-                   " may be all of that, or a comment from # on: put the value in quotes");
+                   " is ambiguous, because # may start a comment: put the value in quotes");
     const auto value = trim(text.substr(0, comment));
     return value.empty() ? result<written_value>{wrong(key + no_value)}
                          : written_value{std::string{value}, false};
@@ -234,8 +234,9 @@ result<std::vector<assignment>> read_config_file(const std::filesystem::path& fi
   std::error_code error;
   const auto status = std::filesystem::status(file, error);
   if (status.type() == std::filesystem::file_type::not_found)
-    return failure{ec::not_found, "the configuration file " + file.string() +
-                                      " does not exist; --config-file=F names another one."};
+    return failure{ec::not_found,
+                   "the configuration file " + file.string() +
+                       " does not exist; use --config-file=FILE to select another one."};
   if (error)
     return unreadable(file, error.message());
   if (std::filesystem::is_directory(status))
@@ -243,7 +244,7 @@ result<std::vector<assignment>> read_config_file(const std::filesystem::path& fi
   errno = 0;
   std::ifstream in{file, std::ios::binary};
   if (!in)
-    return unreadable(file, errno != 0 ? std::strerror(errno) : "it does not open");
+    return unreadable(file, errno != 0 ? std::strerror(errno) : "it cannot be opened");
   std::string text(config_file_bytes_max + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   if (in.bad())

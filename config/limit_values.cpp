@@ -25,21 +25,22 @@ constexpr std::array order_rules{
     order_rule{"net.batch-bytes-max", "net.message-bytes-max", batch_overhead,
                "the largest message must fit into a batch"},
     order_rule{"net.connection-bytes-max", "net.batch-bytes-max", 0,
-               "the largest batch must be able to pass"},
+               "the largest batch must fit into a connection's buffer"},
     order_rule{"links.message-bytes-max", "net.batch-bytes-max", link_overhead,
-               "the largest batch must reach other nodes, with what goes beside it"},
+               "the largest batch must fit into a message between nodes, with its overhead"},
     order_rule{"links.gathered-bytes-max", "links.message-bytes-max", 0,
-               "the largest message must be able to arrive"},
+               "the largest message must fit into the receive buffer"},
     order_rule{"links.waiting-bytes-max", "links.message-bytes-max", 0,
-               "the largest message must be able to wait"},
+               "the largest message must fit into the send buffer"},
     order_rule{"storage.pending-bytes-max", "net.batch-bytes-max", 0,
-               "the largest batch must be able to wait"},
+               "the largest batch must fit into the write queue"},
     order_rule{"delivery.credit-bytes-max", "net.message-bytes-max", 0,
                "the largest message must be deliverable"},
     order_rule{"delivery.lease-max", "delivery.lease", 0, "a new group's lease must be allowed"},
-    order_rule{"delivery.delay-max", "delivery.delay", 0, "delays grow from the one to the other"},
+    order_rule{"delivery.delay-max", "delivery.delay", 0,
+               "the retry delay grows from the second to the first"},
     order_rule{"producers.remembered-batches", "net.in-flight-max", 0,
-               "every batch without an answer must be remembered, so that its repeat is known"},
+               "every unconfirmed batch must be remembered, so that a retry is deduplicated"},
 };
 
 } // namespace
@@ -66,13 +67,13 @@ bool limit_key::in_range(const limit_value& value) const {
 std::string_view to_text(limit_alarm what) {
   switch (what) {
   case limit_alarm::near:
-    return "limit-near, beyond four fifths of it (of a least amount: below five quarters).";
+    return "limit-near, above 80% of the limit (for a minimum: below 125%).";
   case limit_alarm::each:
     return "actor-restarted or leader-restarted, at each restart.";
   case limit_alarm::answered:
-    return "None: whoever meets it is answered.";
+    return "None: the client gets an error.";
   case limit_alarm::memory:
-    return "memory-full, as soon as one publisher is held back.";
+    return "memory-full, as soon as a publisher is blocked.";
   case limit_alarm::none:
     break;
   }

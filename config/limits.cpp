@@ -11,31 +11,31 @@ namespace {
 void add_users(keys& to) {
   constexpr auto g = &limits::users;
   using m = user_limits;
-  to.push_back(count<g, &m::connections_max>(
-      "users.connections-max", "connections", {0, 1'000'000},
-      "How many connections one user may have to this node; 0: any number.",
-      "A further login is refused with limit_reached.", answered));
+  to.push_back(
+      count<g, &m::connections_max>("users.connections-max", "connections", {0, 1'000'000},
+                                    "Maximum connections of one user to this node; 0 is unlimited.",
+                                    "Further logins are refused with limit_reached.", answered));
   to.push_back(count<g, &m::partitions_max>(
       "users.partitions-max", "partitions", {0, 1'000'000},
-      "How many partitions the topics that one user manages may have together; 0: any number.",
-      "Making a further topic is refused with limit_reached.", answered));
+      "Maximum total partitions of the topics that one user manages; 0 is unlimited.",
+      "Creating another topic is refused with limit_reached.", answered));
   to.push_back(count<g, &m::publish_bytes_max>(
       "users.publish-bytes-max", "bytes", {0, 64 * gib},
-      "How many bytes a second one user may publish to this node; 0: any number.",
-      "Its receipts wait, 8 s at the most, so that its producers slow down.", none));
+      "Maximum bytes per second that one user may publish to this node; 0 is unlimited.",
+      "The user's confirms are delayed by up to 8 s, which slows its producers down.", none));
   to.push_back(count<g, &m::deliver_bytes_max>(
       "users.deliver-bytes-max", "bytes", {0, 64 * gib},
-      "How many bytes a second this node delivers to one user; 0: any number.",
-      "Its deliveries wait, while their leases run.", none));
+      "Maximum bytes per second that this node delivers to one user; 0 is unlimited.",
+      "The user's deliveries are delayed, while their leases keep running.", none));
 }
 
 void add_memory(keys& to) {
   to.push_back(count<&limits::memory, &memory_limits::bytes_max>(
       "memory.bytes-max", "bytes", {0, std::uint64_t{1} << 50},
-      "What the node's caches and buffers may take together; 0: half of its cgroup's limit, or of "
-      "the machine's memory.",
-      "Publishers are held back: AMQP connections are blocked, and other publishes are refused "
-      "with overloaded and may be repeated.",
+      "Total memory for the node's caches and buffers; 0 is half of the cgroup limit, or of the "
+      "machine's memory.",
+      "Publishers are throttled: AMQP connections are blocked, and other publishes are refused "
+      "with overloaded and can be retried.",
       limit_alarm::memory));
 }
 
@@ -44,31 +44,30 @@ void add_storage_sizes(keys& to) {
   using m = storage_limits;
   to.push_back(count<g, &m::generation_bytes>(
       "storage.generation-bytes", "bytes", {64 * kib, 64 * gib},
-      "How large the files of one generation of the journal grow; as much again may wait in spare "
-      "files.",
-      "The generation is sealed and the next one takes over.", none));
-  to.push_back(count<g, &m::generation_entries>(
-      "storage.generation-entries", "entries", {16, 100'000'000},
-      "How many entries one generation of the journal holds.",
-      "The generation is sealed and the next one takes over.", none));
+      "Maximum size of one journal generation; spare files may take the same amount again.",
+      "The generation is sealed and a new one is started.", none));
+  to.push_back(
+      count<g, &m::generation_entries>("storage.generation-entries", "entries", {16, 100'000'000},
+                                       "Maximum entries in one journal generation.",
+                                       "The generation is sealed and a new one is started.", none));
   to.push_back(count<g, &m::write_buffer_bytes>(
       "storage.write-buffer-bytes", "bytes", {64 * kib, gib},
-      "LevelDB's write buffer, for each open generation: for its table of contents, and entries of "
-      "format version 1.",
+      "Size of LevelDB's write buffer per open generation, used for its table of contents and for "
+      "entries of format version 1.",
       "LevelDB writes the buffer out as a table.", none));
   to.push_back(count<g, &m::block_cache_bytes>(
       "storage.block-cache-bytes", "bytes", {64 * kib, 64 * gib},
-      "LevelDB's cache of blocks, for all generations together: tables of contents, and entries of "
-      "format version 1.",
-      "The block used longest ago leaves the cache and is read again when needed.", none));
+      "Size of LevelDB's block cache, shared by all generations, used for tables of contents and "
+      "for entries of format version 1.",
+      "The least recently used block is evicted, and read again when needed.", none));
   to.push_back(count<g, &m::open_generations_max>(
       "storage.open-generations-max", "generations", {1, 10'000},
-      "How many sealed generations are kept open for reading.",
-      "The one used longest ago is closed and opened again when needed.", none));
+      "Maximum sealed generations that are kept open for reading.",
+      "The least recently used one is closed, and reopened when needed.", none));
   to.push_back(count<g, &m::tables_bytes_max>(
       "storage.tables-bytes-max", "bytes", {64 * kib, 64 * gib},
-      "The tables of contents of sealed generations kept in memory.",
-      "The table used longest ago leaves memory and is read again when needed.", none));
+      "Size of the cache for the tables of contents of sealed generations.",
+      "The least recently used table is evicted, and read again when needed.", none));
 }
 
 void add_storage_flow(keys& to) {
@@ -76,69 +75,66 @@ void add_storage_flow(keys& to) {
   using m = storage_limits;
   to.push_back(count<g, &m::group_commit_bytes>(
       "storage.group-commit-bytes", "bytes", {4 * kib, gib},
-      "How much one synced write gathers; a single larger entry is written alone.",
-      "What is left waits for the next synced write.", none));
+      "Maximum size of one synced write; a single larger entry is written on its own.",
+      "The remainder waits for the next synced write.", none));
   to.push_back(count<g, &m::pending_bytes_max>(
       "storage.pending-bytes-max", "bytes", {64 * kib, 64 * gib},
-      "What waits in memory to be written, as it came, for all partitions together.",
-      "A further publish is refused with overloaded and may be repeated.", near));
+      "Maximum data waiting in memory to be written, at its size as received, for all partitions "
+      "together.",
+      "Further publishes are refused with overloaded and can be retried.", near));
   to.push_back(count<g, &m::empty_below_percent>(
       "storage.empty-below-percent", "percent", {0, 90},
-      "How little of a sealed generation may still be live before it is emptied.",
-      "Its live entries are written again, synced, and then it is destroyed.", none));
-  to.push_back(count<g, &m::disk_free_min>(
-      "storage.disk-free-min", "bytes", {0, std::uint64_t{1} << 50},
-      "How much space must stay free on the disk of the data directory.",
-      "Publishing is refused with disk_full, with the alarm disk-full; reading and acknowledging "
-      "go on.",
-      near));
+      "A sealed generation is compacted when its share of live data falls below this.",
+      "Its live entries are rewritten and synced, and then it is deleted.", none));
+  to.push_back(
+      count<g, &m::disk_free_min>("storage.disk-free-min", "bytes", {0, std::uint64_t{1} << 50},
+                                  "Minimum free space on the disk of the data directory.",
+                                  "Publishing is refused with disk_full, and the alarm disk-full "
+                                  "is raised; consuming and acknowledging continue.",
+                                  near));
   to.push_back(count<g, &m::tail_bytes_max>(
       "storage.tail-bytes-max", "bytes", {0, 64 * gib},
-      "The newest entries kept in memory, as they came and with 12 bytes for each message, for all "
-      "partitions together.",
-      "The oldest of them leaves memory and is read from the journal when needed.", none));
+      "Size of the cache of the newest entries, for all partitions together; entries count as "
+      "received, plus 12 bytes per message.",
+      "The oldest entry is evicted, and read from the journal when needed.", none));
   to.push_back(span<g, &m::request_timeout>(
       "storage.request-timeout", second, hour,
-      "How long one part of the node waits for another, its storage above all.",
-      "The request ends with timed_out and may be repeated; its outcome counts as unknown.",
-      answered));
+      "Timeout of requests within the node, mainly those to its storage.",
+      "The request fails with timed_out and can be retried; its outcome is unknown.", answered));
   to.push_back(count<g, &m::history_bytes>(
       "storage.history-bytes", "bytes", {0, std::uint64_t{1} << 50},
-      "How much of the journal's end stays for waybill trace, although every group has settled "
-      "what "
-      "is in it; 0: nothing stays, and nothing is written for it.",
-      "What lies further back is dropped; when the disk runs low, all of it is, the oldest first.",
-      none));
+      "How much of the newest journal is kept for waybill trace after every group has settled its "
+      "messages; 0 disables recording and keeping this history.",
+      "Older history is deleted; when disk space runs low, all of it is, oldest first.", none));
 }
 
 void add_delivery_policy(keys& to) {
   constexpr auto g = &limits::delivery;
   using m = delivery_limits;
-  to.push_back(span<g, &m::lease>(
-      "delivery.lease", milliseconds{100}, 30 * day,
-      "How long a consumer of a new group may work on a message before it extends its lease.",
-      "The lease ends, an attempt is counted, and the message is delivered again by policy.",
-      none));
+  to.push_back(span<g, &m::lease>("delivery.lease", milliseconds{100}, 30 * day,
+                                  "Default lease of a new group: how long a consumer may hold a "
+                                  "message without acknowledging it or extending the lease.",
+                                  "The lease expires, an attempt is counted, and the message is "
+                                  "redelivered according to the group's policy.",
+                                  none));
   to.push_back(count<g, &m::attempts_max>(
       "delivery.attempts-max", "attempts", {1, 1'000'000},
-      "How often a new group tries to process one message.",
+      "Default number of delivery attempts per message for a new group.",
       "The message becomes a dead letter of the group, with the last reason.", none));
-  to.push_back(
-      span<g, &m::delay>("delivery.delay", milliseconds{0}, day,
-                         "How long a new group waits after a message's first failed attempt.",
-                         "The message is delivered again.", none));
+  to.push_back(span<g, &m::delay>("delivery.delay", milliseconds{0}, day,
+                                  "Default delay before the first retry for a new group.",
+                                  "The message is delivered again.", none));
   to.push_back(factor<g, &m::factor>(
       "delivery.factor", {1.0, 100.0},
-      "By how much a new group's delay grows from one failed attempt to the next.",
-      "The delay stops growing at the group's longest delay (delivery.delay-max).", none));
-  to.push_back(
-      span<g, &m::delay_max>("delivery.delay-max", milliseconds{0}, 7 * day,
-                             "How long the delay between two attempts of a new group grows.",
-                             "The delay stays at this length.", none));
+      "Default factor by which a new group's retry delay grows with each failed attempt.",
+      "The delay stops growing at the group's maximum (delivery.delay-max).", none));
+  to.push_back(span<g, &m::delay_max>("delivery.delay-max", milliseconds{0}, 7 * day,
+                                      "Default maximum retry delay of a new group.",
+                                      "The delay stops growing.", none));
   to.push_back(factor<g, &m::jitter>(
       "delivery.jitter", {0.0, 1.0},
-      "Which part of a new group's delay is drawn at random, so that retries spread out.",
-      "The delay leaves its computed length by this part of it at the most.", none));
+      "Default random fraction of a new group's retry delay, which spreads retries out.",
+      "The delay deviates from its computed value by at most this fraction.", none));
 }
 
 void add_delivery_bounds(keys& to) {
@@ -146,58 +142,57 @@ void add_delivery_bounds(keys& to) {
   using m = delivery_limits;
   to.push_back(count<g, &m::settled_ranges_max>(
       "delivery.settled-ranges-max", "ranges", {1, 10'000'000},
-      "How many separate ranges of settled messages one group keeps in one partition.",
-      "The group gets nothing beyond its last settled message until ranges close, with the alarm "
-      "group-held-back; acks go on.",
+      "Maximum separate ranges of settled messages per group and partition.",
+      "The group gets no messages beyond its last settled one until the gaps close, and the alarm "
+      "group-held-back is raised; acks still work.",
       near));
-  to.push_back(count<g, &m::waiting_max>(
-      "delivery.waiting-max", "messages", {1, 100'000'000},
-      "How many messages with failed attempts wait in one group and partition.",
-      "The group gets only those until some are settled, with the alarm group-held-back; acks go "
-      "on.",
-      near));
+  to.push_back(
+      count<g, &m::waiting_max>("delivery.waiting-max", "messages", {1, 100'000'000},
+                                "Maximum messages with failed attempts per group and partition.",
+                                "The group gets only those messages until some are settled, and "
+                                "the alarm group-held-back is raised; acks still work.",
+                                near));
   to.push_back(count<g, &m::timed_max>(
       "delivery.timed-max", "messages", {1, 100'000'000},
-      "How many messages that came with a time to be delivered at or to expire at, and that some "
-      "group may still get, one partition holds.",
-      "A further one is refused with overloaded and may be repeated.", near));
-  to.push_back(count<g, &m::behind_max>(
-      "delivery.behind-max", "messages", {1, 100'000'000},
-      "How many messages of one ordered group and partition wait behind an earlier one of their "
-      "key.",
-      "The group gets nothing beyond them until some are settled, with the alarm group-held-back; "
-      "acks go on.",
-      near));
-  to.push_back(count<g, &m::keys_max>(
-      "delivery.keys-max", "keys", {1, 100'000'000},
-      "For how many keys without a message an ordered group remembers, in one partition, which "
-      "consumer had them.",
-      "The key that is idle for the longest is forgotten: its next message may go to another "
-      "consumer.",
-      none));
+      "Maximum messages with a delivery time or an expiry per partition, counting those that some "
+      "group may still receive.",
+      "Further such messages are refused with overloaded and can be retried.", near));
+  to.push_back(count<g, &m::behind_max>("delivery.behind-max", "messages", {1, 100'000'000},
+                                        "Maximum messages blocked by an earlier one with the same "
+                                        "key, per ordered group and partition.",
+                                        "The group gets no later messages until some are settled, "
+                                        "and the alarm group-held-back is raised; acks still work.",
+                                        near));
+  to.push_back(count<g, &m::keys_max>("delivery.keys-max", "keys", {1, 100'000'000},
+                                      "Maximum idle keys for which an ordered group remembers the "
+                                      "assigned consumer, per partition.",
+                                      "The key that has been idle longest is forgotten, so its "
+                                      "next message may go to another consumer.",
+                                      none));
   to.push_back(count<g, &m::groups_max>("delivery.groups-max", "groups", {1, 100'000},
-                                        "How many groups may read one partition.",
-                                        "A further group is refused with limit_reached.", near));
-  to.push_back(
-      count<g, &m::consumers_max>("delivery.consumers-max", "consumers", {1, 1'000'000},
-                                  "How many consumers may share one group in one partition.",
-                                  "A further consumer is refused with limit_reached.", near));
+                                        "Maximum groups per partition.",
+                                        "Further groups are refused with limit_reached.", near));
+  to.push_back(count<g, &m::consumers_max>("delivery.consumers-max", "consumers", {1, 1'000'000},
+                                           "Maximum consumers per group and partition.",
+                                           "Further consumers are refused with limit_reached.",
+                                           near));
   to.push_back(count<g, &m::reason_bytes_max>(
       "delivery.reason-bytes-max", "bytes", {16, 64 * kib},
-      "How much of the reason of a nack is kept.",
-      "A longer reason is cut, and the cut is marked by an ellipsis.", none));
+      "Maximum stored length of a nack's reason.",
+      "A longer reason is truncated and ends with an ellipsis.", none));
   to.push_back(count<g, &m::credit_messages_max>(
       "delivery.credit-messages-max", "messages", {1, 10'000'000},
-      "How many messages one consumer may ask to hold unsettled at once.",
-      "A greater grant is refused with limit_reached.", answered));
-  to.push_back(count<g, &m::credit_bytes_max>(
-      "delivery.credit-bytes-max", "bytes", {kib, 64 * gib},
-      "How many bytes of messages, decompressed, one consumer may ask to hold unsettled at once.",
-      "A greater grant is refused with limit_reached.", answered));
-  to.push_back(span<g, &m::lease_max>(
-      "delivery.lease-max", milliseconds{100}, 30 * day,
-      "The longest lease of a group, the furthest extension, and the longest delay of a nack.",
-      "A longer one is refused with bad_argument.", answered));
+      "Maximum prefetch of one consumer, in unacked messages; also accepted as "
+      "delivery.prefetch-messages-max.",
+      "A larger prefetch is refused with limit_reached.", answered));
+  to.push_back(
+      count<g, &m::credit_bytes_max>("delivery.credit-bytes-max", "bytes", {kib, 64 * gib},
+                                     "Maximum prefetch of one consumer, in uncompressed bytes; "
+                                     "also accepted as delivery.prefetch-bytes-max.",
+                                     "A larger prefetch is refused with limit_reached.", answered));
+  to.push_back(span<g, &m::lease_max>("delivery.lease-max", milliseconds{100}, 30 * day,
+                                      "Maximum lease of a group, lease extension, and nack delay.",
+                                      "A longer one is refused with bad_argument.", answered));
 }
 
 void add_delivery_seeks(keys& to) {
@@ -205,29 +200,29 @@ void add_delivery_seeks(keys& to) {
   using m = delivery_limits;
   to.push_back(span<g, &m::skipped_kept>(
       "delivery.skipped-kept", milliseconds{100}, 366 * day,
-      "How long, at the least, what a seek skipped unread comes back when its group seeks back.",
-      "It does not come back any more, and may be dropped.", none));
-  to.push_back(count<g, &m::skipped_ranges_max>(
-      "delivery.skipped-ranges-max", "ranges", {1, 10'000'000},
-      "How many separate ranges of messages, skipped by seeks, one group keeps in one partition "
-      "so that they can come back.",
-      "A further seek that skips unread messages is refused with limit_reached, unless it skips "
-      "them for good.",
-      answered));
+      "Minimum time during which a group can seek back to unread messages that it skipped.",
+      "The messages can no longer be restored, and may be deleted.", none));
+  to.push_back(
+      count<g, &m::skipped_ranges_max>("delivery.skipped-ranges-max", "ranges", {1, 10'000'000},
+                                       "Maximum separate ranges of skipped messages that can still "
+                                       "be restored, per group and partition.",
+                                       "Further seeks that skip unread messages are refused with "
+                                       "limit_reached, unless they skip them permanently.",
+                                       answered));
 }
 
 void add_delivery_alarms(keys& to) {
   constexpr auto g = &limits::delivery;
   using m = delivery_limits;
-  to.push_back(span<g, &m::stuck_after>(
-      "delivery.stuck-after", milliseconds{0}, 30 * day,
-      "How long nothing of a group may be settled in one partition while messages are ready or "
-      "with consumers; 0 is for ever.",
-      "The alarm group-stuck is raised; nothing else happens.", none));
+  to.push_back(span<g, &m::stuck_after>("delivery.stuck-after", milliseconds{0}, 30 * day,
+                                        "How long a group may settle nothing in a partition that "
+                                        "has ready or unacked messages; 0 disables the alarm.",
+                                        "The alarm group-stuck is raised; nothing else happens.",
+                                        none));
   to.push_back(count<g, &m::dead_letters_alarm>(
       "delivery.dead-letters-alarm", "dead letters", {0, 100'000'000},
-      "How many dead letters a group may get in one partition until somebody looks at them; 0 is "
-      "any number.",
+      "How many new dead letters a group may accumulate in one partition before someone inspects "
+      "them; 0 disables the alarm.",
       "The alarm dead-letters-growing is raised; nothing else happens.", none));
 }
 
@@ -236,95 +231,99 @@ void add_producers(keys& to) {
   using m = producer_limits;
   to.push_back(count<g, &m::request_keys_max>(
       "producers.request-keys-max", "keys", {1, 1'000'000},
-      "How many idempotency keys of requests over HTTP one partition remembers.",
-      "The oldest is forgotten; while none is ten minutes old, a further one is refused with "
+      "Maximum idempotency keys of HTTP requests that one partition remembers.",
+      "The oldest key is forgotten; if none is ten minutes old yet, further keys are refused with "
       "overloaded.",
       answered));
   to.push_back(count<g, &m::producers_max>(
       "producers.producers-max", "producers", {1, 10'000'000},
-      "How many producers one partition remembers.",
-      "One whose name was drawn at random is forgotten, else the one unused for longest; its next "
-      "publish is answered unknown_producer; the alarm counts chosen names alone.",
+      "Maximum producers that one partition remembers.",
+      "A producer with a random name is forgotten, or else the least recently used one; its next "
+      "publish fails with unknown_producer; the alarm counts only explicitly named producers.",
       near));
   to.push_back(count<g, &m::remembered_batches>(
       "producers.remembered-batches", "batches", {1, 1'000'000},
-      "How many of a producer's last batches one partition remembers.",
-      "A repeat of an older batch is answered too_old_to_know and never taken as new.", answered));
+      "How many recent batches per producer one partition remembers for deduplication.",
+      "A retry of an older batch fails with too_old_to_know, and is never stored as new.",
+      answered));
   to.push_back(span<g, &m::age_max>(
-      "producers.age-max", minute, 3'650 * day,
-      "How long a producer that publishes nothing is remembered.",
-      "The producer is forgotten; its next publish is answered unknown_producer.", answered));
+      "producers.age-max", minute, 3'650 * day, "How long an idle producer is remembered.",
+      "The producer is forgotten; its next publish fails with unknown_producer.", answered));
 }
 
 void add_partitions(keys& to) {
   constexpr auto g = &limits::partitions;
   using m = partition_limits;
   to.push_back(count<g, &m::topics_max>(
-      "partitions.topics-max", "topics", {1, 1'000'000}, "How many topics the node may have.",
-      "Creating a further topic is refused with limit_reached.", near));
+      "partitions.topics-max", "topics", {1, 1'000'000}, "Maximum number of topics.",
+      "Creating another topic is refused with limit_reached.", near));
   to.push_back(count<g, &m::partitions_max>(
-      "partitions.partitions-max", "partitions", {1, 100'000},
-      "How many partitions one topic may have.",
+      "partitions.partitions-max", "partitions", {1, 100'000}, "Maximum partitions per topic.",
       "Creating a topic with more is refused with limit_reached.", answered));
   to.push_back(count<g, &m::partitions_total_max>(
       "partitions.partitions-total-max", "partitions", {1, 1'000'000},
-      "How many partitions the node may hold, of all topics together.",
+      "Maximum partitions on this node, for all topics together.",
       "Creating a topic beyond it is refused with limit_reached.", near));
   to.push_back(count<g, &m::waiting_max>(
       "partitions.waiting-max", "requests", {1, 10'000'000},
-      "How many requests of one partition may wait to be committed.",
-      "A further publish is refused with overloaded and may be repeated.", near));
-  to.push_back(count<g, &m::checkpoint_bytes>(
-      "partitions.checkpoint-bytes", "bytes", {64 * kib, 16 * gib},
-      "How much log a partition writes from one checkpoint to the next.",
-      "The partition's state is written as a checkpoint.", none));
+      "Maximum requests waiting to be committed, per partition.",
+      "Further publishes are refused with overloaded and can be retried.", near));
+  to.push_back(
+      count<g, &m::checkpoint_bytes>("partitions.checkpoint-bytes", "bytes", {64 * kib, 16 * gib},
+                                     "Amount of log that a partition writes between checkpoints.",
+                                     "The partition's state is written as a checkpoint.", none));
   to.push_back(span<g, &m::checkpoint_interval>(
       "partitions.checkpoint-interval", milliseconds{10}, hour,
-      "How long a partition that changes goes without a checkpoint.",
+      "Maximum time between checkpoints of a partition that is changing.",
       "The partition's state is written as a checkpoint.", none));
   to.push_back(span<g, &m::retention_interval>(
       "partitions.retention-interval", milliseconds{10}, hour,
-      "How long a partition goes without a look at what its topic's retention drops or keeps.",
-      "It looks; people are told one look at least before what is unread goes.", none));
-  to.push_back(span<g, &m::audit_interval>(
-      "partitions.audit-interval", milliseconds{0}, 30 * day,
-      "How long the books of a partition go unchecked by the node that leads it; 0 is for ever.",
-      "They are audited, one partition at a time and at most a tenth of the time; a difference "
-      "raises the alarm books-unbalanced.",
+      "Interval at which each partition applies its topic's retention.",
+      "Retention is applied; an alarm is raised at least one interval before unread messages are "
+      "deleted.",
       none));
+  to.push_back(
+      span<g, &m::audit_interval>("partitions.audit-interval", milliseconds{0}, 30 * day,
+                                  "Interval at which a leader audits each of its partitions in the "
+                                  "background; 0 disables this.",
+                                  "Partitions are audited one by one, using at most a tenth of the "
+                                  "time; a mismatch raises the alarm books-unbalanced.",
+                                  none));
 }
 
 void add_links(keys& to) {
   constexpr auto g = &limits::links;
   using m = link_limits;
-  to.push_back(count<g, &m::connections_max>(
-      "links.connections-max", "connections", {1, 100'000},
-      "How many connections between nodes there may be at the same time.",
-      "A further one is closed at once, with the alarm link-refused; those that exist go on.",
-      near));
+  to.push_back(
+      count<g, &m::connections_max>("links.connections-max", "connections", {1, 100'000},
+                                    "Maximum concurrent connections between nodes.",
+                                    "Further connections are closed immediately, and the alarm "
+                                    "link-refused is raised; existing ones are unaffected.",
+                                    near));
   to.push_back(span<g, &m::greeting_timeout>(
       "links.greeting-timeout", milliseconds{100}, minute,
-      "How long a connection between nodes may take to say which node it comes from.",
-      "The connection is closed, with the alarm link-refused.", answered));
+      "Timeout for another node to identify itself on a new connection.",
+      "The connection is closed, and the alarm link-refused is raised.", answered));
   to.push_back(count<g, &m::message_bytes_max>(
       "links.message-bytes-max", "bytes", {64 * kib, gib},
-      "What one message between two nodes may weigh.",
-      "Who sends a larger one is refused, with the alarm link-refused.", answered));
+      "Maximum size of one message between nodes.",
+      "The sender of a larger one is refused, and the alarm link-refused is raised.", answered));
   to.push_back(count<g, &m::gathered_bytes_max>(
       "links.gathered-bytes-max", "bytes", {64 * kib, 64 * gib},
-      "What one node's messages that have come in part may weigh together when they are whole.",
-      "The other node waits with a further message until one of these is whole; if it does not, "
-      "its link is cut, with the alarm link-refused.",
+      "Maximum total size, once complete, of the partly received messages from one node.",
+      "The other node holds further messages back until one is complete; if it does not, its link "
+      "is closed and the alarm link-refused is raised.",
       answered));
-  to.push_back(count<g, &m::waiting_bytes_max>(
-      "links.waiting-bytes-max", "bytes", {64 * kib, 64 * gib},
-      "What may wait to be sent to one other node.",
-      "The link is cut, with the alarm link-refused, and begins anew; nothing confirmed is lost.",
-      near));
+  to.push_back(
+      count<g, &m::waiting_bytes_max>("links.waiting-bytes-max", "bytes", {64 * kib, 64 * gib},
+                                      "Maximum data queued for sending to one other node.",
+                                      "The link is closed and reopened, and the alarm link-refused "
+                                      "is raised; no confirmed message is lost.",
+                                      near));
   to.push_back(count<g, &m::actors_max>(
       "links.actors-max", "actors", {16, 100'000'000},
-      "How many leaders, replicas and sessions of one other node this node knows.",
-      "The link is cut, with the alarm link-refused, and begins anew.", answered));
+      "Maximum leaders, replicas and sessions of one other node that this node tracks.",
+      "The link is closed and reopened, and the alarm link-refused is raised.", answered));
 }
 
 void add_supervision(keys& to) {
@@ -332,15 +331,15 @@ void add_supervision(keys& to) {
   using m = supervision_limits;
   to.push_back(count<g, &m::restarts_max>(
       "supervision.restarts-max", "restarts", {0, 1'000},
-      "How often a failed actor is started again within supervision.restarts-within.",
-      "The parent fails in its turn; at the top the node stops, and says why.", each));
-  to.push_back(span<g, &m::restarts_within>(
-      "supervision.restarts-within", milliseconds{100}, day,
-      "The span of time in which failures of an actor are counted together.",
-      "A failure that lies further back no longer counts.", none));
+      "Maximum restarts of a failed actor within supervision.restarts-within.",
+      "Its supervisor fails too; at the top level, the node stops and logs the reason.", each));
+  to.push_back(span<g, &m::restarts_within>("supervision.restarts-within", milliseconds{100}, day,
+                                            "Time window in which an actor's failures are counted.",
+                                            "Older failures no longer count.", none));
   to.push_back(count<g, &m::restarts_alarm>(
       "supervision.restarts-alarm", "restarts", {0, 1'000},
-      "How often one part may be started again within supervision.restarts-within.",
+      "How many restarts of one component within supervision.restarts-within are tolerated without "
+      "an alarm.",
       "The alarm restarts-often is raised; nothing else happens.", none));
 }
 
@@ -349,22 +348,23 @@ void add_extensions(keys& to) {
   using m = extension_limits;
   to.push_back(span<g, &m::interceptor_timeout>(
       "extensions.interceptor-timeout", milliseconds{10}, 10 * minute,
-      "How long an interceptor may take for one batch.",
-      "The batch is refused with extension_failed and may be repeated, with the alarm "
-      "interceptor-late; it never passes unseen.",
+      "Timeout of an interceptor for one batch.",
+      "The batch is refused with extension_failed and can be retried, and the alarm "
+      "interceptor-late is raised; it is never accepted unchecked.",
       answered));
   to.push_back(span<g, &m::redelivery_timeout>(
       "extensions.redelivery-timeout", milliseconds{10}, 10 * minute,
-      "How long a redelivery policy may take for one failed message.",
-      "The group's own policy counts, with the alarm policy-late.", none));
-  to.push_back(span<g, &m::listener_timeout>(
-      "extensions.listener-timeout", milliseconds{10}, hour,
-      "How long a listener may take for one alarm or dead letter.",
-      "It counts as not told, with the alarm sink-behind, and the next one follows.", none));
+      "Timeout of a redelivery policy for one failed message.",
+      "The group's own policy applies, and the alarm policy-late is raised.", none));
+  to.push_back(span<g, &m::listener_timeout>("extensions.listener-timeout", milliseconds{10}, hour,
+                                             "Timeout of a listener for one alarm or dead letter.",
+                                             "The notification counts as missed, the alarm "
+                                             "sink-behind is raised, and the next one is sent.",
+                                             none));
   to.push_back(count<g, &m::waiting_max>(
       "extensions.waiting-max", "messages", {1, 1'000'000},
-      "How many alarms or dead letters may wait to be told to one listener.",
-      "A further one counts as not told, with the alarm sink-behind.", none));
+      "Maximum alarms or dead letters queued for one listener.",
+      "Further notifications count as missed, and the alarm sink-behind is raised.", none));
 }
 
 keys make_keys() {

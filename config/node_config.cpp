@@ -249,13 +249,13 @@ result<void> node_config::apply(const std::vector<assignment>& from, node_settin
     const auto* key = find_option(each.key);
     if (key == nullptr)
       return unknown_key(each);
-    const auto [earlier, is_first] = seen.emplace(each.key, each.place);
+    const auto [earlier, is_first] = seen.emplace(std::string{key->key}, each.place);
     if (!is_first)
       return refused(each.place + ": " + each.key + " = " + shown(each) +
-                     " is set a second time, after " + earlier->second + ": once is allowed.");
+                     " is set a second time, after " + earlier->second + ": set it only once.");
     if (const auto problem = assign(*key, each.value, to))
       return refused(each.place + ": " + each.key + " = " + shown(each) + " " + *problem + ".");
-    set_at.insert_or_assign(each.key, each.place);
+    set_at.insert_or_assign(std::string{key->key}, each.place);
   }
   return {};
 }
@@ -270,9 +270,10 @@ result<void> node_config::check(const node_settings& values, const places& set_a
   const bool is_single = values.coordinator.servers.empty();
   const auto& login = values.coordinator;
   if (!is_single && !login.secret.empty() && login.user.empty())
-    return refused("coordinator.user and coordinator.secret belong together: set both, or none.");
+    return refused("coordinator.user and coordinator.secret belong together: set both or neither.");
   if (!login.secret.empty() && !login.secret_file.empty())
-    return refused("coordinator.secret and coordinator.secret-file say the same: set one of them.");
+    return refused(
+        "coordinator.secret and coordinator.secret-file are alternatives: set only one.");
   const auto& actors = values.node.actor_listen;
   if (!is_single && values.net.listen.port == 0)
     return refused("net.listen = " + to_string(values.net.listen) + where(set_at, "net.listen") +
@@ -280,23 +281,22 @@ result<void> node_config::check(const node_settings& values, const places& set_a
   if (!is_single && (advertised_to_nodes(values).host == "*" || actors.port == 0))
     return refused(
         "node.actor-listen = " + to_string(actors) + where(set_at, "node.actor-listen") +
-        " does not tell other nodes where to connect: name this machine's address, and a port. "
+        " does not tell other nodes where to connect: set this machine's address and a port. "
         "With *, set node.actor-advertise.");
   if (const auto& http = values.http.listen;
       http && !http->is_loopback() && values.net.listen.is_loopback() && !values.net.allow_insecure)
-    return refused(
-        "http.listen = " + to_string(*http) + where(set_at, "http.listen") +
-        " can be reached from other machines, and is refused: http.probe-listen serves them health "
-        "and metrics; http.listen serves them only where net.listen does, with TLS and users.");
+    return refused("http.listen = " + to_string(*http) + where(set_at, "http.listen") +
+                   " can be reached from other machines, and is refused: use http.probe-listen to "
+                   "serve them health and metrics. http.listen can serve other machines only if "
+                   "net.listen does, with TLS and users.");
   const auto door = door_to_others(values);
   if (!door || !is_single || values.node.allow_single)
     return {};
   const std::string key{door->first};
-  return refused(
-      key + " = " + to_string(door->second) + where(set_at, key) +
-      " can be reached from other machines, and is refused. A node without a coordinator "
-      "keeps one copy only and listens on loopback, unless node.allow-single = true. "
-      "Allowed as it is: 127.0.0.1, [::1] or localhost.");
+  return refused(key + " = " + to_string(door->second) + where(set_at, key) +
+                 " can be reached from other machines, and is refused. A node without a "
+                 "coordinator keeps only one replica and listens on loopback, unless "
+                 "node.allow-single = true. Otherwise use 127.0.0.1, [::1] or localhost.");
 }
 
 /// Nodes of a cluster know each other's actors.

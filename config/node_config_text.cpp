@@ -12,33 +12,33 @@ std::string_view group_title(std::string_view group) {
   if (group == "node")
     return "the node itself";
   if (group == "coordinator")
-    return "ZooKeeper, which makes several nodes one cluster";
+    return "ZooKeeper, which joins nodes into a cluster";
   if (group == "net")
-    return "connections, and what clients may send";
+    return "client connections and request limits";
   if (group == "tls")
     return "certificates";
   if (group == "users")
-    return "what each user may take, unless it has limits of its own";
+    return "default quotas, for users without their own";
   if (group == "http")
     return "the console, its API, health and metrics";
   if (group == "amqp")
-    return "clients that speak AMQP 0-9-1";
+    return "AMQP 0-9-1 clients";
   if (group == "memory")
-    return "the one bound of all caches and buffers";
+    return "the total limit for caches and buffers";
   if (group == "storage")
     return "the journal on disk";
   if (group == "delivery")
-    return "groups: the policy of a new one, and the bounds of all";
+    return "consumer groups: default policy and limits";
   if (group == "producers")
-    return "what is remembered of producers, so that a repeat is known";
+    return "producer state, for deduplicating retries";
   if (group == "partitions")
     return "topics and their partitions";
   if (group == "links")
     return "connections between the nodes of a cluster";
   if (group == "supervision")
-    return "what happens when an actor fails";
+    return "restarts of failed actors";
   if (group == "extensions")
-    return "behaviours that a program of one's own adds, and the sinks of alarms";
+    return "custom extensions and alarm sinks";
   return "threads";
 }
 
@@ -46,25 +46,23 @@ std::string version_text() { return "waybilld " WAYBILL_VERSION; }
 
 const help_parts& parts_of_help() {
   static const help_parts parts{
-      .summary = "a node of the message broker Waybill",
+      .summary = "a node of the Waybill message broker",
       .usage = "waybilld [--config-file=FILE] [--GROUP.KEY=VALUE]...",
-      .beginning = "Without any flag: a development node on 127.0.0.1:7411 with its data in "
-                   "./waybill-data. No file is read but the one that --config-file names.",
-      .flags = {{"--config-file=FILE", "read this configuration; flags go over what it says"},
-                {"--dump-config",
-                 "print the configuration in effect, in the format of a file, and end"},
-                {"--help, -h", "print the keys that matter first, and end"},
-                {"--help-all", "print every flag and key, and end"},
-                {"--version, -V", "print the version and end"}},
+      .beginning = "Without flags, it runs a development node on 127.0.0.1:7411 with its data in "
+                   "./waybill-data. A configuration file is read only if --config-file is given.",
+      .flags = {{"--config-file=FILE", "read this configuration file; flags override it"},
+                {"--dump-config", "print the effective configuration in file format and exit"},
+                {"--help, -h", "print the most important settings and exit"},
+                {"--help-all", "print every flag and setting and exit"},
+                {"--version, -V", "print the version and exit"}},
       .example = "waybilld --node.data-dir=/var/lib/waybill --delivery.lease=1m",
       .file = R"([node]
 data-dir = "/var/lib/waybill"   ; a comment
 [delivery]
 lease = 1m
 )",
-      .exit_status =
-          "0 it was told to stop, and did; 1 it could not begin, or has failed, and says "
-          "why; 2 wrong usage.",
+      .exit_status = "0 stopped on request; 1 could not start or has failed, with the reason in "
+                     "the log; 2 usage error.",
   };
   return parts;
 }
@@ -123,7 +121,7 @@ std::string help_before_keys() {
   for (const auto& [flag, says] : parts.flags)
     append(help, {"  ", flag, std::string(flag_says_at - 2 - flag.size(), ' '),
                   wrapped(says, flag_says_at, flag_says_at), "\n"});
-  append(help, {"\nExample:\n", indented(parts.example), "\n\nIn a file the same is written as\n",
+  append(help, {"\nExample:\n", indented(parts.example), "\n\nThe same in a configuration file:\n",
                 indented(parts.file),
                 "\nIn the environment, which overrides the file but not the flags:\n"
                 "  WAYBILLD_NODE_DATA_DIR=/var/lib/waybill WAYBILLD_DELIVERY_LEASE=1m\n\n",
@@ -138,13 +136,13 @@ std::string help_text() {
   const auto& parts = parts_of_help();
   std::string help;
   add_title(help);
-  help += "What nearly every node is told, with the defaults:\n";
+  help += "The most important settings, with their defaults:\n";
   for (const auto key : first_keys)
     add_key(help, *find_option(key));
   append(help, {"\nExamples:\n", indented(parts.example),
                 "\n  waybilld --config-file=/etc/waybill/waybilld.ini\n\n",
                 wrapped(parts.beginning, 0, 0),
-                "\n--help-all lists every flag and key, and shows how a file is written.\n"});
+                "\n--help-all lists every flag and key, and shows the file format.\n"});
   return help;
 }
 
@@ -160,8 +158,8 @@ std::string help_all_text() {
     add_key(help, each);
     add_fact(help, "Allowed", each.allowed + ".");
     if (!each.at_end.empty()) {
-      add_fact(help, "At its end", each.at_end);
-      add_fact(help, "Alarm ahead", each.alarm);
+      add_fact(help, "At the limit", each.at_end);
+      add_fact(help, "Early warning", each.alarm);
     }
   }
   return help;
@@ -170,9 +168,9 @@ std::string help_all_text() {
 std::string config_text(const node_settings& values, keys_set set) {
   const node_settings defaults;
   std::string text = "; Configuration of a Waybill node: waybilld --config-file=FILE\n"
-                     "; Every key of every group. What is left out has its default.\n"
-                     "; Spans: 500ms, 30s, 5m, 1h30m, 1d, 1w. Sizes: 64KiB, 10GB. "
-                     "Comments: behind ; or #.\n";
+                     "; All settings are listed. Omitted settings use their defaults.\n"
+                     "; Durations: 500ms, 30s, 5m, 1h30m, 1d, 1w. Sizes: 64KiB, 10GB. Comments "
+                     "start with ; or #.\n";
   std::string_view group;
   for (const auto& each : options()) {
     if (each.group() != group) {
@@ -182,8 +180,8 @@ std::string config_text(const node_settings& values, keys_set set) {
     text += "\n; " + std::string{each.says} + "\n";
     text += "; Allowed: " + each.allowed + ".\n";
     if (!each.at_end.empty())
-      text += "; At its end: " + std::string{each.at_end} +
-              "\n; Alarm ahead: " + std::string{each.alarm} + "\n";
+      text += "; At the limit: " + std::string{each.at_end} +
+              "\n; Early warning: " + std::string{each.alarm} + "\n";
     const auto value = each.read(values);
     const bool left_out = set == keys_set::not_at_default && value == each.read(defaults);
     if (each.is_secret && value != each.read(defaults)) {

@@ -45,7 +45,7 @@ option toggle(std::string_view key, std::string_view says, Place place) {
 template <class Place>
 option listen(std::string_view key, std::string_view says, Place place) {
   option made{
-      key,  {}, "HOST:PORT, such as 127.0.0.1:7411 or [::1]:7411, where port 0 is any free one",
+      key,  {}, "HOST:PORT, such as 127.0.0.1:7411 or [::1]:7411, where port 0 picks a free port",
       says, {}, {},
       {},   {}};
   made.read = [place](const node_settings& from) { return setting_value{to_string(place(from))}; };
@@ -62,16 +62,15 @@ option listen(std::string_view key, std::string_view says, Place place) {
 /// An address that may be empty.
 template <class Place>
 option optional_listen(std::string_view key, std::string_view says, Place place) {
-  option made{
-      key,
-      {},
-      "HOST:PORT, such as 127.0.0.1:7413 or [::1]:7413, where port 0 is any free one; or an empty "
-      "text",
-      says,
-      {},
-      {},
-      {},
-      {}};
+  option made{key,
+              {},
+              "HOST:PORT, such as 127.0.0.1:7413 or [::1]:7413, where port 0 picks a free port; or "
+              "an empty string",
+              says,
+              {},
+              {},
+              {},
+              {}};
   made.read = [place](const node_settings& from) {
     return setting_value{place(from) ? to_string(*place(from)) : std::string{}};
   };
@@ -106,7 +105,7 @@ option placing(std::string_view key, std::string allowed, std::string_view says,
 template <class Place>
 option advertise(std::string_view key, std::string_view says, Place place) {
   return placing(
-      key, "HOST or HOST:PORT, such as depot-1.example.org or [fd00::1]; or an empty text", says,
+      key, "HOST or HOST:PORT, such as depot-1.example.org or [fd00::1]; or an empty string", says,
       place, [](const std::string& text) { return text.empty() || parse_advertised(text); });
 }
 

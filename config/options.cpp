@@ -31,7 +31,7 @@ std::string shown_size(std::uint64_t bytes) {
 }
 
 std::string allowed_span(milliseconds low, milliseconds high, std::string_view example) {
-  return "a span of time from " + told_span(low) + " to " + told_span(high) +
+  return "a duration from " + told_span(low) + " to " + told_span(high) +
          " in whole milliseconds, such as " + std::string{example};
 }
 
@@ -47,7 +47,7 @@ std::string allowed_values(const limit_key& limit) {
            " to " + shown_size(std::get<std::uint64_t>(limit.high)) +
            ", also written as 64KiB, 16MiB or 1GiB";
   if (limit.unit == "percent")
-    return "a whole number of percent from " + low + " to " + high;
+    return "a whole percentage from " + low + " to " + high;
   return "a whole number of " + std::string{limit.unit} + " from " + low + " to " + high;
 }
 
@@ -90,7 +90,7 @@ option node_id() {
   option made{"node.id",
               {},
               "a name of 1 to 128 of a-z A-Z 0-9 . _ -, not beginning with a dot",
-              "The node's name, in its logs and in its cluster.",
+              "The node's name in its logs and in the cluster.",
               {},
               {},
               {},
@@ -115,7 +115,7 @@ option data_dir() {
   option made{"node.data-dir",
               {},
               "a path of 1 to 4095 bytes without control characters",
-              "The directory that holds the node's messages; one node at a time uses it.",
+              "The node's data directory; only one node can use it at a time.",
               {},
               {},
               {},
@@ -133,7 +133,8 @@ option data_dir() {
 
 option http_listen() {
   auto made = optional_listen(
-      "http.listen", "Where the console, its API, health and metrics are served; empty: nowhere.",
+      "http.listen",
+      "Address for the console, the HTTP API, health checks and metrics; empty disables it.",
       [](auto& in) -> auto& { return in.http.listen; });
   made.write = [write = made.write](node_settings& to, const setting_value& value) {
     if (!write(to, value))
@@ -170,31 +171,29 @@ bool is_record_path(const std::string& text) {
 
 void add_extension_places(std::vector<option>& to) {
   to.push_back(placing(
-      "extensions.alarm-sinks", "names with commas between, such as pager,mailer",
-      "Which alarm sinks are told of alarms, besides the log; a program of one's own registers "
-      "them.",
+      "extensions.alarm-sinks", "comma-separated names, such as pager,mailer",
+      "Alarm sinks that are notified in addition to the log; a custom node program registers them.",
       [](auto& in) -> auto& { return in.extensions.alarm_sinks; },
       [](const std::string& text) { return bool(parse_names(text)); }));
   to.push_back(placing(
       "extensions.interceptors",
-      "TOPIC=NAME with commas between, such as orders=checker, where * in TOPIC stands for any "
-      "letters and the first that fits counts",
-      "Which interceptor is asked before a batch of a topic is taken.",
+      "comma-separated TOPIC=NAME, such as orders=checker, where * in TOPIC matches any characters "
+      "and the first match applies",
+      "The interceptor that checks each batch of a topic before it is accepted.",
       [](auto& in) -> auto& { return in.extensions.interceptors; },
       [](const std::string& text) { return bool(parse_placements(text, placed_at::topic)); }));
   to.push_back(placing(
       "extensions.letter-listeners",
-      "TOPIC/GROUP=NAME with commas between, such as orders/billing=desk, where * stands for any "
-      "letters and all that fit are told",
-      "Which listeners are told of a group's dead letters.",
+      "comma-separated TOPIC/GROUP=NAME, such as orders/billing=support, where * matches any "
+      "characters and all matches apply",
+      "Listeners that are notified of a group's dead letters.",
       [](auto& in) -> auto& { return in.extensions.letter_listeners; },
       [](const std::string& text) { return bool(parse_placements(text, placed_at::group)); }));
   to.push_back(placing(
       "extensions.redelivery-policies",
-      "TOPIC/GROUP=NAME with commas between, such as orders/billing=patient, where * stands for "
-      "any "
-      "letters and the first that fits counts",
-      "Which policy is asked what becomes of a message that its consumer could not process.",
+      "comma-separated TOPIC/GROUP=NAME, such as orders/billing=patient, where * matches any "
+      "characters and the first match applies",
+      "The policy that decides what happens to a message that a consumer failed to process.",
       [](auto& in) -> auto& { return in.extensions.redelivery_policies; },
       [](const std::string& text) { return bool(parse_placements(text, placed_at::group)); }));
 }
@@ -202,49 +201,50 @@ void add_extension_places(std::vector<option>& to) {
 void add_coordinator(std::vector<option>& to) {
   to.push_back(placing(
       "coordinator.servers",
-      "HOST:PORT with commas between, such as 10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181",
-      "The ZooKeeper servers of the node's cluster; none: it is a single node.",
+      "comma-separated HOST:PORT, such as 10.0.0.1:2181,10.0.0.2:2181,10.0.0.3:2181",
+      "The cluster's ZooKeeper servers; empty for a single node.",
       [](auto& in) -> auto& { return in.coordinator.servers; },
       [](const std::string& text) { return text.empty() || parse_server_list(text); }));
   to.push_back(span(
       "coordinator.session-timeout", "4s",
-      "After so long without a sign of life a node counts as gone, and its partitions get other "
+      "A node that is unresponsive for this long is considered down, and its partitions get new "
       "leaders.",
       milliseconds{400}, milliseconds{60'000},
       [](auto& in) -> auto& { return in.coordinator.session_timeout; }));
   to.push_back(placing(
       "coordinator.root", "a path such as /waybill",
-      "Below which path of ZooKeeper the cluster's records lie; the same for all of its nodes.",
+      "The ZooKeeper path for the cluster's metadata; it must be the same on all nodes.",
       [](auto& in) -> auto& { return in.coordinator.root; }, is_record_path));
   const auto is_user = [](const std::string& text) { return text.find(':') == std::string::npos; };
   to.push_back(placing(
-      "coordinator.user", "a text without a colon",
-      "The name with which the node's records in ZooKeeper are protected (digest); empty: they are "
-      "not.",
+      "coordinator.user", "a string without a colon",
+      "The user name that protects the cluster's metadata in ZooKeeper (digest authentication); "
+      "empty leaves it unprotected.",
       [](auto& in) -> auto& { return in.coordinator.user; }, is_user));
   to.push_back(placing(
-      "coordinator.secret", "a text", "The secret that belongs to coordinator.user.",
+      "coordinator.secret", "a string", "The secret of coordinator.user.",
       [](auto& in) -> auto& { return in.coordinator.secret; },
       [](const std::string&) { return true; }));
   to.back().is_secret = true;
   to.push_back(placing(
-      "coordinator.secret-file", "a path, or an empty text",
-      "A file that has that secret, and that not everybody can read; without either, "
-      "zookeeper.secret in tls.directory counts.",
+      "coordinator.secret-file", "a path, or an empty string",
+      "A file that contains that secret and is not world-readable; if neither is set, "
+      "zookeeper.secret in tls.directory is used.",
       [](auto& in) -> auto& { return in.coordinator.secret_file; }, is_path));
 }
 
 void add_net(std::vector<option>& to) {
   to.push_back(listen(
-      "net.listen", "Where clients connect.", [](auto& in) -> auto& { return in.net.listen; }));
+      "net.listen", "Address for client connections.",
+      [](auto& in) -> auto& { return in.net.listen; }));
   to.push_back(advertise(
       "net.advertise",
       "Where clients are told to connect; empty: net.listen, with the host that other nodes use in "
       "place of *.",
       [](auto& in) -> auto& { return in.net.advertise; }));
   to.push_back(placing(
-      "net.socket", "a path of 100 bytes at most that begins with a slash, or an empty text",
-      "A Unix socket at which clients of this machine connect besides, and root administers.",
+      "net.socket", "an absolute path of at most 100 bytes, or an empty string",
+      "An additional Unix socket for clients on this machine, on which root is an administrator.",
       [](auto& in) -> auto& { return in.net.socket; },
       [](const std::string& text) {
         return text.empty() || (text.starts_with('/') && text.size() <= 100 && is_path(text));
@@ -257,21 +257,22 @@ void add_net(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.net.allow_insecure; }));
   to.push_back(placing(
       "net.proxy-from",
-      "addresses or networks with commas between, such as 10.0.0.5,10.0.1.0/28; or an empty text",
-      "The load balancers that send their clients' addresses by PROXY protocol v2; empty: none.",
+      "comma-separated addresses or networks, such as 10.0.0.5,10.0.1.0/28; or an empty string",
+      "Load balancers that send their clients' addresses with PROXY protocol v2; empty for none.",
       [](auto& in) -> auto& { return in.net.proxy_from; },
       [](const std::string& text) { return ip_network::parse_list(text).has_value(); }));
   to.push_back(choice(
       "net.local-logins",
-      "Where a process logs in as its system user, without a secret: on any connection within "
-      "this machine, or only at net.socket.",
+      "Where a process can log in as its system user without a secret: on any local connection "
+      "(machine), or only on net.socket (socket).",
       {"machine", "socket"}, [](auto& in) -> auto& { return in.net.local_logins; }));
 }
 
 void add_tls(std::vector<option>& to) {
   auto folder = placing(
-      "tls.directory", "a path, or an empty text",
-      "The folder with the node's certificates, as waybill certs new writes it; empty: none.",
+      "tls.directory", "a path, or an empty string",
+      "The directory with the node's certificates, as written by waybill certs new; empty for "
+      "none.",
       [](auto& in) -> auto& { return in.tls.directory; }, is_path);
   folder.write = [write = folder.write](node_settings& in, const setting_value& value) {
     if (!write(in, value))
@@ -282,7 +283,8 @@ void add_tls(std::vector<option>& to) {
   to.push_back(std::move(folder));
   to.push_back(span(
       "tls.expired-nodes-for", "14d",
-      "For so long after its end nodes still take each other's certificate; clients never do.",
+      "Grace period during which nodes still accept each other's expired certificates; clients "
+      "never do.",
       milliseconds{0}, std::chrono::days{90},
       [](auto& in) -> auto& { return in.tls.expired_nodes_for; }));
 }
@@ -291,7 +293,7 @@ option max_threads() {
   option made{"scheduler.max-threads",
               {},
               "a whole number from 0 to 1024",
-              "How many threads run actors; 0 is one per processor core, two at the least.",
+              "Number of threads that run actors; 0 is one per CPU core, and at least two.",
               {},
               {},
               {},
@@ -316,8 +318,8 @@ void add_http(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.http.advertise; }));
   to.push_back(optional_listen(
       "http.probe-listen",
-      "Where health and metrics alone are served, to other machines too: whoever reaches it reads "
-      "the names of topics and groups; empty: nowhere.",
+      "Address that serves only health checks and metrics, also to other machines; anyone who can "
+      "reach it sees topic and group names. Empty disables it.",
       [](auto& in) -> auto& { return in.http.probe_listen; }));
   const auto are_hosts = [](const std::string& text) {
     return std::ranges::all_of(text, [](char c) {
@@ -326,12 +328,13 @@ void add_http(std::vector<option>& to) {
     });
   };
   to.push_back(placing(
-      "http.hosts", "names with commas between, such as depot-1,depot-1.example.org",
-      "Names by which this node is asked over HTTP, beside addresses in digits and localhost.",
+      "http.hosts", "comma-separated names, such as depot-1,depot-1.example.org",
+      "Host names accepted in HTTP requests, in addition to IP addresses and localhost.",
       [](auto& in) -> auto& { return in.http.hosts; }, are_hosts));
   to.push_back(choice(
-      "http.access", "Whether requests over HTTP may change something, or only look.",
-      {"all", "look"}, [](auto& in) -> auto& { return in.http.access; }));
+      "http.access",
+      "Whether HTTP requests may make changes (all) or not (read-only, also called look).",
+      {"all", "read-only", "look"}, [](auto& in) -> auto& { return in.http.access; }));
   to.push_back(toggle(
       "http.bodies", "Whether keys, headers and bodies of messages are shown over HTTP.",
       [](auto& in) -> auto& { return in.http.bodies; }));
@@ -339,21 +342,21 @@ void add_http(std::vector<option>& to) {
 
 void add_amqp(std::vector<option>& to) {
   to.push_back(optional_listen(
-      "amqp.listen", "Where AMQP 0-9-1 clients connect, usually at port 5672; empty: nowhere.",
+      "amqp.listen", "Address for AMQP 0-9-1 clients, usually on port 5672; empty disables it.",
       [](auto& in) -> auto& { return in.amqp.listen; }));
   to.push_back(advertise(
       "amqp.advertise",
       "The address that the log gives for amqp.listen; empty: as for http.advertise.",
       [](auto& in) -> auto& { return in.amqp.advertise; }));
   to.push_back(optional_listen(
-      "amqp.tls-listen", "Where they connect with TLS alone, usually at port 5671; empty: nowhere.",
+      "amqp.tls-listen", "Address for AMQP over TLS only, usually on port 5671; empty disables it.",
       [](auto& in) -> auto& { return in.amqp.tls_listen; }));
   to.push_back(advertise(
       "amqp.tls-advertise", "The same for amqp.tls-listen.",
       [](auto& in) -> auto& { return in.amqp.tls_advertise; }));
   to.push_back(placing(
-      "amqp.product", "a text of 1 to 128 bytes",
-      "The name that the node gives to AMQP clients, for programs that insist on RabbitMQ.",
+      "amqp.product", "a string of 1 to 128 bytes",
+      "The product name reported to AMQP clients, for programs that require RabbitMQ.",
       [](auto& in) -> auto& { return in.amqp.product; },
       [](const std::string& text) { return !text.empty() && text.size() <= 128; }));
   to.push_back(toggle(
@@ -362,7 +365,8 @@ void add_amqp(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.amqp.nack_counts; }));
   to.push_back(toggle(
       "amqp.keep-expired",
-      "Whether what expires in a queue without a dead-letter exchange stays as a dead letter.",
+      "Whether expired messages are kept as dead letters in a queue without a dead-letter "
+      "exchange.",
       [](auto& in) -> auto& { return in.amqp.keep_expired; }));
 }
 
@@ -372,7 +376,8 @@ std::vector<option> make_options() {
   all.push_back(data_dir());
   all.push_back(toggle(
       "node.allow-single",
-      "Whether a node without a coordinator, so without replicas, may serve other machines.",
+      "Whether a node without a coordinator, and therefore without replication, may serve other "
+      "machines.",
       [](auto& in) -> auto& { return in.node.allow_single; }));
   all.push_back(toggle(
       "node.allow-volatile",
@@ -380,23 +385,23 @@ std::vector<option> make_options() {
       "the container image.",
       [](auto& in) -> auto& { return in.node.allow_volatile; }));
   all.push_back(choice(
-      "node.log-level", "The least severe messages that are logged.",
+      "node.log-level", "The minimum severity that is logged.",
       {"trace", "debug", "info", "warning", "error", "off"},
       [](auto& in) -> auto& { return in.node.log_level; }));
   all.push_back(listen(
-      "node.actor-listen", "Where the other nodes of the cluster connect.",
+      "node.actor-listen", "Address for connections from the other nodes of the cluster.",
       [](auto& in) -> auto& { return in.node.actor_listen; }));
   all.push_back(advertise(
       "node.actor-advertise", "Where other nodes are told to connect; empty: node.actor-listen.",
       [](auto& in) -> auto& { return in.node.actor_advertise; }));
   all.push_back(placing(
-      "node.rack", "a text of 128 bytes at most",
-      "What the node shares with others that may fail together; replicas are spread over racks.",
+      "node.rack", "a string of at most 128 bytes",
+      "The node's failure domain, such as a rack or zone; replicas are spread across racks.",
       [](auto& in) -> auto& { return in.node.rack; },
       [](const std::string& text) { return text.size() <= 128; }));
   all.push_back(span(
       "node.replica-lag", "3s",
-      "A replica that stores nothing for so long of what it was sent leaves the in-sync set, and "
+      "A replica that stores none of its pending entries for this long leaves the in-sync set, and "
       "confirms no longer wait for it.",
       milliseconds{100}, milliseconds{60'000},
       [](auto& in) -> auto& { return in.node.replica_lag; }));
@@ -413,7 +418,7 @@ std::vector<option> make_options() {
   }
   add_extension_places(all); // behind the limits of their group, which is the last
   all.push_back(choice(
-      "scheduler.policy", "How threads share the actors that have work.",
+      "scheduler.policy", "How runnable actors are distributed over threads.",
       {"handover", "sharing", "stealing"}, [](auto& in) -> auto& { return in.scheduler.policy; }));
   all.push_back(max_threads());
   return all;
@@ -448,6 +453,10 @@ const std::vector<std::string_view>& option_groups() {
 }
 
 const option* find_option(std::string_view key) {
+  if (key == "delivery.prefetch-messages-max")
+    key = "delivery.credit-messages-max";
+  else if (key == "delivery.prefetch-bytes-max")
+    key = "delivery.credit-bytes-max";
   const auto found = std::ranges::find(options(), key, &option::key);
   return found == options().end() ? nullptr : &*found;
 }

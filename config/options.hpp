@@ -65,7 +65,7 @@ struct node_settings {
     bool is_asked_for = false;                  ///< `listen` was set, so a taken port is an error
     std::string hosts;                          ///< names, with commas between
     std::optional<listen_address> probe_listen; ///< for probes and metrics alone; none: nowhere
-    std::string access = "all";                 ///< or `look`: nothing is changed over HTTP
+    std::string access = "all";                 ///< or `read-only`, also called `look`
     bool bodies = true;                         ///< false: keys, headers and bodies are not shown
     std::string advertise{};
   } http;
@@ -134,7 +134,7 @@ struct option {
 [[nodiscard]] const std::vector<option>& options();
 /// The groups in the order of `options()`.
 [[nodiscard]] const std::vector<std::string_view>& option_groups();
-/// Null when there is no such key.
+/// Also finds a key by its second name, if it has one. Null when there is no such key.
 [[nodiscard]] const option* find_option(std::string_view key);
 /// The known key that is spelled most like `key`. Empty when none is close, because a far-fetched
 /// suggestion does not help.

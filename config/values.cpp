@@ -179,12 +179,12 @@ std::optional<std::string> assign(const option& key, const written_value& writte
   }
   std::string problem = "is out of range";
   if (given.how == reading::wrong_type)
-    problem = "is of the wrong type";
+    problem = "has the wrong type";
   else if (given.how == reading::no_unit)
-    problem = "lacks its unit, as in " + written.text + "s or " + written.text + "ms";
+    problem = "needs a unit, as in " + written.text + "s or " + written.text + "ms";
   else if (std::holds_alternative<std::string>(like))
     problem = "is not valid";
-  return problem + ": allowed is " + key.allowed +
+  return problem + ": expected " + key.allowed +
          (given.how == reading::wrong_type && written.quoted ? ", without quotes" : "");
 }
 

@@ -53,7 +53,9 @@ answer partitions_of(const figures_board& figures, const http::request& what) {
   constexpr std::string_view key = "topic=";
   const std::string_view query = what.query;
   if (!query.starts_with(key) || !is_valid_name(query.substr(key.size())))
-    return text(400, "Name one topic, and nothing else: /metrics/partitions?topic=orders\n");
+    return text(
+        400,
+        "Specify exactly one topic and no other parameter: /metrics/partitions?topic=orders\n");
   const auto form = form_for(what);
   return metrics_answer(shared_bytes{partitions_page(figures, query.substr(key.size()), form)},
                         form);
@@ -132,12 +134,12 @@ struct front_state : std::enable_shared_from_this<front_state> {
   [[nodiscard]] std::string standing() const {
     switch (now) {
     case phase::opening:
-      return "The node opens its store.\n";
+      return "The node is opening its store.\n";
     case phase::recovering:
-      return "The node recovers: " + std::to_string(figures->led().partitions) + " of " +
+      return "The node is recovering: " + std::to_string(figures->led().partitions) + " of " +
              std::to_string(figures->partitions) + " partitions have a leader here.\n";
     case phase::serving:
-      return "The node serves.\n";
+      return "The node is ready.\n";
     case phase::stopping:
       break;
     }
@@ -147,7 +149,7 @@ struct front_state : std::enable_shared_from_this<front_state> {
   /// Disks and other nodes do not count here: restarting this node mends neither.
   answer live() {
     const std::lock_guard lock{guard};
-    return trouble.empty() ? text(200, standing()) : text(503, "Not well: " + trouble + ".\n");
+    return trouble.empty() ? text(200, standing()) : text(503, "Unhealthy: " + trouble + ".\n");
   }
 
   answer ready() {
@@ -236,8 +238,8 @@ struct http_front::impl {
         servers, [](const auto& each) { return each->answers(http_patience); });
     const bool hangs_still = std::exchange(hung, hangs) && hangs; // once may just be a busy machine
     if (hangs_still && !silent->is_raised())
-      silent->raise("health and metrics are not served any more: what serves HTTP has not answered "
-                    "twice in a row");
+      silent->raise(
+          "health and metrics are unavailable: the HTTP server has failed two checks in a row");
     else if (!hangs && silent->is_raised())
       silent->take_back("health and metrics are served again");
     return found;
@@ -286,7 +288,9 @@ static void keep_metrics_here(std::vector<http::route>& routes) {
         if (what.is_local())
           serve(what, then);
         else
-          then(text(403, "Other machines and proxies read this at http.probe-listen.\n"));
+          then(text(
+              403,
+              "From other machines and through proxies, use the address in http.probe-listen.\n"));
       };
 }
 

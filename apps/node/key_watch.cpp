@@ -80,14 +80,14 @@ std::optional<std::string> objection_to(const tls::node_keys& next, const tls::n
   if (!in_use.for_clients)
     return std::nullopt;
   if ((in_use.for_nodes && !next.for_nodes) || !next.for_clients)
-    return "the node's certificate is not there any more";
+    return "the node's certificate is missing";
   for (const auto& each : next.needed) {
     const auto is_same = [&each](const tls::needed_certificate& other) {
       return other.facts.fingerprint == each.facts.fingerprint;
     };
     if (!each.facts.is_valid_at(now) && std::ranges::none_of(in_use.needed, is_same))
-      return name_of(each) + " holds from " + iso_time(each.facts.begins) + " to " +
-             iso_time(each.facts.ends) + ", and not now";
+      return name_of(each) + " is valid from " + iso_time(each.facts.begins) + " to " +
+             iso_time(each.facts.ends) + ", which does not include the current time";
   }
   for (const auto& [where, why] : next.defects)
     if (!in_use.defects.contains(where))
@@ -119,17 +119,18 @@ result<std::unique_ptr<key_watch>> key_watch::open(const node_settings& settings
   const bool lacks_some = (!settings.node.actor_listen.is_loopback() && !keys->for_nodes) ||
                           (door_to_others(settings) && !keys->for_clients);
   if (is_in_cluster(settings) && settings.net.local_logins == "socket" && !keys->for_nodes)
-    return failure{ec::bad_argument,
-                   "with net.local-logins = socket, nodes know each other by certificates alone: "
-                   "make them with `waybill certs new`, and name their folder in tls.directory"};
+    return failure{
+        ec::bad_argument,
+        "with net.local-logins = socket, nodes authenticate each other only by certificates: "
+        "create them with `waybill certs new`, and set tls.directory to their directory"};
   if (is_in_cluster(settings) && lacks_some)
     return failure{
         ec::bad_argument,
         "this node can be reached from other machines, and there are no certificates in " +
-            made->folder() + " (tls.directory): make them with `waybill certs new certs " +
+            made->folder() + " (tls.directory): create them with `waybill certs new certs " +
             settings.node.id + "=" + advertised_to_nodes(settings).host + " …`, and copy certs/" +
-            settings.node.id + " there. On a sealed network " +
-            "net.allow-insecure = true does without"};
+            settings.node.id + " there. On an isolated network, " +
+            "net.allow-insecure = true runs without them"};
   return made;
 }
 
@@ -180,8 +181,9 @@ void key_watch::look(const alarm_way& alarms, const std::function<void(const std
   const auto loaded = load(now);
   if (loaded && *loaded)
     log("new connections get the certificates that are in " + folder() + " now");
-  const auto why = loaded ? fault_of(*ring_->now(), now)
-                          : "what is in " + folder() + " is not taken: " + loaded.error().detail;
+  const auto why = loaded
+                       ? fault_of(*ring_->now(), now)
+                       : "the content of " + folder() + " was not loaded: " + loaded.error().detail;
   if (std::exchange(unusable_, why) != why)
     alarms({"certificate-unusable", folder(), alarm_level::warning,
             why.empty() ? "its files can be used" : why, !why.empty()});
@@ -199,7 +201,7 @@ void key_watch::tell_ends(const alarm_way& alarms, wall_time now) {
     if (level &&
         (known == due.end() || (level == alarm_level::critical && known->second.level != level)))
       due[each.file] = {"certificate-expires", each.file, *level,
-                        name_of(each) + (ends <= now ? " ended on " : " ends on ") +
+                        name_of(each) + (ends <= now ? " expired on " : " expires on ") +
                             iso_time(ends)};
   }
   const auto is_same = [](const alarm_report& one, const alarm_report& other) {
@@ -207,8 +209,8 @@ void key_watch::tell_ends(const alarm_way& alarms, wall_time now) {
   };
   for (const auto& [file, told] : ending_)
     if (!due.contains(file) || !is_same(told, due.at(file)))
-      alarms({told.name, file, told.level,
-              due.contains(file) ? "" : "another certificate has taken its place", false});
+      alarms({told.name, file, told.level, due.contains(file) ? "" : "the certificate was replaced",
+              false});
   for (const auto& [file, report] : due)
     if (!ending_.contains(file) || !is_same(report, ending_.at(file)))
       alarms(report);

@@ -79,7 +79,7 @@ constexpr std::array<std::pair<caf::atom_value, std::string_view>, 5> needed{{
     {role::coordinator, "the coordinator"},
     {role::partition_supervisor, "the partition supervisor"},
     {role::session_supervisor, "the session supervisor"},
-    {role::alarm_desk, "the alarm desk"},
+    {role::alarm_desk, "the alarm manager"},
 }};
 
 failure no_answer(std::string_view who, milliseconds patience) {
@@ -213,7 +213,7 @@ struct node::impl {
             *access.log,
             to_string(listen_address{host == "*" ? "127.0.0.1" : host, server->port()}),
             access.takes_plain,
-            settings.http.access == "look",
+            settings.http.access != "all",
             settings.http.bodies,
             [log = options.log](const std::string& line) { log(log_level::info, line); }};
   }
@@ -269,8 +269,8 @@ struct node::impl {
       serving.gateway_doors.push_back({"amqp.tls-listen", to_string(*asked.tls_listen), true});
     if (asked.tls_listen && !serving.access.keys->now()->for_clients)
       return failure{ec::bad_argument,
-                     "amqp.tls-listen needs certificates: make them with `waybill "
-                     "certs new`, and name their folder in tls.directory"};
+                     "amqp.tls-listen needs certificates: create them with `waybill certs new`, "
+                     "and set tls.directory to their directory"};
     auto started = rpc::rpc_server::start(serving);
     if (!started)
       return started.error();
@@ -293,7 +293,7 @@ struct node::impl {
     figures->tell(alarm);
     if (!alarm.raised) {
       if (!alarm.detail.empty())
-        options.log(log_level::info, alarm.name + " is over: " + alarm.detail);
+        options.log(log_level::info, alarm.name + " has cleared: " + alarm.detail);
       return;
     }
     const auto level = alarm.level == alarm_level::critical  ? log_level::error
@@ -341,7 +341,7 @@ struct node::impl {
     const auto left =
         std::chrono::duration_cast<milliseconds>(until - std::chrono::steady_clock::now());
     if (outcome && !server->answers(std::max(left, milliseconds{0})))
-      outcome = no_answer("the server's loop", patience);
+      outcome = no_answer("the server's event loop", patience);
     return outcome;
   }
 

@@ -19,11 +19,10 @@ result<void> check_link_address(const node_settings& settings) {
         return at && leads_to_loopback(at->host);
       }))
     return {}; // all of the cluster is on this machine
-  return failure{ec::bad_argument,
-                 "node.actor-listen = " + to_string(own) + " leads to this machine alone, for " +
-                     own.host +
-                     " is a loopback address here (look into /etc/hosts): name an "
-                     "address at which the other nodes reach this one"};
+  return failure{ec::bad_argument, "node.actor-listen = " + to_string(own) +
+                                       " is reachable only from this machine, because " + own.host +
+                                       " is a loopback address here (check /etc/hosts): set an "
+                                       "address at which the other nodes can reach this one"};
 }
 
 result<void> check_data_directory(const node_settings& settings) {

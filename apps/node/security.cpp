@@ -52,7 +52,7 @@ struct security::impl {
     const bool has = find_user(*users->table(), users->how(), anonymous) != nullptr;
     if (std::exchange(has_anonymous, has) != has)
       alarms({"anonymous-allowed", std::string{anonymous}, alarm_level::warning,
-              has ? "whoever comes without a name is taken as the user anonymous"
+              has ? "clients without credentials are logged in as the user anonymous"
                   : "the user anonymous was removed",
               has});
   }

@@ -69,15 +69,15 @@ int serve(waybill::node& running, const waybill::service_manager& manager) {
   const bool is_on_terminal = ::isatty(STDERR_FILENO) == 1; // there SIGHUP means a closed terminal
   for (int signal = 0; sigwait(&signals, &signal) == 0 && signal == SIGHUP && !is_on_terminal;)
     running.reload();
-  told(manager.stopping("Answering what is in flight"));
+  told(manager.stopping("Completing requests in flight"));
   watching.reset();
   if (const auto why = running.failed()) {
-    write_log(log_level::error, "the node has failed and ends: " + why->detail);
+    write_log(log_level::error, "the node has failed and is exiting: " + why->detail);
     // The cause of the failure may prevent an orderly end, such as too little memory for a thread.
     ::alarm(end_patience);
     return 1;
   }
-  write_log(log_level::info, "stopping: answering what is in flight");
+  write_log(log_level::info, "stopping: completing requests in flight");
   // A second signal while stopping ends the process at once: confirmed messages are on the disk.
   std::thread{[stops = stop_signals()] {
     int again = 0;

@@ -40,7 +40,7 @@ std::optional<milliseconds> watchdog_patience() {
 
 failure not_told(const std::string& socket, const std::string& why) {
   return {ec::bad_argument,
-          "the service manager cannot be told anything on " + socket + " (NOTIFY_SOCKET): " + why};
+          "cannot notify the service manager on " + socket + " (NOTIFY_SOCKET): " + why};
 }
 
 } // namespace

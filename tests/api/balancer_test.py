@@ -159,7 +159,7 @@ def tls_ends_with_close_notify(b: Balanced) -> None:
     with context.wrap_socket(socket.create_connection(("127.0.0.1", b.balanced["http"]), timeout=60),
                              server_hostname="127.0.0.1", suppress_ragged_eofs=False) as line:
         line.sendall(b"GET /health/ready HTTP/1.0\r\n\r\n")
-        must("the answer is read to its end", line.makefile("rb").read().endswith(b"The node serves.\n"))
+        must("the answer is read to its end", line.makefile("rb").read().endswith(b"The node is ready.\n"))
 
 
 def local_logins_can_be_left_to_the_socket(binaries: pathlib.Path, work: pathlib.Path) -> None:

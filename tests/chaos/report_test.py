@@ -88,7 +88,7 @@ class Logs(unittest.TestCase):
         grave = ["12:00 error ALARM books-differ (chaos/1, node 2): the log differs",
                  "waybill: storage/store.cpp:7: this must be true and is not: a == b"]
         usual = ["12:00 warning ALARM under-replicated (chaos/1): one of 3 is away",
-                 "12:01 info books-differ is over: all is well"]
+                 "12:01 info books-differ has cleared: all is well"]
         self.assertEqual(node_logs.grave_lines(grave + usual), grave)
 
     def test_books_that_a_damaged_copy_upset_are_no_fault_once_it_is_given_up(self):

@@ -80,7 +80,7 @@ TEST_CASE("whoever has a role must answer, and one that is started again counts 
        {std::pair{role::coordinator, "the coordinator"},
         std::pair{role::partition_supervisor, "the partition supervisor"},
         std::pair{role::session_supervisor, "the session supervisor"},
-        std::pair{role::alarm_desk, "the alarm desk"}}) {
+        std::pair{role::alarm_desk, "the alarm manager"}}) {
     obstacle in_the_way;
     const auto real = registry.get(role);
     const auto stuck = node.system().spawn<caf::detached>(stuck_actor, &in_the_way);

@@ -133,12 +133,12 @@ TEST_CASE("files that are of no use are an alarm, and the node goes on with thos
   };
   mend();
   h.reload(h.nodes.files_of("waybill-1", between(9h, 99h)));
-  CHECK(h.says("and not now"));
+  CHECK(h.says("which does not include the current time"));
   mend();
   for (const auto* name : {"node.key", "node.crt"})
     std::filesystem::remove(h.path(name));
   h.reload({});
-  CHECK(h.says("is not there any more"));
+  CHECK(h.says("certificate is missing"));
   mend();
 }
 

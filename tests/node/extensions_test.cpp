@@ -295,7 +295,7 @@ TEST_CASE("an interceptor that does not answer holds up its topic alone, and not
                    [&] { return c.node.has_said("ALARM interceptor-late (interceptor judge)"); }));
   CHECK(c.send(other, "sleep one") == ec::none);
   CHECK(c.send(to, "accept two") == ec::none);
-  CHECK(comes_true(patience, [&] { return c.node.has_said("interceptor-late is over"); }));
+  CHECK(comes_true(patience, [&] { return c.node.has_said("interceptor-late has cleared"); }));
   CHECK(c.consume(1)[0].body() == "accept two");
   c.expect_balance();
 }
@@ -353,7 +353,7 @@ TEST_CASE("an interceptor that ends again and again is an alarm, and the node go
   CHECK_FALSE(c.node.running().failed());
   // It gets another chance, and holds out.
   CHECK(comes_true(patience, [&] { return c.send(to, "accept") == ec::none; }));
-  CHECK(comes_true(patience, [&] { return c.node.has_said("extension-failing is over"); }));
+  CHECK(comes_true(patience, [&] { return c.node.has_said("extension-failing has cleared"); }));
 }
 
 TEST_CASE("thousands of batches pass an interceptor, each once and in order") {

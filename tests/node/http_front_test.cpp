@@ -43,13 +43,13 @@ TEST_CASE("a node that opens its store lives, and is not ready") {
   const auto port = node.http_port();
   const auto live = ask_http(port, "GET /health/live");
   CHECK(live.status == 200);
-  CHECK(live.body == "The node opens its store.\n");
+  CHECK(live.body == "The node is opening its store.\n");
   CHECK(ask_http(port, "GET /health/ready").status == 503);
   CHECK(ask_http(port, "GET /health/can-stop").status == 503);
   CHECK(ask_http(port, "GET /metrics").status == 200);
   slow->open();
   starting.join();
-  CHECK(ask_http(port, "GET /health/ready").body == "The node serves.\n");
+  CHECK(ask_http(port, "GET /health/ready").body == "The node is ready.\n");
 }
 
 TEST_CASE("a node that has the only replica is missed, and says by which partitions") {

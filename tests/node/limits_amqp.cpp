@@ -139,7 +139,7 @@ void memory_bound() {
   CHECK(blocked.declare_queue("jobs").what == amqp::id::queue_declare_ok);
   CHECK(house.admin().describe_topic("jobs").partitions[0].held_messages == count);
   CHECK(to.publish_numbered(taken + 1, taken, batch).code == ec::none);
-  house.expect_alarm("memory-full is over");
+  house.expect_alarm("memory-full has cleared");
   house.finish();
 }
 

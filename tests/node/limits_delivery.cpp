@@ -36,7 +36,7 @@ void settled_ranges() {
   for (std::uint64_t offset = 30; offset < 60; ++offset)
     CHECK(from.ack(offset) == ec::none);
   CHECK(house.group("orders", "billing").partitions[0].acked == 60);
-  house.expect_alarm("group-held-back is over");
+  house.expect_alarm("group-held-back has cleared");
   house.expect_over("delivery.settled-ranges-max");
   house.finish();
 }
@@ -81,7 +81,7 @@ void waiting_messages() {
     from.await(seen + 1);
     settle(from.got()[seen]);
   }
-  house.expect_alarm("group-held-back is over");
+  house.expect_alarm("group-held-back has cleared");
   house.expect_over("delivery.waiting-max");
   house.finish();
 }
@@ -156,7 +156,7 @@ void behind_their_key() {
       stuck.push_back(each.offset);
   }
   CHECK(std::ranges::is_sorted(stuck));
-  house.expect_alarm("group-held-back is over");
+  house.expect_alarm("group-held-back has cleared");
   house.expect_over("delivery.behind-max");
   house.finish();
 }

@@ -123,7 +123,7 @@ void disk_free() {
   for (const auto& each : from.got())
     CHECK(from.ack(each.offset) == ec::none);
   *free = 1'000 * mib;
-  house.expect_alarm("disk-full is over");
+  house.expect_alarm("disk-full has cleared");
   house.expect_over("storage.disk-free-min");
   CHECK(to.publish(raw_batch(1, 8)).code == ec::none);
   from.await(3);

@@ -166,7 +166,7 @@ void stuck_after() {
   house.expect_alarm(
       "ALARM group-stuck (orders/0, group billing): orders/0, group billing has settled nothing");
   house.expect_messages("orders", "billing", ids);
-  house.expect_alarm("group-stuck is over");
+  house.expect_alarm("group-stuck has cleared");
   house.finish();
 }
 
@@ -185,7 +185,7 @@ void dead_letters_alarm() {
   house.admin().list_dead_letters("orders", "billing", 0, {}, false,
                                   [](const auto&) { return true; });
   house.expect_alarm(
-      "dead-letters-growing is over: the dead letters of orders/0, group billing were listed");
+      "dead-letters-growing has cleared: the dead letters of orders/0, group billing were listed");
   CHECK(from.ack(2) == ec::none);
   house.finish();
 }

@@ -95,7 +95,7 @@ TEST_CASE("a listener that ends or is slow misses what is counted, and the lette
   CHECK(comes_true(patience, [&] {
     return g.node.has_said("ALARM sink-behind (dead-letter listener undertaker)");
   }));
-  CHECK(comes_true(patience, [&] { return g.node.has_said("sink-behind is over"); }));
+  CHECK(comes_true(patience, [&] { return g.node.has_said("sink-behind has cleared"); }));
   CHECK(g.held() == 4);
   CHECK(g.admin->audit("orders", 0).balances);
 }

@@ -247,7 +247,7 @@ TEST_CASE("the alarm is over when nothing is dropped any more, and comes without
   REQUIRE(comes_true(
       20s, [&] { return h.node.has_said("ALARM unread-dropped (orders/0, group billing)"); }));
   depot.set_topic("orders", {.bytes = 0});
-  REQUIRE(comes_true(20s, [&] { return h.node.has_said("unread-dropped is over"); }));
+  REQUIRE(comes_true(20s, [&] { return h.node.has_said("unread-dropped has cleared"); }));
   CHECK(books_of(depot, "billing").dropped_unread == 0);
   depot.delete_group("orders", "billing");
   publish(depot, 2);

@@ -64,7 +64,7 @@ class Watched:
     def refuses(self, stem: str, *chain: str, because: str) -> None:
         install(stem, *chain)
         self.node.process.send_signal(signal.SIGHUP)
-        self.has_alarm("certificate-unusable", "is not taken", because)
+        self.has_alarm("certificate-unusable", "was not loaded", because)
         self.waybill.call("--server", f"localhost:{self.port}", "--ca", "root.crt", "topic", "list")
 
     def url_for(self, user: str) -> str:
@@ -78,7 +78,7 @@ def files_that_peers_would_refuse_are_not_taken(w: Watched) -> None:
     certify("ended", "root", -1, IS_CA)
     certify("for-servers", "root", 999, IS_CA, "extendedKeyUsage=serverAuth")
     certify("no-ca", "root", 999, "basicConstraints=critical,CA:FALSE")
-    for signer, extension, because in (("ended", "", "and not now"),
+    for signer, extension, because in (("ended", "", "does not include the current time"),
                                        ("root", "extendedKeyUsage=serverAuth", "when this node connects to them"),
                                        ("root", "extendedKeyUsage=clientAuth", "clients and nodes will refuse"),
                                        ("for-servers", "", "purpose of the CA"), ("no-ca", "", "invalid CA")):

@@ -58,7 +58,7 @@ def work(cli: programs.CommandLine) -> None:
 
 def a_node_says_how_it_is(address: str) -> str:
     """@returns its metrics"""
-    must("it lives", ask_http(address, "/health/live") == (200, "The node serves.\n"))
+    must("it lives", ask_http(address, "/health/live") == (200, "The node is ready.\n"))
     must("it serves", ask_http(address, "/health/ready")[0] == 200)
     status, said = ask_http(address, "/health/can-stop")
     must("it is missed by what only it has", status == 503 and "\norders/0 (" in said,

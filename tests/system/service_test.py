@@ -130,7 +130,7 @@ def stops(manager, process):
     heard = manager.hear()
     while heard == ["WATCHDOG=1"]:
         heard = manager.hear()
-    must("it says that it stops", heard == ["STOPPING=1", "STATUS=Answering what is in flight"], heard)
+    must("it says that it stops", heard == ["STOPPING=1", "STATUS=Completing requests in flight"], heard)
     must("and ends well", process.wait(PATIENCE) == 0, process.returncode)
     must("the last word is that it stops", manager.drain() == [])
     say("a node that is told to stop says so, and ends with 0")
@@ -152,7 +152,7 @@ def main():
                  f"--net.listen=127.0.0.1:{port}"], stdout=to, stderr=to, env=environment)
         try:
             serves_and_is_well(manager, programs.CommandLine(binaries, port))
-            hangs(manager, process, log, "rpc", "the server's loop")
+            hangs(manager, process, log, "rpc", "the server's event loop")
             hangs(manager, process, log, "caf.actor", "the storage writer")
             hangs(manager, process, log, "caf.multiplexer")
             stops(manager, process)

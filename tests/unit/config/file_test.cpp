@@ -105,10 +105,10 @@ TEST_CASE("what stands behind # is a comment, unless the key would take it", "[c
   CHECK((*read)[0].value.text == "a#1");
   CHECK((*read)[1].value.text == "one");
   CHECK((*read)[2].value.text == "1h30m");
-  CHECK(
-      refusal_of_text("[node]\ndata-dir = /srv/a # old\n") ==
-      "f.ini:2: node.data-dir = '/srv/a # old' may be all of that, or a comment from # on: put the "
-      "value in quotes.");
+  CHECK(refusal_of_text("[node]\ndata-dir = /srv/a # old\n") ==
+        "f.ini:2: node.data-dir = '/srv/a # old' is ambiguous, because # may start a comment: put "
+        "the "
+        "value in quotes.");
   CHECK(
       refusal_of_text("[net]\nlisten = # none\n").starts_with("f.ini:2: net.listen has no value"));
 }
@@ -119,7 +119,7 @@ TEST_CASE("a file that was saved as something else is refused by name", "[config
                           std::string_view{"[\0n\0e\0t\0]\0\n\0", 12}})
     CHECK(refusal_of_text(text) == "f.ini:1: it is UTF-16: save the file as UTF-8.");
   CHECK(refusal_of_text("[node]\ndata-dir = \xe2\x80\x9c/srv/a\xe2\x80\x9d\n")
-            .ends_with("has quotes of a word processor: write \"."));
+            .ends_with("has typographic quotes: use \"."));
 }
 
 TEST_CASE("a value in an old code page is refused; a path and comments may have any bytes",
@@ -137,9 +137,9 @@ TEST_CASE("a value in an old code page is refused; a path and comments may have 
 
 TEST_CASE("a key outside of a group is refused, and a group is proposed", "[config]") {
   CHECK(refusal_of_text("listen = 5\n")
-            .starts_with("f.ini:1: the key listen stands outside of a group: "));
+            .starts_with("f.ini:1: the key listen is outside any group: "));
   CHECK(refusal_of_text("net.listen = 5\n") ==
-        "f.ini:1: the key net.listen stands outside of a group: put a line [net] or another "
+        "f.ini:1: the key net.listen is outside any group: put a line [net] or another "
         "group's before it.");
 }
 
@@ -151,9 +151,9 @@ TEST_CASE("a key with a dot within a group is refused", "[config]") {
 TEST_CASE("a group that does not exist is refused, also when it is empty", "[config]") {
   CHECK(refusal_of_text("[nett]\n") == "f.ini:1: there is no group [nett]; did you mean [net]?");
   CHECK(refusal_of_text("[]\n").starts_with("f.ini:1: there is no group []"));
-  CHECK(refusal_of_text("[net\n") == "f.ini:1: '[net' is no whole line [group].");
+  CHECK(refusal_of_text("[net\n") == "f.ini:1: '[net' is not a complete [group] line.");
   CHECK(refusal_of_text("[net] listen = 5\n") ==
-        "f.ini:1: '[net] listen = 5' is no whole line [group].");
+        "f.ini:1: '[net] listen = 5' is not a complete [group] line.");
 }
 
 TEST_CASE("a value that is missing or does not end is refused", "[config]") {
@@ -167,7 +167,7 @@ TEST_CASE("a value that is missing or does not end is refused", "[config]") {
         "f.ini:2: net.listen = '\"a\\' has an unknown escape: "
         "allowed are \\\\, \\\", \\n, \\r and \\t.");
   CHECK(refusal_of_text("[net]\nlisten = \"a\" b\n") ==
-        "f.ini:2: net.listen = '\"a\" b' goes on after its closing quote.");
+        "f.ini:2: net.listen = '\"a\" b' has text after its closing quote.");
   CHECK(refusal_of_text("[net]\nlisten = \"\\x\"\n").find("unknown escape") != std::string::npos);
 }
 
@@ -175,8 +175,8 @@ TEST_CASE("a file that is missing, a directory or too long is refused by name", 
   const auto missing = read_config_file("no/such.ini");
   REQUIRE_FALSE(missing);
   CHECK(missing.error().code == ec::not_found);
-  CHECK(missing.error().detail ==
-        "the configuration file no/such.ini does not exist; --config-file=F names another one.");
+  CHECK(missing.error().detail == "the configuration file no/such.ini does not exist; use "
+                                  "--config-file=FILE to select another one.");
 
   const auto scratch = std::filesystem::temp_directory_path() /
                        ("waybill-config-" + std::to_string(std::random_device{}()));

@@ -197,10 +197,10 @@ TEST_CASE("a value beyond either end of its range is refused for every limit", "
     for (const auto& value : {beyond(limit.low, -1), beyond(limit.high, 1)}) {
       const std::string flag = "--" + key + "=" + value;
       CHECK(refusal({flag}) == "the flag " + flag + ": " + key + " = " + value +
-                                   " is out of range: allowed is " + allowed + ".");
+                                   " is out of range: expected " + allowed + ".");
       const config_file file{lines(*find_option(key), value)};
       CHECK(refusal({file.flag()}) == file.line(2) + ": " + key + " = " + value +
-                                          " is out of range: allowed is " + allowed + ".");
+                                          " is out of range: expected " + allowed + ".");
     }
   }
 }
@@ -212,18 +212,18 @@ TEST_CASE("a value of the wrong type is refused for every key but the texts", "[
     const std::string name{key.key};
     const std::string flag = "--" + name + "=lots";
     CHECK(refusal({flag}) == "the flag " + flag + ": " + name +
-                                 " = lots is of the wrong type: allowed is " + key.allowed + ".");
+                                 " = lots has the wrong type: expected " + key.allowed + ".");
     const config_file file{lines(key, "\"1\"")};
     CHECK(refusal({file.flag()}) == file.line(2) + ": " + name +
-                                        " = \"1\" is of the wrong type: allowed is " + key.allowed +
+                                        " = \"1\" has the wrong type: expected " + key.allowed +
                                         ", without quotes.");
   }
 }
 
 TEST_CASE("a text that is not valid is refused", "[config]") {
   CHECK(refusal({"--net.listen=nowhere"}) ==
-        "the flag --net.listen=nowhere: net.listen = nowhere is not valid: allowed is HOST:PORT, "
-        "such as 127.0.0.1:7411 or [::1]:7411, where port 0 is any free one.");
+        "the flag --net.listen=nowhere: net.listen = nowhere is not valid: expected HOST:PORT, "
+        "such as 127.0.0.1:7411 or [::1]:7411, where port 0 picks a free port.");
   CHECK(refusal({"--node.id="}).starts_with("the flag --node.id=: node.id = \"\" is not valid: "));
 }
 
@@ -247,10 +247,21 @@ TEST_CASE("CAF's keys that a node does not offer are unknown ones", "[config]") 
 TEST_CASE("a key is set once in a file and once by flags", "[config]") {
   const config_file file{"[node]\nid = a\n[net]\n[node]\nid = b\n"};
   CHECK(refusal({file.flag()}) == file.line(5) + ": node.id = b is set a second time, after " +
-                                      file.line(2) + ": once is allowed.");
-  CHECK(refusal({"--node.id=a", "--node.id=a"}) ==
-        "the flag --node.id=a: node.id = a is set a second time, after the flag --node.id=a: once "
-        "is allowed.");
+                                      file.line(2) + ": set it only once.");
+  CHECK(
+      refusal({"--node.id=a", "--node.id=a"}) ==
+      "the flag --node.id=a: node.id = a is set a second time, after the flag --node.id=a: set it "
+      "only once.");
+}
+
+TEST_CASE("a key or a value with two names is one setting", "[config]") {
+  node_config config;
+  accept(config, {"--delivery.prefetch-messages-max=7", "--delivery.prefetch-bytes-max=64MiB",
+                  "--http.access=read-only"});
+  CHECK(config.values().bounds.delivery.credit_messages_max == 7);
+  CHECK(config.values().bounds.delivery.credit_bytes_max == 67'108'864);
+  CHECK(refusal({"--delivery.credit-messages-max=7", "--delivery.prefetch-messages-max=8"})
+            .find("is set a second time") != std::string::npos);
 }
 
 TEST_CASE("a flag goes over the file, and the file over the default", "[config]") {
@@ -262,15 +273,15 @@ TEST_CASE("a flag goes over the file, and the file over the default", "[config]"
 }
 
 TEST_CASE("what is no flag is refused with how to write one", "[config]") {
-  CHECK(refusal({"start"}) == "the argument 'start' is no flag: a flag is written "
+  CHECK(refusal({"start"}) == "the argument 'start' is not a flag: flags have the form "
                               "--group.key=value; --help-all lists them all.");
-  CHECK(refusal({"-x"}).starts_with("the argument '-x' is no flag"));
-  CHECK(refusal({"--"}).starts_with("the argument '--' is no flag"));
+  CHECK(refusal({"-x"}).starts_with("the argument '-x' is not a flag"));
+  CHECK(refusal({"--"}).starts_with("the argument '--' is not a flag"));
   CHECK(refusal({"--net.listen", "127.0.0.1:1"})
-            .starts_with("the flag --net.listen lacks its value: write --net.listen=VALUE in one "
-                         "word, where allowed is HOST:PORT"));
+            .starts_with("the flag --net.listen needs a value: write --net.listen=VALUE as one "
+                         "argument; expected HOST:PORT"));
   CHECK(refusal({"--config-file", "f.ini"}) ==
-        "the flag --config-file lacks its value: write --config-file=FILE in one word.");
+        "the flag --config-file needs a value: write --config-file=FILE as one argument.");
   CHECK(refusal({"--config-file=a", "--config-file=b"}) ==
         "the flag --config-file was given twice, with 'a' and 'b': one file is allowed.");
   CHECK(refusal({"--dump-config=yes"}) ==
@@ -336,7 +347,7 @@ TEST_CASE("health and metrics are served on loopback, unless it is said where", 
                          ") can be reached from other machines, and is refused"));
   accept(config, {everywhere, "--net.listen=*:7411", "--node.allow-single=true"});
   accept(config, {everywhere, "--net.allow-insecure=true"});
-  CHECK(refusal({"--http.hosts=a b"}).find("names with commas between") != std::string::npos);
+  CHECK(refusal({"--http.hosts=a b"}).find("comma-separated names") != std::string::npos);
 }
 
 TEST_CASE("a node of a cluster must say where others find it", "[config]") {
@@ -345,9 +356,9 @@ TEST_CASE("a node of a cluster must say where others find it", "[config]") {
   accept(config, {servers});
   CHECK_FALSE(config.development());
   CHECK(refusal({servers, "--net.listen=127.0.0.1:0"}).find("needs a port") != std::string::npos);
-  CHECK(refusal({servers, "--node.actor-listen=*:7412"}).find("name this machine's address") !=
+  CHECK(refusal({servers, "--node.actor-listen=*:7412"}).find("set this machine's address") !=
         std::string::npos);
-  CHECK(refusal({servers, "--coordinator.secret=canary"}).find("set both, or none") !=
+  CHECK(refusal({servers, "--coordinator.secret=canary"}).find("set both or neither") !=
         std::string::npos);
   for (const std::string wrong : {"nowhere", "127.0.0.1:0", "*:2181", "127.0.0.1:2181,"})
     CHECK(refusal({"--coordinator.servers=" + wrong}).find("is not valid") != std::string::npos);

@@ -24,10 +24,10 @@ std::string problem(std::string_view key, std::string text, bool quoted = false)
 }
 
 bool wrong_type(const std::string& text) {
-  return text.starts_with("is of the wrong type: allowed is ");
+  return text.starts_with("has the wrong type: expected ");
 }
 bool out_of_range(const std::string& text) {
-  return text.starts_with("is out of range: allowed is ");
+  return text.starts_with("is out of range: expected ");
 }
 
 template <class T>
@@ -93,7 +93,7 @@ TEST_CASE("a span of time has a unit", "[config]") {
     CHECK(wrong_type(problem("delivery.lease", text)));
   }
   CHECK(problem("delivery.lease", "30")
-            .starts_with("lacks its unit, as in 30s or 30ms: allowed is a span"));
+            .starts_with("needs a unit, as in 30s or 30ms: expected a duration"));
   CHECK(problem("delivery.lease", "30s", true).ends_with(", without quotes"));
   for (const auto* text : {"0s", "-30s", "99ms", "721h", "100000001ns", "9999999999999h",
                            "99999999999999999999999s"}) {
@@ -127,7 +127,7 @@ TEST_CASE("a switch is true or false, and nothing else", "[config]") {
   CHECK(read_as<bool>("node.allow-single", "True"));
   CHECK_FALSE(read_as<bool>("node.allow-single", "FALSE"));
   for (const auto* text : {"", "yes", "1", "0", "Truer", "on"})
-    CHECK(problem("node.allow-single", text) == "is of the wrong type: allowed is true or false");
+    CHECK(problem("node.allow-single", text) == "has the wrong type: expected true or false");
   CHECK(wrong_type(problem("node.allow-single", "true", true)));
 }
 
@@ -141,14 +141,14 @@ TEST_CASE("load balancers are listed by address or network", "[config]") {
 TEST_CASE("a text is checked by what it stands for", "[config]") {
   CHECK(read_as<std::string>("node.log-level", "warning") == "warning");
   CHECK(problem("node.log-level", "loud") ==
-        "is not valid: allowed is one of trace, debug, info, warning, error, off");
+        "is not valid: expected one of trace, debug, info, warning, error, off");
   CHECK(problem("scheduler.policy", "profile") ==
-        "is not valid: allowed is one of handover, sharing, stealing");
+        "is not valid: expected one of handover, sharing, stealing");
   CHECK(read_as<std::string>("node.id", "north-1") == "north-1");
-  CHECK(problem("node.id", "two words").starts_with("is not valid: allowed is a name of 1 to 128"));
+  CHECK(problem("node.id", "two words").starts_with("is not valid: expected a name of 1 to 128"));
   CHECK(problem("node.id", "", true).starts_with("is not valid"));
   CHECK(read_as<std::string>("node.data-dir", "/var/lib/waybill") == "/var/lib/waybill");
-  CHECK(problem("node.data-dir", "", true).starts_with("is not valid: allowed is a path"));
+  CHECK(problem("node.data-dir", "", true).starts_with("is not valid: expected a path"));
   CHECK(problem("node.data-dir", std::string("a\0b", 3), true).starts_with("is not valid"));
   CHECK(problem("node.data-dir", std::string(4'096, 'a')).starts_with("is not valid"));
   CHECK(out_of_range(problem("scheduler.max-threads", "1025")));
@@ -185,7 +185,7 @@ TEST_CASE("an address is HOST:PORT, IPv6 in brackets", "[config]") {
                            "[fe80::1%eth0]:7411"}) {
     INFO(text);
     CHECK_FALSE(parse_listen_address(text));
-    CHECK(problem("net.listen", text, true).starts_with("is not valid: allowed is HOST:PORT"));
+    CHECK(problem("net.listen", text, true).starts_with("is not valid: expected HOST:PORT"));
   }
 }
 
