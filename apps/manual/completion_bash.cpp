@@ -20,7 +20,7 @@ _{}_files() {
 
 constexpr const char* table_head = R"(
 # What may follow `command`: its options, those of them that have a value, its own commands, and what its
-# arguments are, in their order; the last one may stand there again and again.
+# arguments are, in their order; the last one may be repeated.
 _{}_table() {
   options= valued= commands= arguments=() many=
   case $command in
@@ -29,7 +29,7 @@ _{}_table() {
 /// Only for programs that complete names of topics and groups. A line's words are not `COMP_WORDS`,
 /// since bash splits an address at its colon.
 constexpr const char* names_helper = R"bash(
-# The node is asked, with all that stands on the line before the word.
+# Asks the node, passing the words that precede the current one.
 _{}_names() {
   local -a line
   read -ra line <<< "${COMP_LINE:0:COMP_POINT-${#cur}}"

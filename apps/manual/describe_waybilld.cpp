@@ -35,8 +35,8 @@ described_option describe_key(const option& key) {
   result.facts = {"Default: " + (plain ? *plain : to_string(value)) + ".",
                   "Allowed: " + key.allowed + "."};
   if (!key.at_end.empty()) {
-    result.facts.push_back("At its end: " + std::string{key.at_end});
-    result.facts.push_back("Alarm ahead: " + std::string{key.alarm});
+    result.facts.push_back("At the limit: " + std::string{key.at_end});
+    result.facts.push_back("Early warning: " + std::string{key.alarm});
   }
   return result;
 }
@@ -47,7 +47,7 @@ described_program describe_waybilld() {
   const auto& parts = parts_of_help();
   described_command command{"waybilld", std::string{parts.summary}, {}, {}, {{}}, {}};
   command.more = std::string{parts.beginning} +
-                 "\n\nWhat can be set is set by a flag, or the same in a " + "file:\n";
+                 "\n\nEvery setting can be given as a flag, or in a " + "file:\n";
   for (std::size_t begin = 0; begin < parts.file.size();) {
     const auto end = parts.file.find('\n', begin);
     command.more += "  " + std::string{parts.file.substr(begin, end - begin)} + "\n";

@@ -45,9 +45,9 @@ void write_option(man_page& to, const described_option& option, value_form form)
   if (!option.choices.empty())
     facts.insert(facts.begin(), "one of " + joined(option.choices, ", "));
   if (option.required && option.names.front().starts_with('-'))
-    facts.emplace_back("must be given");
+    facts.emplace_back("required");
   if (option.repeatable)
-    facts.emplace_back("may be given several times");
+    facts.emplace_back("repeatable");
   to.item(headline(option, form),
           option.says + (facts.empty() ? "" : " (" + joined(facts, "; ") + ")"));
 }
@@ -118,7 +118,7 @@ void write_environment(man_page& to, const described_command& command) {
         continue;
       if (!std::exchange(begun, true))
         to.heading("ENVIRONMENT");
-      to.item(bold(each.environment), "Stands in for `" + each.names.front() + "`.");
+      to.item(bold(each.environment), "Provides the default for `" + each.names.front() + "`.");
     }
 }
 

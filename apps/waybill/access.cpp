@@ -154,9 +154,9 @@ void access::take_login(std::string& servers) {
       given.tls = tls_use::always;
   }
   if (kept->ends <= this_moment())
-    throw client_error{{ec::not_allowed, "The login of " + kept->user + " at " + kept->servers +
-                                             " has ended: `waybill login` again, or `waybill "
-                                             "logout`."}};
+    throw client_error{
+        {ec::not_allowed, "The login of " + kept->user + " at " + kept->servers +
+                              " has expired: run `waybill login` again, or `waybill logout`."}};
   given.secret = kept->token;
   if (given.ca_file.empty() && fingerprint_.empty()) {
     given.ca_file = kept->ca_file;
@@ -175,8 +175,8 @@ void access::settle(std::string& servers) {
   if (!named || !url)
     throw client_error{(named ? url : named).error()};
   if (!named->secret.empty())
-    throw usage_error{"A secret is never an argument, for `ps` shows those to everybody: put the "
-                      "URL into WAYBILL_URL."};
+    throw usage_error{"A secret cannot be an argument, because `ps` shows arguments to every user: "
+                      "put the URL into WAYBILL_URL."};
   servers = named->servers.empty() ? url->servers : named->servers;
   fingerprint_ = named->fingerprint.empty() ? url->fingerprint : named->fingerprint;
   const auto has_own = [this] {
@@ -201,7 +201,7 @@ void access::settle(std::string& servers) {
 
 client access::open_node(const std::string& address, client_options options) const {
   if (!client_parts::is_dialable(address))
-    throw client_error{{ec::bad_argument, "`" + address + "` is no host with a port"}};
+    throw client_error{{ec::bad_argument, "`" + address + "` is not a valid HOST:PORT"}};
   auto as = *this;
   if (cluster_.needs_tls)
     as.given.tls = tls_use::always;

@@ -40,10 +40,10 @@ std::vector<std::string> options_of(const CLI::App* command) {
 
 std::string unknown_option_text(const CLI::App& command, const std::string& word) {
   if (word.starts_with("--secret") && !word.starts_with("--secret-"))
-    return "A secret is never an argument, for `ps` shows those to everybody: use --secret-file, "
-           "or `waybill login`";
+    return "A secret cannot be an argument, because `ps` shows arguments to every user: use "
+           "--secret-file, or `waybill login`";
   const auto near = nearest_name(word.substr(0, word.find('=')), options_of(&command));
-  return "`" + printable(word, 80) + "` is no option of `" + full_name(command) + "`" +
+  return "`" + printable(word, 80) + "` is not an option of `" + full_name(command) + "`" +
          (near.empty() ? "" : "; did you mean `" + near + "`?");
 }
 
@@ -51,7 +51,7 @@ std::string unknown_command_text(const CLI::App& command, const std::string& wor
                                  const std::vector<std::string>& known) {
   const auto name = "`" + full_name(command) + "`";
   if (word.empty())
-    return name + " wants a command: " + joined(known, ", ");
+    return name + " requires a command: " + joined(known, ", ");
   const auto near = nearest_name(word, known);
   constexpr std::size_t listed_max = 14; // the help has all, and the most used stand first
   auto listed = known;
@@ -59,8 +59,9 @@ std::string unknown_command_text(const CLI::App& command, const std::string& wor
     listed.resize(listed_max);
     listed.emplace_back("and more");
   }
-  return "`" + printable(word, 80) + "` is no command of " + name +
-         (near.empty() ? "; these are: " + joined(listed, ", ") : "; did you mean `" + near + "`?");
+  return "`" + printable(word, 80) + "` is not a command of " + name +
+         (near.empty() ? "; the commands are: " + joined(listed, ", ")
+                       : "; did you mean `" + near + "`?");
 }
 
 /// The text typed for the first of these names that the command has.

@@ -24,17 +24,17 @@ constexpr const char* alarms_explanation =
   waybill alarms
   waybill alarms --follow --json
 
-Shows the alarms that stand on any node of the cluster: since when, how grave,
-on which node, name, what it is about, what is so and what helps. A node that
-does not answer within three seconds is named, and holds up nothing.
-With --follow, after that each alarm when it is raised and when it is over,
-until a signal ends it. A node that is started again, or comes later, is found,
-and then tells what stands.
-With --json an alarm is one object a line: "alarm", "subject", "level",
-"raised", "since", "at", "detail", "advice", "node".
-Exit status: 0 no alarm stands; 4 at least one does; 1 none does where nodes
-answered, and some did not. With --follow: 0 when a signal ended it; 1 when no
-node answers any more.)";
+Lists the active alarms (alerts) of all nodes: start time, severity, node, name, subject, what
+happened and what to do. A node that does not answer within three seconds is reported, and does not
+delay the others.
+
+With --follow, the command then prints each alarm when it is raised and when it clears, until it is
+interrupted. Nodes that restart or join later are discovered, and their active alarms are printed.
+
+With --json, each alarm is one object per line, with "alarm", "subject", "level", "raised", "since",
+"at", "detail", "advice" and "node".
+Exit status: 0 no alarm is active; 4 at least one is active; 1 some nodes did not answer, and the
+others have no alarm. With --follow: 0 stopped by a signal; 1 no node answers any more.)";
 
 /// A signal is noticed after so long at the latest.
 constexpr milliseconds ask_alarms_again{500};
@@ -76,9 +76,9 @@ public:
   }
   void tell_gaps(const node_info& node, const alarm_list& list) {
     if (list.unlisted > 0)
-      note(node, counted(list.unlisted, "further alarm") + " stand and are not listed.");
+      note(node, counted(list.unlisted, "further alarm") + " active but not listed.");
     if (list.missed > 0)
-      note(node, "Of " + grouped(list.missed) + " changes the node remembers nothing any more.");
+      note(node, "The node no longer remembers " + grouped(list.missed) + " changes.");
   }
   void note(const node_info& node, const std::string& text) {
     const std::lock_guard lock{mutex_};
@@ -170,7 +170,7 @@ private:
   void tell(const node_info& node, const alarm_list& known, alarm_list& news) {
     if (news.started != known.started) {
       if (known.started != wall_time{})
-        to_.note(node, "The node was started again; what stands now:");
+        to_.note(node, "The node has restarted. Its active alarms:");
       news.changes = news.raised;
       news.missed = 0;
     }
@@ -198,7 +198,7 @@ status alarms(context& c, const alarms_settings& s) {
   for (auto& each : told) {
     if (!each.why.empty()) {
       all_answered = false;
-      to.note(each.node, "its alarms are not known: " + each.why);
+      to.note(each.node, "its alarms are unknown: " + each.why);
       continue;
     }
     any = any || !each.list.raised.empty();
@@ -220,9 +220,10 @@ status alarms(context& c, const alarms_settings& s) {
 } // namespace
 
 void add_alarms_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("alarms", "What the nodes want a person to look at");
+  auto* command = app.add_subcommand("alarms", "List the active alarms (alerts) of all nodes");
   auto s = std::make_shared<alarms_settings>();
-  command->add_flag("-f,--follow", s->follow, "Go on: each alarm that is raised, or over");
+  command->add_flag("-f,--follow", s->follow,
+                    "Keep printing alarms as they are raised and cleared");
   command->footer(alarms_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return alarms(c, *s); }; });
 }

@@ -10,54 +10,57 @@ namespace waybill::cli {
 namespace {
 
 constexpr const char* explanation =
-    R"(A span of time is a number and its unit: 500ms, 30s, 5m, 2h, 1d; without a unit it is seconds.
+    R"(A DURATION is a number with a unit: 500ms, 30s, 5m, 2h, 1d. A number without a unit means seconds. A
+SIZE is a number of bytes, with an optional unit: 500000, 64KiB, 1.5GB.
 
-A letter means the same in every command: -s the nodes, -g a group, -k a key, -p partitions, -n how many at
-the most, -f go on with what comes, -y do not ask.
+Short options mean the same in every command: -s servers, -g group, -k key, -p partitions, -n
+maximum count, -f follow, -y skip confirmation.
 
-Exit status: 0 everything asked for was done; 1 failure (audit: the books do not balance, or were not all
-audited; verify: a receipt is not in the log); 2 wrong usage; 3 publish gave up on messages, or copy
-missed some; 4 alarms stand (alarms).
+Exit status: 0 success; 1 failure (audit: the books do not balance, or were not all audited; verify:
+a receipt is not in the log); 2 usage error; 3 publish gave up on messages, or copy missed some; 4
+alarms are active (alarms).
 Example: waybill topic create orders --partitions 4)";
 
 void add_access_options(CLI::App& app, client_options& to) {
-  app.add_option("--user", to.user, "Who you are; not needed with a token or a certificate")
+  app.add_option("--user", to.user, "User name; not needed with a token or a certificate")
       ->type_name("NAME")
       ->envname("WAYBILL_USER");
-  app.add_option("--secret-file", to.secret_file, "Has your token or password, in one line")
+  app.add_option("--secret-file", to.secret_file,
+                 "File that contains your token or password on one line")
       ->type_name("FILE")
       ->envname("WAYBILL_SECRET_FILE");
-  app.add_option("--ca", to.ca_file, "The CA of the nodes' certificates")
+  app.add_option("--ca", to.ca_file, "CA certificate for verifying the nodes")
       ->type_name("FILE")
       ->envname("WAYBILL_CA");
-  auto* own = app.add_option("--tls-certificate", to.certificate_file, "Log in by this certificate")
+  auto* own = app.add_option("--tls-certificate", to.certificate_file,
+                             "Log in with this client certificate")
                   ->type_name("FILE");
-  app.add_option("--tls-key", to.key_file, "Its key, if that is in another file")
+  app.add_option("--tls-key", to.key_file,
+                 "The certificate's private key, if it is in a separate file")
       ->type_name("FILE")
       ->needs(own);
   auto* always = app.add_flag_callback(
-      "--tls", [&to] { to.tls = tls_use::always; }, "Use TLS, also on this machine");
+      "--tls", [&to] { to.tls = tls_use::always; }, "Use TLS even for a node on this machine");
   app.add_flag_callback(
-         "--plain", [&to] { to.tls = tls_use::never; }, "No TLS: for a network that is yours alone")
+         "--plain", [&to] { to.tls = tls_use::never; },
+         "Do not use TLS; only for a trusted private network")
       ->excludes(always);
 }
 
 void add_global_options(CLI::App& app, context& c) {
-  app.set_version_flag("-V,--version", "waybill " WAYBILL_VERSION, "Print the version and end");
-  app.add_option(
-         "-s,--server", c.servers,
-         "Where the nodes are: HOST:PORT, several with commas between; without a port it is "
-         "7411. Or a node's socket, as unix:/PATH or /PATH. Else WAYBILL_URL, where you have "
-         "logged in, or this machine's node "
-         "(127.0.0.1:7411)")
+  app.set_version_flag("-V,--version", "waybill " WAYBILL_VERSION, "Print the version and exit");
+  app.add_option("-s,--server", c.servers,
+                 "Nodes to connect to: comma-separated HOST:PORT (default port 7411), or a Unix "
+                 "socket as unix:/PATH or /PATH. Defaults to WAYBILL_URL, then to the cluster you "
+                 "are logged in to, then to 127.0.0.1:7411")
       ->type_name("HOST")
       ->envname("WAYBILL_SERVERS");
   add_access_options(app, c.as.given);
-  add_duration(app, "--timeout", c.timeout,
-               "How long to look for a node and to wait for an answer (30s, but 2s where nothing "
-               "listens on this machine)");
+  add_duration(
+      app, "--timeout", c.timeout,
+      "Timeout for connecting and for each response (30s; 2s if nothing listens on this machine)");
   app.add_flag("--json", c.json_wanted,
-               "JSON instead of text: one object for an answer, one a line for a stream; errors on "
+               "Print JSON: one object per result, or one per line for a stream. Errors go to "
                "standard error as {\"error\":{\"code\",\"detail\",\"retry\"}}");
 }
 
@@ -68,7 +71,7 @@ const CLI::App& find_command(const CLI::App& app, const std::vector<std::string>
     const auto next =
         found->get_subcommands([&word](const CLI::App* each) { return each->get_name() == word; });
     if (next.empty())
-      throw usage_error{"`" + printable(word, 80) + "` is no command of `" + full_name(*found) +
+      throw usage_error{"`" + printable(word, 80) + "` is not a command of `" + full_name(*found) +
                         "`."};
     found = next.front();
   }
@@ -76,9 +79,9 @@ const CLI::App& find_command(const CLI::App& app, const std::vector<std::string>
 }
 
 void add_help_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("help", "What a command does, and its options");
+  auto* command = app.add_subcommand("help", "Show the help for a command");
   auto words = std::make_shared<std::vector<std::string>>();
-  command->add_option("COMMAND", *words, "The command; nothing: all of them");
+  command->add_option("COMMAND", *words, "The command; omit it to list all commands");
   command->footer("Example: waybill help topic create");
   command->callback([&app, &c, words] {
     c.run = [&app, words] {

@@ -46,7 +46,7 @@ status list_queues(context& c) {
   table t{{{"QUEUE"},
            {"TOPIC", align::left, overlong::stays_whole},
            {"BINDINGS", align::right},
-           {"DECLARED AS"}}};
+           {"ARGUMENTS"}}};
   std::string lines;
   for (const auto& each : all) {
     lines += json_line(queue_json(each));
@@ -61,20 +61,21 @@ status list_queues(context& c) {
 } // namespace
 
 void add_amqp_commands(CLI::App& app, context& c) {
-  auto& all = *app.add_subcommand("amqp", "The exchanges and queues of AMQP 0-9-1 clients");
+  auto& all = *app.add_subcommand("amqp", "List the exchanges and queues of AMQP 0-9-1 clients");
   all.require_subcommand(1);
   all.footer("Example: waybill amqp queues");
 
-  auto* exchanges = all.add_subcommand("exchanges", "Exchanges: type, bindings, what had no queue");
-  exchanges->footer("UNROUTABLE counts the messages that the answering node has dropped since it "
-                    "started: they had "
-                    "no queue, and were not mandatory.\n"
+  auto* exchanges = all.add_subcommand(
+      "exchanges", "List exchanges with their type, bindings and unroutable messages");
+  exchanges->footer("UNROUTABLE counts the messages that this node has dropped since it started "
+                    "because they matched no queue and were not mandatory.\n"
                     "Example: waybill amqp exchanges --json");
   exchanges->callback([&c] { c.run = [&c] { return list_exchanges(c); }; });
 
-  auto* queues = all.add_subcommand("queues", "Queues: their topic, bindings and arguments");
-  queues->footer("A queue's messages are in its topic, for the group `queue`: `waybill group list` "
-                 "shows what waits.\n"
+  auto* queues =
+      all.add_subcommand("queues", "List queues with their topic, bindings and arguments");
+  queues->footer("A queue's messages are stored in its topic, for the group `queue`. `waybill "
+                 "group list` shows the lag.\n"
                  "Example: waybill amqp queues --json");
   queues->callback([&c] { c.run = [&c] { return list_queues(c); }; });
 }

@@ -25,30 +25,42 @@ constexpr const char* audit_explanation =
   waybill audit orders --with till.ledger --with billing.ledger
   waybill audit --json
 
-Reads all that the log of each partition holds, checks the chain of hashes, counts, and compares, how
-many messages and which (a sum of hashes of their offsets):
+Checks that no message is unaccounted for. The audit reads the whole log of each partition, verifies
+its hash chain, and compares it with the broker's counters (the books), both by count and by a
+checksum of the offsets:
   a partition   confirmed = live + dropped
-  a group       arrived = acked + ready + leased + delayed + dead + redriven + purged + for others,
-                with what seeks skipped and what retention dropped unread on the right, and what
-                seeks opened again on the left
+  a group       arrived = acked + ready + leased + delayed + dead + redriven + purged + for others.
+                Messages skipped by a seek or deleted unread by retention are added on the right,
+                and messages that a seek made deliverable again on the left
   a gateway     confirmed + fanout + unconfirmed = stored + unroutable + returned + queue deleted,
-                for each protocol of each node, since that node started; needs the grant `look *`
-Messages that were dropped by rule or on request are listed by reason, likewise since each node started.
-With TOPIC, a gateway is named only if it misses messages, since its counts cover all topics.
-A partition that is offline, cannot be read or does not answer in time was NOT AUDITED: nothing was
-compared, so nothing is said of its books; the others are told. An audit takes as long as its log is
-long; --timeout is for each sign of life.
-That is done on the leader's node. With --deep every replica is read, each on its own node, and compared
-with its leader: the log, and the books of every group, under traffic as of the last ten seconds' mark.
-Where there is none yet, it says that they were not compared.
-Copies that no node serves, since ZooKeeper has lost its records of them, are in nobody's books: they are
-named, and `waybill cluster adopt` takes them in again.
---with FILE compares the ends as well: FILE was kept by a client (`waybill publish` and `consume` with
---ledger, or the library). What producers hold receipts for must be with the broker, in the epoch that
-confirmed it, and what consumers have acknowledged must be known to it; who has more is named, and where.
-That the broker has more is no fault: there may be clients that keep no ledger.
-With --json a partition has "ends" then, and always "node", "audited", and "balances" is null where nothing was compared.
-Exit status: 0 the books balance; 1 they do not, not all of them could be audited, or copies are not served.)";
+                per protocol and node, since that node started; needs the grant `monitor *`
+
+Messages dropped by a rule or on request are listed by reason, also since each node started. With
+TOPIC, a gateway is listed only if messages are missing there, because its counters cover all
+topics.
+
+A partition that is offline, unreadable or does not answer in time is reported as NOT AUDITED: its
+books were not checked. The other partitions are still audited. The time needed grows with the size
+of the log; --timeout applies to each progress report.
+
+By default, the audit runs on each partition's leader. With --deep, every replica is read on its own
+node and compared with the leader: the log, and the books of every group. Under traffic, the books
+are compared at the latest digest, which is written every ten seconds. If there is no digest yet,
+the audit reports that they were not compared.
+
+Replicas that no node serves, because ZooKeeper has lost their metadata, cannot be audited. They are
+listed, and `waybill cluster adopt` recovers them.
+
+--with FILE also compares the broker with a client's ledger, written by `waybill publish` or
+`consume` with --ledger, or by the library. The broker must have every message for which a producer
+holds a receipt, in the epoch that confirmed it, and must know of every acknowledgement of a
+consumer. Differences are reported with their location. The broker may have more, since some clients
+may keep no ledger.
+
+With --json, each partition has "node", "audited" and "balances" (null if nothing was compared), and
+with --with also "ends".
+Exit status: 0 the books balance; 1 they do not, some partitions could not be audited, or some
+replicas are not served.)";
 
 constexpr milliseconds ask_audit_again{100};
 
@@ -69,7 +81,7 @@ std::string rest_of(const group_books& g) {
   add(g.for_others, "for others");
   add(g.skipped, "skipped");
   add(g.dropped_unread, "dropped unread");
-  add(g.reopened, "opened again");
+  add(g.reopened, "reopened");
   if (g.expired > 0)
     text += " (" + grouped(g.expired) + " had expired)";
   return text.empty() ? "-" : text;
@@ -108,8 +120,7 @@ private:
       has_ended = answer.wait_for(ask_audit_again) == std::future_status::ready;
       if (stop_signal::requested()) {
         c_.err.clear();
-        report_error(c_, to_string(ec::stopping), "Stopped by a signal: the audit is not complete.",
-                     true);
+        report_error(c_, to_string(ec::stopping), "Interrupted: the audit is incomplete.", true);
         std::_Exit(static_cast<int>(status::failed));
       }
     }
@@ -163,24 +174,23 @@ private:
   }
 
   void take_end(const std::string& name, const end_view& end) {
-    ends_text_ += "Ends of " + name + ": " + end.who + " " + grouped(end.theirs) + ", broker " +
+    ends_text_ += "Ledgers of " + name + ": " + end.who + " " + grouped(end.theirs) + ", broker " +
                   grouped(end.brokers) +
                   (!end.faults.empty()         ? "\n"
-                   : end.theirs == end.brokers ? ": the same\n"
+                   : end.theirs == end.brokers ? ": equal\n"
                                                : ": the broker has all of them\n");
     for (const auto& fault : end.faults)
-      faults_ += "Fault between the ends of " + name + ": " + fault + "\n";
+      faults_ += "Ledger mismatch in " + name + ": " + fault + "\n";
   }
 
   void take_strays(const audit_verdict& all) {
     for (const auto& each : all.strays)
-      faults_ +=
-          "Not served: " +
-          partition_text(each.topic.empty() ? "id " + std::to_string(each.id) : each.topic,
-                         each.partition) +
-          ", of which the cluster has no record: `waybill cluster adopt` takes it in again.\n";
+      faults_ += "Not served: " +
+                 partition_text(each.topic.empty() ? "id " + std::to_string(each.id) : each.topic,
+                                each.partition) +
+                 ", of which the cluster has no record: `waybill cluster adopt` recovers it.\n";
     if (!all.strays_unknown.empty())
-      faults_ += "Not known: whether there are copies that are not served: " +
+      faults_ += "Could not check for replicas that are not served: " +
                  printable(all.strays_unknown, 2'000) + "\n";
   }
 
@@ -205,12 +215,12 @@ private:
     if (all.unread > 0)
       text += counted(all.unread, audited) + " NOT AUDITED, for the reasons above.\n";
     if (!all.strays.empty())
-      text += counted(all.strays.size(), "partition") + " NOT SERVED, as named above.\n";
+      text += counted(all.strays.size(), "partition") + " NOT SERVED, as listed above.\n";
     std::string verdict;
     if (all.wrong > 0)
       verdict = "THE BOOKS DO NOT BALANCE in " + counted(all.wrong, audited) + ": ";
     else if (all.has_fault())
-      verdict = "THE BOOKS DO NOT BALANCE at the gateways, which miss " +
+      verdict = "THE BOOKS DO NOT BALANCE at the gateways, which are missing " +
                 counted(missing_at_edges(all.edges), "message") + ": ";
     else if (proved)
       verdict = "The books balance: ";
@@ -245,7 +255,7 @@ private:
                  {"ARRIVED", align::right},
                  {"ACKED", align::right},
                  {"BALANCES"},
-                 {"THE REST"}}};
+                 {"OTHER"}}};
   std::string faults_;
   std::uint64_t expected_ = 0;
   std::atomic<std::uint64_t> audited_ = 0; // read by the progress thread
@@ -254,13 +264,15 @@ private:
 } // namespace
 
 void add_audit_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("audit", "Show the books, and prove that they balance");
+  auto* command =
+      app.add_subcommand("audit", "Check that every confirmed message is accounted for");
   auto topic = std::make_shared<std::string>();
-  command->add_option("TOPIC", *topic, "This one only; otherwise all")->check(name_of_something());
+  command->add_option("TOPIC", *topic, "Audit only this topic (default: all)")
+      ->check(name_of_something());
   auto deep = std::make_shared<bool>(false);
-  command->add_flag("--deep", *deep, "Read every replica, each on its own node");
+  command->add_flag("--deep", *deep, "Audit every replica, not only the leaders");
   auto files = std::make_shared<std::vector<std::string>>();
-  command->add_option("--with", *files, "Compare with what this client has kept by --ledger")
+  command->add_option("--with", *files, "Compare with a ledger that a client wrote with --ledger")
       ->type_name("FILE")
       ->allow_extra_args(false);
   command->footer(audit_explanation);

@@ -64,9 +64,9 @@ status list_backlog(context& c) {
   sort_backlog(all);
   table t{{{"TOPIC"},
            {"GROUP"},
-           {"READY", align::right},
+           {"LAG", align::right},
            {"OLDEST", align::right},
-           {"LEASED", align::right},
+           {"UNACKED", align::right},
            {"DEAD", align::right}}};
   std::string lines;
   for (const auto& each : all) {

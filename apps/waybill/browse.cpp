@@ -19,26 +19,24 @@ namespace {
 constexpr const char* browse_explanation =
     R"(Example:
   waybill browse orders                     the newest 10
-  waybill browse orders --follow            these, and what comes
+  waybill browse orders --follow            these, then new ones
   waybill browse orders --from 15m --key order-17
   waybill browse orders --partition 2 --from 1041 --max 5
-  waybill browse orders/2/1041              one message, whole
+  waybill browse orders/2/1041              one message in full
   waybill browse orders --from earliest --json | jq .body
 
-Nothing is taken: no group is made, no message is leased or counted, and
-nothing is kept for this. What every group has settled is shown as long as the
-log has it, marked `settled`; of what is gone it is said why. Partitions are
-put together by the time at which messages were published. Without --follow it
-ends with what was there when it began.
+Browsing is read-only: it creates no group, and no message is leased, counted or retained because of
+it. Messages that every group has settled are shown while they are still in the log, marked
+`settled`. For deleted messages, the reason is shown. Partitions are merged by publish time. Without
+--follow, the command stops after the messages that existed when it started.
 
-On a terminal a body is cut to one line; into a pipe it goes whole, as one line.
---format raw writes bodies as they are, a newline behind each (of one message:
-the body alone). --json, or --format json, is an object a line, with the fields
-of `consume --format json`, and "settled"; its "attempt" is 0. Of one message
-there are "groups" as well.
+On a terminal, each body is truncated to one line; in a pipe, it is written in full on one line.
+--format raw writes the bodies unchanged, each followed by a newline (for a single message, only the
+body). --json or --format json writes one object per line, with the fields of `consume --format
+json` and "settled"; "attempt" is 0. A single message also has "groups".
 
-Exit status: 0 shown, also if there was none; 1 a partition is not served, the
-one message is not there, or any other failure.)";
+Exit status: 0 success, even if no message matched; 1 a partition is unavailable, the given message
+does not exist, or any other failure.)";
 
 constexpr std::size_t columns_usual = 80;
 constexpr std::size_t written_at_once = 64 * 1024;
@@ -187,34 +185,36 @@ status show_one(context& c, const browse_settings& s, const message_place& at) {
 status browse(context& c, const browse_settings& s) {
   if (const auto one = parse_place(s.what)) {
     if (!s.from.empty() || s.last || s.max || s.partition || s.key || s.follow)
-      throw usage_error{"A message's id names one message: leave out what chooses others."};
+      throw usage_error{"A message id selects exactly one message: omit the filter options."};
     return show_one(c, s, *one);
   }
   if (!is_valid_name(s.what))
     throw usage_error{"`" + printable(s.what, 200) +
-                      "` is neither a topic nor a message's id, TOPIC/PARTITION/OFFSET."};
+                      "` is neither a topic nor a message id (TOPIC/PARTITION/OFFSET)."};
   return browse_run{c, s}.run();
 }
 
 } // namespace
 
 void add_browse_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("browse", "Look at messages, and take none");
+  auto* command = app.add_subcommand("browse", "Show messages without consuming them");
   auto s = std::make_shared<browse_settings>();
   command->add_option("TOPIC", s->what, "A topic, or one message: TOPIC/PARTITION/OFFSET")
       ->required();
-  auto* last = command->add_option("--last", s->last, "The newest so many (10)")
+  auto* last = command->add_option("--last", s->last, "Show the newest N messages (10)")
                    ->type_name("N")
                    ->check(whole_number(1, newest_max));
-  command->add_option("--from", s->from, "An OFFSET, a TIME, a span ago, earliest, latest")
-      ->type_name("PLACE")
+  command
+      ->add_option("--from", s->from,
+                   "Start at an OFFSET, a TIME, a DURATION ago, earliest or latest")
+      ->type_name("POSITION")
       ->excludes(last);
-  command->add_option("-p,--partition", s->partition, "Of this partition alone")->type_name("P");
-  command->add_option("-k,--key", s->key, "Those with this key");
-  command->add_option("-n,--max,--most", s->max, "End after so many")
+  command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
+  command->add_option("-k,--key", s->key, "Only messages with this key");
+  command->add_option("-n,--max,--most", s->max, "Stop after N messages")
       ->type_name("N")
       ->check(whole_number(1, std::numeric_limits<std::uint64_t>::max()));
-  command->add_flag("-f,--follow", s->follow, "Go on with what comes, until a signal");
+  command->add_flag("-f,--follow", s->follow, "Keep showing new messages until interrupted");
   command->add_option("--format", s->format, "text, raw (bodies) or json")
       ->check(CLI::IsMember({"text", "raw", "json"}))
       ->capture_default_str();

@@ -72,8 +72,8 @@ std::vector<std::string> gap_list::sentences(const std::string& topic) const {
   for (const auto& each : first_)
     all.push_back(gap_text(topic, each));
   if (others_ > 0)
-    all.push_back("Gone are " + counted(other_messages_, "message") + " more, in " +
-                  counted(others_, "other place") + ".");
+    all.push_back("Also deleted: " + counted(other_messages_, "message") + ", in " +
+                  counted(others_, "other range") + ".");
   return all;
 }
 

@@ -31,7 +31,7 @@ status tell_certificates(context& c, const certs_settings& s,
                          const std::vector<std::string>& written, const std::string& next) {
   const certs_folder folder{s.folder};
   json nodes = json::array(), authorities = json::array();
-  table t{{{"NODE"}, {"NAMES"}, {"ENDS"}, {""}}};
+  table t{{{"NODE"}, {"NAMES"}, {"EXPIRES"}, {""}}};
   for (const auto& each : folder.authorities()) {
     authorities.push_back(
         {{"name", each.subject}, {"fingerprint", each.fingerprint}, {"ends", iso_time(each.ends)}});
@@ -52,23 +52,22 @@ status tell_certificates(context& c, const certs_settings& s,
 }
 
 std::string copy_advice(const certs_settings& s) {
-  return "Copy what is in " + s.folder +
-         "/NODE to /etc/waybill/tls on each node; one that runs takes it within 10 s.";
+  return "Copy the files in " + s.folder +
+         "/NODE to /etc/waybill/tls on each node. A running node loads them within 10 s.";
 }
 
 std::pair<std::string, std::vector<std::string>> node_and_hosts(const std::string& text) {
   const auto equals = std::min(text.find('='), text.size());
   const auto node = text.substr(0, equals);
   if (!is_valid_name(node) || node.starts_with("ca.") || node == "zookeeper.secret")
-    throw usage_error{"`" + printable(text, 80) +
-                      "` should be a node.id, then = and the hosts by " +
-                      "which it is dialled, such as depot-1=10.0.0.1,depot-1.example.org."};
+    throw usage_error{"`" + printable(text, 80) + "` must be a node.id, then = and the hosts at " +
+                      "which it is reached, such as depot-1=10.0.0.1,depot-1.example.org."};
   std::vector<std::string> hosts;
   std::istringstream rest{text.substr(std::min(equals + 1, text.size()))};
   for (std::string host; std::getline(rest, host, ',');) {
     if (!tls::is_address(host) && !is_valid_name(host))
       throw usage_error{"`" + printable(host, 80) +
-                        "` is neither a host's name nor an address: " + "write it without a port."};
+                        "` is neither a host name nor an address: " + "write it without a port."};
     hosts.push_back(host);
   }
   return {node, hosts};
@@ -78,7 +77,8 @@ status new_certificates(context& c, const certs_settings& s) {
   std::map<std::string, std::vector<std::string>> wanted;
   for (const auto& each : s.nodes)
     if (!wanted.insert(node_and_hosts(each)).second)
-      throw usage_error{"A node is named twice: write its hosts with commas between."};
+      throw usage_error{
+          "A node is listed twice: list it once, with its hosts separated by commas."};
   certs_folder folder{s.folder};
   const bool is_new = folder.begin();
   std::vector<std::string> written;
@@ -87,7 +87,9 @@ status new_certificates(context& c, const certs_settings& s) {
   return tell_certificates(
       c, s, written,
       copy_advice(s) + " Clients need " + s.folder + "/ca.crt." +
-          (is_new ? " Put " + s.folder + "/ca.key away: who has it can make nodes." : ""));
+          (is_new ? " Store " + s.folder +
+                        "/ca.key safely: anyone who has it can create node certificates."
+                  : ""));
 }
 
 status renew_certificates(context& c, const certs_settings& s) {
@@ -98,9 +100,9 @@ status renew_certificates(context& c, const certs_settings& s) {
     if (s.all || each.ends <= soon)
       folder.renew(written.emplace_back(node));
   if (folder.authorities().back().ends <= soon)
-    c.err.note("The CA ends within 90 days: `waybill certs change-ca` makes another.");
-  return tell_certificates(c, s, written,
-                           written.empty() ? "None ends within 90 days." : copy_advice(s));
+    c.err.note("The CA expires within 90 days: replace it with `waybill certs change-ca`.");
+  return tell_certificates(
+      c, s, written, written.empty() ? "No certificate expires within 90 days." : copy_advice(s));
 }
 
 // ---- Another CA
@@ -127,7 +129,7 @@ std::string why_not_ready(const certs_folder& folder, const std::string& node,
   const auto [own, authorities] = folder.visitor_by_newest();
   const auto role = tls::context::of_node(own, authorities, renewed_within);
   if (!line || !role)
-    return role ? "it is not reached at " + host + ", port " + std::to_string(port)
+    return role ? "it is unreachable at " + host + ", port " + std::to_string(port)
                 : role.error().detail;
   tls::socket_session with{line.get(), std::make_unique<tls::session>(
                                            *role, tls::expected{tls::expected::kind::node, node})};
@@ -142,7 +144,7 @@ std::string why_not_ready(const certs_folder& folder, const std::string& node,
                                   : "it does not answer";
   const bool shows_old = with.state().anchor() != folder.authorities().back().fingerprint;
   return shows_old && folder.stage() == certs_folder::change::new_one_signs
-             ? "it still shows a certificate of the old CA"
+             ? "it still presents a certificate of the old CA"
              : "";
 }
 
@@ -174,49 +176,53 @@ status change_authority(context& c, const certs_settings& s) {
     break;
   }
   folder.drop_old_authority();
-  return tell_certificates(c, s, all,
-                           "Step 3 of 3: ca.crt has the new CA alone. " + copy_advice(s));
+  return tell_certificates(c, s, all, "Step 3 of 3: ca.crt has only the new CA. " + copy_advice(s));
 }
 
 } // namespace
 
 void add_certs_commands(CLI::App& app, context& c) {
-  auto& all = *app.add_subcommand("certs", "Certificates for the nodes of a cluster");
+  auto& all = *app.add_subcommand("certs", "Create and renew the TLS certificates of a cluster");
   all.require_subcommand(1);
   all.footer("Example: waybill certs new certs depot-1=10.0.0.1 depot-2=10.0.0.2");
   const auto s = std::make_shared<certs_settings>();
   const auto add = [&](const char* name, const char* about, const char* footer,
                        status (*run)(context&, const certs_settings&)) -> CLI::App& {
     auto& command = *all.add_subcommand(name, about);
-    command.add_option("DIRECTORY", s->folder, "Has the CA, and a folder for each node")
+    command
+        .add_option("DIRECTORY", s->folder,
+                    "Directory with the CA and a subdirectory for each node")
         ->required();
     command.footer(footer);
     command.callback([s, &c, run] { c.run = [s, &c, run] { return run(c, *s); }; });
     return command;
   };
-  add("new", "A CA, a secret for ZooKeeper, and a folder for each node",
-      "In a directory that has a CA, these nodes are added, or get new certificates. They last "
-      "three "
-      "years, the CA ten.\nExample: waybill certs new certs depot-1=10.0.0.1 depot-2=10.0.0.2",
+  add("new", "Create a CA, a ZooKeeper secret and a certificate for each node",
+      "If the directory already has a CA, the nodes are added or get new certificates. Node "
+      "certificates are valid for three years, the CA for ten.\n"
+      "Example: waybill certs new certs depot-1=10.0.0.1 depot-2=10.0.0.2",
       new_certificates)
-      .add_option("NODE", s->nodes, "NAME=HOST,HOST: its node.id, and all by which it is dialled")
+      .add_option("NODE", s->nodes,
+                  "NAME=HOST,HOST: the node.id, and every host name or address of the node")
       ->required();
-  add("list", "Whom the certificates name, and when they end", "Example: waybill certs list certs",
+  add("list", "List the certificates with their names and expiry dates",
+      "Example: waybill certs list certs",
       [](context& with, const certs_settings& of) { return tell_certificates(with, of, {}, {}); });
-  add("renew", "New certificates for those that end within 90 days",
+  add("renew", "Renew the certificates that expire within 90 days",
       "Example: waybill certs renew certs", renew_certificates)
-      .add_flag("--all", s->all, "For all nodes, whenever theirs end");
+      .add_flag("--all", s->all, "Renew all certificates, whenever they expire");
   auto& change =
-      add("change-ca", "Another CA, without a stop: the next of three steps",
-          "First both CAs are trusted, then the new one signs, then the old one goes. Each "
-          "step is refused while a node has not got the one before.\n"
+      add("change-ca", "Rotate the CA without downtime: run the next of three steps",
+          "First both CAs are trusted, then the new one signs, then the old one is removed. A step "
+          "is refused until every node has loaded the files of the previous one.\n"
           "Example: waybill certs change-ca certs",
           change_authority);
-  change.add_option("--port", s->port, "Of node.actor-listen, where the nodes are asked")
+  change.add_option("--port", s->port, "Port of node.actor-listen, at which the nodes are checked")
       ->type_name("N")
       ->check(whole_number(1, 65'535))
       ->capture_default_str();
-  change.add_flag("--unchecked", s->unchecked, "Ask no node: they are not reached from here");
+  change.add_flag("--unchecked", s->unchecked,
+                  "Do not check the nodes, if they are unreachable from here");
 }
 
 } // namespace waybill::cli

@@ -37,7 +37,8 @@ void make_folder(const std::filesystem::path& folder) {
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   if (error)
-    throw client_error{{ec::not_allowed, folder.string() + " cannot be made: " + error.message()}};
+    throw client_error{
+        {ec::not_allowed, folder.string() + " cannot be created: " + error.message()}};
 }
 
 std::vector<std::string> hosts_in(const tls::certificate& of) {
@@ -55,8 +56,9 @@ bool certs_folder::begin() {
   if (exists(at_ / "ca.crt"))
     return false;
   if (exists(at_ / "ca.key"))
-    throw client_error{{ec::bad_argument, "There is " + (at_ / "ca.key").string() +
-                                              " and no ca.crt: put that back, or remove the key."}};
+    throw client_error{
+        {ec::bad_argument, "There is " + (at_ / "ca.key").string() +
+                               " but no ca.crt: restore that file, or remove the key."}};
   const auto made = new_authority();
   must_have(tls::write_file(at_ / "ca.key", made.key, readers::owner));
   must_have(tls::write_file(at_ / "ca.crt", made.chain, readers::all));
@@ -80,7 +82,7 @@ tls::key_pair certs_folder::authority(const char* key_file) const {
   const auto key = tls::read_private_file(at_ / key_file);
   if (!key && key.error().code == ec::not_found)
     throw client_error{{ec::not_found, (at_ / key_file).string() +
-                                           " is not there: bring it back from where it is kept."}};
+                                           " is missing: restore it from where you store it."}};
   return {must_have(tls::read_public_file(at_ / "ca.crt")), must_have(key)};
 }
 

@@ -43,10 +43,10 @@ void context::expect_node() {
   const auto found = look_for_node(places, patience_with_nobody);
   const auto nothing = "Nothing listens at " + servers;
   if (found == presence::none)
-    throw client_error{{ec::unreachable, nothing + ": is waybilld running? (--server names another "
-                                                   "place, --timeout 30s waits so long.)"}};
+    throw client_error{{ec::unreachable, nothing + ": is waybilld running? (Use --server for "
+                                                   "another address, or --timeout 30s to wait.)"}};
   if (found == presence::starting && !std::exchange(told_of_start_, true))
-    err.note(nothing + " yet: a waybilld was just started, and is waited for.");
+    err.note(nothing + " yet: waiting for a waybilld that has just started.");
 }
 
 client context::connect() {
@@ -73,7 +73,7 @@ client context::connect_later() {
 
 void add_ledger(CLI::App& app, context& c) {
   app.add_option("--ledger", c.ledger,
-                 "Gets this side's own books, for audit --with; one that is there is continued")
+                 "Record this client's counts for audit --with; an existing file is continued")
       ->type_name("FILE");
 }
 
@@ -102,14 +102,13 @@ void answer(const context& c, const json& object, const std::string& text) {
 
 CLI::Option* add_duration(CLI::App& app, const std::string& names,
                           std::optional<milliseconds>& target, const std::string& description) {
-  const auto read = [&target, names](const std::string& text) {
+  const auto read = [&target, name = names.substr(0, names.find(','))](const std::string& text) {
     target = parse_duration(text);
     if (!target)
       throw CLI::ValidationError{
-          names, "`" + text + "` is not a span of time such as 30 (seconds), 500ms, 5m or 1h30m"};
+          name, "`" + text + "` is not a duration such as 30 (seconds), 500ms, 5m or 1h30m"};
   };
-  return app.add_option_function<std::string>(names, read, description)
-      ->type_name("SECONDS|500ms|5m");
+  return app.add_option_function<std::string>(names, read, description)->type_name("DURATION");
 }
 
 CLI::Option* add_size(CLI::App& app, const std::string& names, std::optional<std::uint64_t>& target,
@@ -128,7 +127,7 @@ CLI::Option* add_when(CLI::App& app, const std::string& names, std::optional<whe
                       const std::string& description) {
   auto* option = app.add_option_function<std::string>(
       names, [&target](const std::string& text) { target = parse_when(text); }, description);
-  return option->type_name("SPAN|TIME")->check([](const std::string& text) {
+  return option->type_name("DURATION|TIME")->check([](const std::string& text) {
     return parse_when(text) ? std::string{} : when_wanted(text);
   });
 }
@@ -142,8 +141,8 @@ CLI::Option* add_compress(CLI::App& app, int& level) {
   const auto range = whole_number(compression_level_min, compression_level_max);
   return app
       .add_option("--compress", take,
-                  "Compress batches with zstd; --compress=LEVEL: from 1, the fastest, to 19, the "
-                  "smallest (" +
+                  "Compress batches with zstd; --compress=LEVEL sets a level from 1 (fastest) to "
+                  "19 (smallest) (" +
                       std::to_string(usual) + ")")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
       ->expected(0) // a flag: without a value it is `true`
@@ -164,8 +163,8 @@ CLI::Validator whole_number(std::uint64_t low, std::uint64_t high) {
     const auto [stop, error] = std::from_chars(text.data(), end, value);
     const bool good = error == std::errc{} && stop == end && value >= low && value <= high;
     return good ? std::string{}
-                : "wants a whole number from " + grouped(low) + " to " + grouped(high) + ", not `" +
-                      printable(text, 80) + "`";
+                : "must be a whole number from " + grouped(low) + " to " + grouped(high) +
+                      ", not `" + printable(text, 80) + "`";
   };
   return {check, ""};
 }
@@ -177,7 +176,7 @@ CLI::Validator number(double low, double high) {
     const auto [stop, error] = std::from_chars(text.data(), end, value);
     const bool good = error == std::errc{} && stop == end && value >= low && value <= high;
     return good ? std::string{}
-                : "wants a number from " + fixed(low, 0) + " to " + fixed(high, 0) + ", not `" +
+                : "must be a number from " + fixed(low, 0) + " to " + fixed(high, 0) + ", not `" +
                       printable(text, 80) + "`";
   };
   return {check, ""};
@@ -187,16 +186,16 @@ CLI::Validator name_of_something() {
   const auto check = [](const std::string& text) {
     return is_valid_name(text) ? std::string{}
                                : "`" + printable(text, 80) +
-                                     "` is no name: 1 to 128 of a-z A-Z 0-9 . _ -, not beginning "
-                                     "with a dot";
+                                     "` is not a valid name: use 1 to 128 of a-z A-Z 0-9 . _ -, "
+                                     "not beginning with a dot";
   };
   return {check, ""};
 }
 
 bool confirmed_by_user(const std::string& question) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
-    throw usage_error{question + " There is no terminal to answer on: say --yes."};
-  std::fprintf(stderr, "%s Type yes to go on: ", visible(question).c_str());
+    throw usage_error{question + " There is no terminal to confirm on: use --yes."};
+  std::fprintf(stderr, "%s Type yes to continue: ", visible(question).c_str());
   std::fflush(stderr);
   std::array<char, 64> reply{};
   if (std::fgets(reply.data(), reply.size(), stdin) == nullptr)

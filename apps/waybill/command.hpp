@@ -87,7 +87,7 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
 
 /// What the program is, in a line.
 inline constexpr const char* summary =
-    "Waybill: publish messages that are not lost, consume them, look after them.";
+    "Waybill: publish, consume and manage messages that are never lost.";
 /// Adds the global options and all commands to an empty `app`. `c` outlives `app`.
 void add_all_commands(CLI::App& app, context& c);
 // Each adds its commands to `app`.

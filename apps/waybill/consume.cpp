@@ -113,7 +113,7 @@ private:
         ::isatty(STDOUT_FILENO) != 1 || !c_.err.shows_progress())
       return;
     told_that_it_waits_ = true;
-    c_.err.note("Nothing comes for now: waiting for more, until Ctrl-C.");
+    c_.err.note("No messages right now. Waiting for more; Ctrl-C stops.");
   }
 
   [[nodiscard]] bool finished(consumer& from) {
@@ -123,7 +123,7 @@ private:
       return true;
     if (stop_signal::requested()) {
       if (s_.max)
-        trouble_ = "Stopped by a signal before " + grouped(*s_.max) + " messages had come.";
+        trouble_ = "Interrupted before " + grouped(*s_.max) + " messages had arrived.";
       return true;
     }
     return s_.idle_exit && handed_.empty() && is_idle(from);
@@ -185,12 +185,12 @@ private:
     given_back_ += taken.messages.size() - whole;
     heard_ = clock::now(); // time in which the output was blocked is not silence
     if (outcome.end == write_end::reader_gone)
-      trouble_ = "The reader of the output has left; what could not be written is given back.";
+      trouble_ = "The output was closed by its reader; unwritten messages were requeued.";
     else if (outcome.end == write_end::failed)
       trouble_ = "Standard output cannot be written: " + outcome.reason +
-                 "; what was not written is given back.";
+                 "; unwritten messages were requeued.";
     else if (outcome.end == write_end::stopped && s_.max)
-      trouble_ = "Stopped by a signal while the output was blocked.";
+      trouble_ = "Interrupted while the output was blocked.";
   }
 
   // ---- Into a pipe ------------------------------------------------------------------------------
@@ -213,11 +213,11 @@ private:
       // While the command waits for a silence to end it, a missing reader is no fault.
       const bool is_alone = handed_.empty() && !s_.idle_exit && !pipe.has_reader();
       if ((now_is == turn::reader_gone || is_alone) && !(s_.max && written_ >= *s_.max))
-        trouble_ = "The reader of the output has left: what it had taken out of the pipe is "
-                   "acknowledged, and all else given back.";
+        trouble_ = "The output was closed by its reader: the messages it had read were "
+                   "acknowledged, and the rest requeued.";
       else if (now_is == turn::failed)
         trouble_ = "Standard output cannot be written: " + pipe.reason() +
-                   "; what was not taken out of the pipe is given back.";
+                   "; unread messages were requeued.";
     }
     if (stop_signal::requested())
       hand_the_last(from, pipe);
@@ -318,10 +318,11 @@ private:
       line.pop_back();
       c_.err.line(line);
     } else {
-      std::string text = s_.no_ack ? counted(given_back_, "message") + " looked at and given back"
+      std::string text = s_.no_ack ? counted(given_back_, "message") + " shown and requeued"
                                    : counted(written, "message") + " written out and acknowledged";
       if (late_ > 0)
-        text += "; " + counted(late_, "acknowledgement") + " came too late: those come again";
+        text += "; " + counted(late_, "acknowledgement") +
+                " came too late: those messages will be redelivered";
       c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
     }
     return trouble_.empty() ? status::done : status::failed;

@@ -162,12 +162,12 @@ private:
       try {
         auto result = work_->on(m);
         if (is_waiting_.exchange(false))
-          c_.err.note("The work goes on.");
+          c_.err.note("Processing has resumed.");
         return result;
       } catch (const not_there& e) {
         if (!is_waiting_.exchange(true))
-          c_.err.note("Messages wait, and no attempt is counted, for " + std::string{e.what()} +
-                      ".");
+          c_.err.note("Processing is paused, and no attempt is counted, because " +
+                      std::string{e.what()} + ".");
         pollfd asked{stop_signal::descriptor(), POLLIN, 0};
         ::poll(&asked, 1, static_cast<int>(pause.count()));
         const bool is_long = clock::now() - began >= c_.timeout.value_or(usual_holding);
@@ -185,7 +185,7 @@ private:
   [[noreturn]] void end_at(const message& m, const std::string& why) {
     {
       const std::lock_guard lock{mutex_};
-      trouble_ = sentence(m.id() + " is given back, for " + why);
+      trouble_ = sentence(m.id() + " was requeued, because " + why);
     }
     depot_->stop();
     throw not_worked_on{why};
@@ -274,11 +274,12 @@ private:
                          grouped(failed()) + " failed" +
                          (dead_ > 0 ? " (" + counted(dead_, "dead letter") + ")" : "");
       if (late > 0)
-        text += "; " + counted(late, "acknowledgement") + " came too late: those come again";
+        text += "; " + counted(late, "acknowledgement") +
+                " came too late: those messages will be redelivered";
       c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
     }
     if (trouble_.empty() && s_.max && succeeded() + failed() < *s_.max && !s_.idle_exit)
-      trouble_ = "Stopped by a signal before " + grouped(*s_.max) + " messages had come.";
+      trouble_ = "Interrupted before " + grouped(*s_.max) + " messages had arrived.";
     if (!trouble_.empty()) {
       report_error(c_, "stopped", trouble_, true);
       return status::failed;

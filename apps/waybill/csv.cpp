@@ -82,9 +82,9 @@ result<bool> csv_record::add(std::string_view line) {
     is_quoted_ = false;
     const auto end = find_separator(line);
     if (const auto rest = without_blanks(line.substr(0, end), separators_); !rest.empty())
-      return failure{ec::bad_argument,
-                     "behind the closing quote of field " + std::to_string(count_) + " stands `" +
-                         printable(rest, 20) + "`, and a quote within quotes is written twice"};
+      return failure{ec::bad_argument, "the closing quote of field " + std::to_string(count_) +
+                                           " is followed by `" + printable(rest, 20) +
+                                           "`; a quote inside a quoted field must be doubled"};
     if (end == std::string_view::npos)
       return true;
     line.remove_prefix(end + 1);
@@ -115,7 +115,7 @@ result<char> guess_separator(std::string_view record, std::string_view column) {
     return failure{ec::bad_argument, "fields may be separated by " +
                                          separator_text(choices[0].separator) + " or by " +
                                          separator_text(choices[1].separator) +
-                                         ": say which with --separator"};
+                                         ": choose one with --separator"};
   return choices[0].separator;
 }
 

@@ -43,7 +43,7 @@ dead_letter_info without_body(dead_letter_info d) {
 /// Shows how the time of `--since` was understood.
 void tell_since(context& c, const letter_choice& choice) {
   if (choice.since)
-    c.err.note("Those that died from " + told_time(choice.since_time(this_moment())) + " on.");
+    c.err.note("Dead letters from " + told_time(choice.since_time(this_moment())) + " on.");
 }
 
 /// Calls `each` for every chosen dead letter that exists now, by partition. `each` returns false to
@@ -66,8 +66,8 @@ std::string letters_table(const settings& s, const std::vector<dead_letter_info>
   constexpr std::size_t key_most = 16;
   table t{{{"ID", align::left, overlong::stays_whole},
            {"KEY"},
-           {"WHY"},
-           {"TRIES", align::right},
+           {"CAUSE"},
+           {"ATTEMPTS", align::right},
            {"AGE", align::right},
            {"REASON", align::left, overlong::is_cut}}};
   for (const auto& each : letters)
@@ -100,16 +100,16 @@ status list(context& c, const settings& s) {
   if (!c.json_wanted)
     print(count == 0 ? "No dead letters.\n" : letters_table(s, letters));
   if (more)
-    c.err.note("There are more; --max " + std::to_string(s.limit) + " ends the list here.");
+    c.err.note("There are more; the list is limited by --max " + std::to_string(s.limit) + ".");
   return stop_signal::requested() ? status::failed : status::done;
 }
 
 std::string letter_text(const settings& s, const dead_letter_info& d) {
   std::string text = "Message   " + message_id(s.topic, d.partition, d.offset) + "\n" +
-                     "Why       " + d.why + ", after " + counted(d.attempts, "attempt") + "\n" +
+                     "Cause     " + d.why + ", after " + counted(d.attempts, "attempt") + "\n" +
                      "Reason    " + printable(d.reason, 10'000) + "\n" + "Consumer  " +
                      printable(d.consumer, 200) + "\n" + "Published " + iso_time(d.published) +
-                     "\n" + "First     " + iso_time(d.first_delivered) + "\n" + "Died      " +
+                     "\n" + "First     " + iso_time(d.first_delivered) + "\n" + "Dead at   " +
                      iso_time(d.died) + "\n" + "Key       " + printable(d.key, 1'000) + "\n";
   if (!d.transfer.empty())
     text += "Transfer  " + transfer_text(d) +
@@ -141,8 +141,8 @@ status show_chosen(context& c, client& depot, const settings& s) {
 
 void check_choice(const settings& s) {
   if (!s.chooses_once())
-    throw usage_error{"Name the dead letters, or choose them by --why, --reason, --since or --key, "
-                      "or say --all."};
+    throw usage_error{"Give the ids of the dead letters, filter them with --why, --reason, --since "
+                      "or --key, or use --all."};
 }
 
 status show(context& c, const settings& s) {
@@ -170,13 +170,13 @@ void check_moving(const settings& s) {
   check_choice(s);
   if (s.choice.reason == "")
     throw usage_error{
-        "--reason is empty, which would choose every dead letter: say --all for that."};
+        "--reason is empty, which would select every dead letter: use --all for that."};
 }
 
 status redrive(context& c, const settings& s) {
   check_moving(s);
   if (s.give_up && (s.to || s.again))
-    throw usage_error{"--give-up sends nothing: leave out --to and --again."};
+    throw usage_error{"--give-up sends nothing: omit --to and --again."};
   client depot = c.connect();
   tell_since(c, s.choice);
   must_exist(depot, s);
@@ -192,29 +192,30 @@ status purge(context& c, const settings& s) {
   tell_since(c, s.choice);
   must_exist(depot, s);
   const auto what = s.all           ? "All dead letters"
-                    : s.ids.empty() ? "The dead letters that are chosen (--dry-run tells which)"
+                    : s.ids.empty() ? "The selected dead letters (--dry-run lists them)"
                                     : counted(s.ids.size(), "dead letter");
   if (!s.yes && !s.dry_run &&
       !confirmed_by_user(what + " of group " + s.group + " of topic " + s.topic +
-                         " will be gone for good."))
+                         " will be permanently deleted."))
     throw client_error{{ec::not_allowed, "Nothing was purged."}};
   return move_letters(c, depot, s, letter_action::purge, "purged");
 }
 
 void add_choice(CLI::App& command, letter_choice& choice) {
-  command.add_option("--why", choice.why, "Those that died of this")
+  command.add_option("--why", choice.why, "Only dead letters with this cause")
       ->type_name("WHY")
       ->check(CLI::IsMember(std::vector<std::string>{letter_whys.begin(), letter_whys.end()}));
-  command.add_option("--reason", choice.reason, "Those whose reason has this text in it")
+  command.add_option("--reason", choice.reason, "Only those whose reason contains this text")
       ->type_name("TEXT");
   command
-      .add_option("--shape", choice.shapes,
-                  "Those whose reason is this, with ‹id› for each number or id; may be repeated")
-      ->type_name("SHAPE")
+      .add_option("--pattern,--shape", choice.shapes,
+                  "Only those whose reason matches this pattern, with ‹id› for each number or id; "
+                  "repeatable")
+      ->type_name("PATTERN")
       ->allow_extra_args(false);
   add_when(command, "--since", choice.since,
-           "Those that died then or later, or so long ago at most");
-  command.add_option("-k,--key", choice.key, "Those whose message has this key");
+           "Only those dead-lettered since this time, or within this duration");
+  command.add_option("-k,--key", choice.key, "Only those with this message key");
 }
 
 void add_moving(CLI::App& command, settings& s) {
@@ -229,14 +230,15 @@ void add_moving(CLI::App& command, settings& s) {
       ->type_name("ID")
       ->allow_extra_args(false);
   add_choice(command, s.choice);
-  command.add_flag("--all", s.all, "All that are there now");
-  command.add_flag("--dry-run", s.dry_run, "Only tell which they are");
+  command.add_flag("--all", s.all, "All current dead letters");
+  command.add_flag("--dry-run", s.dry_run,
+                   "List the selected dead letters without changing anything");
 }
 
 CLI::App* add(CLI::App& dlq, const std::string& name, const std::string& about, settings& s) {
   auto* command = dlq.add_subcommand(name, about);
   command->add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
-  command->add_option("-g,--group", s.group, "The group that gave up on them")
+  command->add_option("-g,--group", s.group, "The group that the dead letters belong to")
       ->type_name("GROUP")
       ->required()
       ->check(name_of_something());
@@ -246,59 +248,60 @@ CLI::App* add(CLI::App& dlq, const std::string& name, const std::string& about, 
 } // namespace
 
 void add_dlq_commands(CLI::App& app, context& c) {
-  auto* dlq = app.add_subcommand("dlq", "Dead letters: messages that a group gave up on");
+  auto* dlq = app.add_subcommand("dlq", "List, inspect, redrive and delete dead letters");
   dlq->require_subcommand(1);
   dlq->footer("Example: waybill dlq list orders --group billing");
   auto s = std::make_shared<settings>();
 
-  auto* all = add(*dlq, "list", "All dead letters of a group, without their bodies", *s);
-  all->add_option("-n,--max,--limit", s->limit, "At most so many")
+  auto* all = add(*dlq, "list", "List the dead letters of a group, without their bodies", *s);
+  all->add_option("-n,--max,--limit", s->limit, "List at most N")
       ->type_name("N")
       ->check(whole_number(0, std::numeric_limits<std::uint64_t>::max()));
   add_choice(*all, s->choice);
-  all->footer("TRIES: deliveries that failed. AGE: since it died. The whole reason is shown by\n"
-              "`waybill dlq show`, and all fields by --json.\n"
-              "Examples: waybill dlq list orders --group billing --json\n"
-              "          waybill dlq list orders --group billing --why expired --since 1h");
+  all->footer(
+      "ATTEMPTS is the number of failed deliveries, and AGE the time since the message became a "
+      "dead letter. `waybill dlq show` prints the full reason, and --json prints all fields.\n"
+      "Examples: waybill dlq list orders --group billing --json\n"
+      "          waybill dlq list orders --group billing --why expired --since 1h");
   all->callback([s, &c] { c.run = [s, &c] { return list(c, *s); }; });
 
-  auto* one = add(*dlq, "show", "Dead letters with everything that is known of them", *s);
+  auto* one = add(*dlq, "show", "Show dead letters in full", *s);
   one->add_option("ID", s->ids, "TOPIC/PARTITION/OFFSET or PARTITION/OFFSET");
   add_choice(*one, s->choice);
-  one->add_flag("--all", s->all, "All that are there now");
+  one->add_flag("--all", s->all, "All current dead letters");
   one->footer("Examples: waybill dlq show orders --group billing orders/0/17\n"
               "          waybill dlq show orders --group billing --key order-17");
   one->callback([s, &c] { c.run = [s, &c] { return show(c, *s); }; });
 
   auto* back =
       add(*dlq, "redrive",
-          "Send dead letters back to their group, or elsewhere; prints what went where", *s);
+          "Send dead letters back to their group or to another topic, and print their new ids", *s);
   add_moving(*back, *s);
   back->add_option_function<std::string>(
           "--to",
           [s](const std::string& text) {
             s->to = parse_redrive_target(text);
             if (!s->to)
-              throw CLI::ValidationError{"--to", "`" + text +
-                                                     "` is no place: write TOPIC or "
-                                                     "TOPIC/PARTITION"};
+              throw CLI::ValidationError{
+                  "--to", "`" + text + "` is not a valid target: use TOPIC or TOPIC/PARTITION"};
           },
-          "To this topic instead, for all of its groups; without a partition each by its key")
+          "Send to this topic instead, for all its groups; without a partition, the key selects "
+          "one")
       ->type_name("TOPIC[/PARTITION]");
-  back->add_flag("--again", s->again,
-                 "Those that are in doubt: send them once more, though they may have arrived");
+  back->add_flag("--again", s->again, "Resend those that are in doubt, at the risk of duplicates");
   back->add_flag("--give-up", s->give_up,
-                 "Those that are in doubt: no longer on their way, ordinary dead letters again");
-  back->add_option("--rate", s->rate, "So many messages a second at the most")
+                 "Cancel the transfer of those in doubt; they remain dead letters");
+  back->add_option("--rate", s->rate, "Maximum messages per second")
       ->type_name("N")
       ->check(whole_number(1, 1'000'000));
   back->footer(
-      "They get new offsets and keep their first id in the header waybill-original-id. What dies\n"
-      "after the command has begun is left for the next one. With --to, one of which nobody knows\n"
-      "whether it arrived (the target has forgotten) stays, `in doubt`: look for its id there, in\n"
-      "the header waybill-redriven-from; then --again, or --give-up and purge it. Named by its "
-      "id,\n"
-      "one that is under way can be given up too; a batch goes on, or stays, as a whole.\n"
+      "Redriven messages get new offsets, and keep their original id in the header "
+      "waybill-original-id. Messages that become dead letters after the command has started are "
+      "not included.\n\n"
+      "With --to, a dead letter stays `in doubt` if the target no longer remembers whether it "
+      "arrived. Search the target for its id in the header waybill-redriven-from; then use "
+      "--again, or use --give-up and purge it. A transfer in progress can also be cancelled, by "
+      "its id. This always applies to its whole batch.\n"
       "Examples: waybill dlq redrive orders --group billing --all\n"
       "          waybill dlq redrive orders --group billing --reason 'card declined' --since 2h "
       "--dry-run\n"
@@ -306,9 +309,9 @@ void add_dlq_commands(CLI::App& app, context& c) {
       "          waybill dlq redrive orders --group billing --why expired --to late-orders");
   back->callback([s, &c] { c.run = [s, &c] { return redrive(c, *s); }; });
 
-  auto* gone = add(*dlq, "purge", "Delete dead letters for good; asks", *s);
+  auto* gone = add(*dlq, "purge", "Permanently delete dead letters, after confirmation", *s);
   add_moving(*gone, *s);
-  gone->add_flag("-y,--yes", s->yes, "Do not ask");
+  gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   gone->footer("Example: waybill dlq purge orders --group billing orders/0/17 --yes");
   gone->callback([s, &c] { c.run = [s, &c] { return purge(c, *s); }; });
 }

@@ -30,7 +30,7 @@ std::string edge_tables(const std::vector<node_edges>& nodes) {
                   {"CONFIRMED", align::right},
                   {"STORED", align::right},
                   {"BALANCES"},
-                  {"THE REST"}}};
+                  {"OTHER"}}};
   table drops{{{"NODE"}, {"DROPPED AS"}, {"MESSAGES", align::right}}};
   for (const auto& each : nodes) {
     if (!each.counts)

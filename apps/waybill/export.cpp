@@ -23,15 +23,15 @@ constexpr const char* export_explanation =
   waybill export orders --key order-17 | gzip > order-17.jsonl.gz
   waybill import other-orders orders.jsonl
 
-Writes all messages that the log has, also those that every group has settled;
-nothing is taken, and no group is needed. A message is a line of JSON, as
-`consume --format json` writes it: id, key, headers, published, deliver_at,
-expires and body; what is not UTF-8 stands in key_base64 and body_base64.
+Writes all messages in the log, including those that every group has settled. Nothing is consumed,
+and no group is needed. Each message is a line of JSON, as written by `consume --format json`, with
+id, key, headers, published, deliver_at, expires and body. Bytes that are not UTF-8 are written as
+key_base64 and body_base64.
 
-A FILE that is there is continued: the same command goes on where the last run
-was cut, or adds what came since. It ends with what was there when it began.
+If FILE exists, the export is appended to it: the same command resumes an interrupted run, or adds
+the messages published since. It stops after the messages that existed when it started.
 
-Exit status: 0 all is written; 1 something is missing, and it is said what.)";
+Exit status: 0 everything was written; 1 something is missing, as the error message explains.)";
 
 constexpr std::size_t exported_at_once = 1 << 20;
 
@@ -86,9 +86,10 @@ private:
                 (topic.partitions[partition].state == "offline" ||
                  place <= topic.partitions[partition].next_offset);
     if (!is_same)
-      throw client_error{{ec::bad_argument, "`" + s_.file + "` has messages of another topic " +
-                                                s_.topic +
-                                                ", which was there before: name another file."}};
+      throw client_error{
+          {ec::bad_argument, "`" + s_.file +
+                                 "` has messages of an earlier topic that was also named " +
+                                 s_.topic + ": use another file."}};
   }
 
   browse_options options() {
@@ -98,13 +99,13 @@ private:
     o.key = s_.key;
     o.goes_on = [this] {
       if (stop_signal::requested())
-        trouble_ = "Stopped by a signal: not all messages are written.";
+        trouble_ = "Interrupted: not all messages were written.";
       return trouble_.empty();
     };
     o.gone = [this](const browse_gap& gap) { gaps_.add(gap); };
     o.absent = [this](std::uint32_t partition, const std::string& why) {
       trouble_absent_ = s_.topic + "/" + std::to_string(partition) +
-                        " is not served, and its messages are missing: " + sentence(why);
+                        " is unavailable, so its messages are missing: " + sentence(why);
     };
     return o;
   }
@@ -128,7 +129,7 @@ private:
     const int fd = ::open(s_.file.c_str(), O_RDONLY | O_CLOEXEC);
     const bool is_synced = fd >= 0 && (::fsync(fd) == 0 || errno == EINVAL); // EINVAL: a pipe
     if (!is_synced)
-      trouble_ = "`" + s_.file + "` may not be on the disk: " + std::strerror(errno) + ".";
+      trouble_ = "`" + s_.file + "` could not be synced to disk: " + std::strerror(errno) + ".";
     if (fd >= 0)
       ::close(fd);
   }
@@ -155,7 +156,7 @@ private:
     }
     std::string text = counted(count_, "message") + " of " + s_.topic + " written";
     if (before_.messages > 0)
-      text += ", behind " + grouped(before_.messages) + " of an earlier run";
+      text += ", after " + grouped(before_.messages) + " from an earlier run";
     c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
   }
 
@@ -174,12 +175,14 @@ private:
 } // namespace
 
 void add_export_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("export", "Write messages into a file, and take none");
+  auto* command = app.add_subcommand("export", "Write messages to a file without consuming them");
   auto s = std::make_shared<export_settings>();
-  command->add_option("TOPIC", s->topic, "Where from")->required()->check(name_of_something());
-  command->add_option("FILE", s->file, "Where to; - or nothing: standard output");
-  command->add_option("-p,--partition", s->partition, "Of this partition alone")->type_name("P");
-  command->add_option("-k,--key", s->key, "Those with this key");
+  command->add_option("TOPIC", s->topic, "The topic to export")
+      ->required()
+      ->check(name_of_something());
+  command->add_option("FILE", s->file, "The output file; - or omitted for standard output");
+  command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
+  command->add_option("-k,--key", s->key, "Only messages with this key");
   command->footer(export_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return export_run{c, *s}.run(); }; });
 }

@@ -46,8 +46,8 @@ result<exported> continue_export(const std::string& path, const std::string& top
     const auto id = id_of(line, topic);
     if (!id)
       return failure{ec::bad_argument, "Line " + std::to_string(found.messages + 1) + " of `" +
-                                           path + "` is no exported message of topic " + topic +
-                                           "; name another file, or move this one away."};
+                                           path + "` is not an exported message of topic " + topic +
+                                           "; use another file, or move this one away."};
     ++found.messages;
     bytes += line.size() + 1;
     found.places[id->partition] = after(id->offset);
@@ -59,7 +59,7 @@ result<exported> continue_export(const std::string& path, const std::string& top
                               std::chrono::milliseconds{about.st_mtim.tv_nsec / 1'000'000}};
   std::filesystem::resize_file(path, bytes, error);
   if (error)
-    return failure{ec::not_found, "`" + path + "` cannot be cut: " + error.message() + "."};
+    return failure{ec::not_found, "`" + path + "` cannot be truncated: " + error.message() + "."};
   return found;
 }
 

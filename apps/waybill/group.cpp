@@ -53,8 +53,8 @@ status list(context& c, const group_settings& s) {
     return list_backlog(c);
   const auto groups = c.connect().list_groups(s.topic);
   table t{{{"GROUP"},
-           {"READY", align::right},
-           {"LEASED", align::right},
+           {"LAG", align::right},
+           {"UNACKED", align::right},
            {"DELAYED", align::right},
            {"ACKED", align::right},
            {"DEAD", align::right},
@@ -82,13 +82,13 @@ std::string unread_text(const std::string& topic, const group_info& group) {
   }
   std::string text;
   if (dropped > 0)
-    text += paragraph("The topic's retention has dropped " + counted(dropped, "message") +
+    text += paragraph("The topic's retention has deleted " + counted(dropped, "message") +
                       " that the group had not read: `waybill group seen " + topic + " " +
-                      group.name + "` says that you know.");
+                      group.name + "` clears the alarm.");
   if (skipped > 0)
-    text += paragraph("Seeks have skipped " + counted(skipped, "message") +
-                      " unread: seeking back brings them again, the first until " +
-                      iso_time(until) + ".");
+    text +=
+        paragraph("Seeks have skipped " + counted(skipped, "message") +
+                  " unread: seeking back restores them, the oldest until " + iso_time(until) + ".");
   return text.empty() ? text : "\n" + text;
 }
 
@@ -96,13 +96,13 @@ status describe(context& c, const group_settings& s) {
   client depot = c.connect();
   const auto group = find_group(depot, s.topic, s.group);
   table t{{{"PARTITION", align::right},
-           {"READY", align::right},
-           {"LEASED", align::right},
+           {"LAG", align::right},
+           {"UNACKED", align::right},
            {"DELAYED", align::right},
            {"ACKED", align::right},
            {"DEAD", align::right},
            {"CONSUMERS", align::right},
-           {"BEHIND", align::right}}};
+           {"BLOCKED", align::right}}};
   for (const auto& p : group.partitions)
     t.add({std::to_string(p.partition), grouped(p.ready), grouped(p.leased), grouped(p.delayed),
            grouped(p.acked), grouped(p.dead), grouped(p.consumers), grouped(p.behind)});
@@ -128,11 +128,11 @@ status seen(context& c, const group_settings& s) {
   const std::uint64_t dropped = seen["dropped_unread"];
   answer(c, seen,
          paragraph(dropped == 0
-                       ? "Nothing was dropped unread of group " + s.group + " of topic " + s.topic +
-                             " that was not known."
-                       : "The topic's retention has dropped " + counted(dropped, "message") +
+                       ? "No further unread messages of group " + s.group + " of topic " + s.topic +
+                             " were deleted."
+                       : "The topic's retention has deleted " + counted(dropped, "message") +
                              " that group " + s.group + " of topic " + s.topic +
-                             " had not read; the alarm is over."));
+                             " had not read; the alarm is cleared."));
   return status::done;
 }
 
@@ -160,12 +160,13 @@ status set(context& c, const group_settings& s) {
 status remove(context& c, const group_settings& s) {
   client depot = c.connect();
   const auto all = sum_of(find_group(depot, s.topic, s.group));
-  if (!s.yes && !confirmed_by_user("Group " + s.group + " of topic " + s.topic + ", with " +
-                                   counted(all.consumers, "consumer") + " at work, and its " +
-                                   counted(all.dead, "dead letter") + " will be gone for good."))
+  if (!s.yes &&
+      !confirmed_by_user("Group " + s.group + " of topic " + s.topic + ", with " +
+                         counted(all.consumers, "consumer") + " connected, and its " +
+                         counted(all.dead, "dead letter") + " will be permanently deleted."))
     throw client_error{{ec::not_allowed, "Group " + s.group + " was not deleted."}};
   answer(c, delete_group(depot, s.topic, s.group),
-         "Group " + s.group + " of topic " + s.topic + " is deleted.\n");
+         "Group " + s.group + " of topic " + s.topic + " was deleted.\n");
   return status::done;
 }
 
@@ -174,79 +175,85 @@ void add_names(CLI::App& command, group_settings& s) {
   command.add_option("GROUP", s.group, "The group")->required()->check(name_of_something());
 }
 
+void add_set_command(CLI::App& group, context& c, const std::shared_ptr<group_settings>& s) {
+  auto* change =
+      group.add_subcommand("set", "Set a group's delivery policy; creates the group if needed");
+  add_names(*change, *s);
+  add_duration(*change, "--lease", s->lease,
+               "Time within which a consumer must acknowledge a message");
+  change
+      ->add_option("--attempts", s->attempts,
+                   "Delivery attempts before a message becomes a dead letter")
+      ->check(whole_number(1, 1'000'000));
+  add_duration(*change, "--delay", s->delay, "Delay before the first retry");
+  change->add_option("--factor", s->factor, "Factor by which the delay grows with each retry")
+      ->check(number(1, 100));
+  add_duration(*change, "--max-delay", s->delay_max, "Maximum delay between retries");
+  change->add_option("--jitter", s->jitter, "Random fraction of the delay, from 0 to 1")
+      ->check(number(0, 1));
+  auto* ordered =
+      change->add_flag("--ordered", s->ordered,
+                       "Deliver each key's messages in order, one at a time, to one consumer");
+  change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes(ordered);
+  add_from(*change, s->from);
+  change->footer("Omitted settings stay unchanged. A group becomes ordered once it has no unacked "
+                 "messages; until then it gets no new ones. BLOCKED in `group describe` counts the "
+                 "messages that wait for an earlier one with the same key.\n"
+                 "Example: waybill group set orders billing --lease 2m --attempts 5 --delay 500ms");
+  change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
+}
+
 } // namespace
 
 void add_group_commands(CLI::App& app, context& c) {
-  auto* group = app.add_subcommand(
-      "group", "Look at the groups of a topic, set how they deliver, where they read, delete them");
+  auto* group = app.add_subcommand("group", "Inspect, configure, seek and delete consumer groups");
   group->require_subcommand(1);
   group->footer("Example: waybill group list orders");
   auto s = std::make_shared<group_settings>();
 
-  auto* all = group->add_subcommand("list", "What waits for all groups, or those of a topic");
-  all->add_option("TOPIC", s->topic, "The topic; without it all, the worst first")
+  auto* all = group->add_subcommand("list", "List groups with their lag");
+  all->add_option("TOPIC", s->topic, "Only this topic (default: all topics)")
       ->check(name_of_something());
-  all->footer("Without a topic there is a line for each group of each, and whose oldest message\n"
-              "has waited longest comes first. READY messages wait for a consumer,\n"
-              "LEASED ones are with one.\n"
+  all->footer("Without a topic, all groups are listed, starting with the one whose oldest message "
+              "has waited longest. LAG counts the messages that are ready for a consumer. UNACKED "
+              "counts those that are delivered but not yet acknowledged.\n"
               "Examples: waybill group list\n"
               "          waybill group list orders");
   all->callback([s, &c] { c.run = [s, &c] { return list(c, *s); }; });
 
-  auto* one = group->add_subcommand("describe",
-                                    "A group by partition: what is ready, leased, delayed, dead");
+  auto* one = group->add_subcommand(
+      "describe", "Show a group's lag, unacked, delayed and dead messages per partition");
   add_names(*one, *s);
   one->footer("Example: waybill group describe orders billing");
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
-  auto* reason = group->add_subcommand(
-      "why", "What of a group is stuck, since when, with whom, and what to do");
+  auto* reason = group->add_subcommand("why", "Explain why a group is stuck, and what to do");
   add_names(*reason, *s);
-  reason->footer("Of each partition the first that fits: it has no leader; it waits for replicas;\n"
-                 "there is no consumer; consumers hold messages and settle none; messages fail\n"
-                 "for one reason again and again; they wait behind another of their key, or for\n"
-                 "their own time; a limit holds the group back; or more comes than is settled.\n"
+  reason->footer("For each partition, the first cause that applies is shown: it has no leader; it "
+                 "is waiting for replicas; there is no consumer; consumers hold messages without "
+                 "acknowledging any; messages keep failing for the same reason; messages are "
+                 "blocked by an earlier one with the same key, or are not due yet; a limit has "
+                 "paused the group; or messages arrive faster than they are consumed.\n"
                  "Example: waybill group why orders billing");
   reason->callback([s, &c] { c.run = [s, &c] { return why(c, *s); }; });
 
-  auto* change = group->add_subcommand("set", "Set how a group delivers; creates it if it is new");
-  add_names(*change, *s);
-  add_duration(*change, "--lease", s->lease, "Time in which a consumer must acknowledge");
-  change->add_option("--attempts", s->attempts, "Deliveries before a message is a dead letter")
-      ->check(whole_number(1, 1'000'000));
-  add_duration(*change, "--delay", s->delay, "Before the second delivery");
-  change->add_option("--factor", s->factor, "By which the delay grows each time")
-      ->check(number(1, 100));
-  add_duration(*change, "--max-delay", s->delay_max, "Beyond which it does not grow");
-  change->add_option("--jitter", s->jitter, "Random part of the delay, 0 to 1")
-      ->check(number(0, 1));
-  auto* ordered = change->add_flag(
-      "--ordered", s->ordered,
-      "One message of each key at a time, in order, and a key's messages to one consumer");
-  change->add_flag("--unordered", s->unordered, "Not so")->excludes(ordered);
-  add_from(*change, s->from);
-  change->footer(
-      "What is not given stays as it is. A group becomes ordered when nothing of it is out with a\n"
-      "consumer any more; until then it gets nothing new.\n"
-      "BEHIND in `group describe` counts what waits behind another message of its key.\n"
-      "Example: waybill group set orders billing --lease 2m --attempts 5 --delay 500ms");
-  change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
-
+  add_set_command(*group, c, s);
   add_seek_command(*group, c);
 
-  auto* known = group->add_subcommand(
-      "seen", "Say that you know what retention has dropped unread, which ends the alarm");
+  auto* known =
+      group->add_subcommand("seen", "Clear the alarm about unread messages that retention deleted");
   add_names(*known, *s);
-  known->footer(
-      "The alarm unread-dropped stands until then, and comes again when more is dropped.\n"
-      "Example: waybill group seen orders billing");
+  known->footer("The alarm unread-dropped stays active until you run this, and is raised again if "
+                "more unread messages are deleted.\n"
+                "Example: waybill group seen orders billing");
   known->callback([s, &c] { c.run = [s, &c] { return seen(c, *s); }; });
 
   auto* gone = group->add_subcommand(
-      "delete", "Delete a group, what it has settled and its dead letters; asks");
+      "delete", "Delete a group with its offsets and dead letters, after confirmation");
   add_names(*gone, *s);
-  gone->add_flag("-y,--yes", s->yes, "Do not ask");
-  gone->footer("The messages stay for the other groups. A consumer of that name begins a new one.\n"
+  gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
+  gone->footer("The messages remain for other groups. A consumer that uses the name again creates "
+               "a new group.\n"
                "Example: waybill group delete orders biling --yes");
   gone->callback([s, &c] { c.run = [s, &c] { return remove(c, *s); }; });
 }

@@ -30,7 +30,7 @@ void ask_before_seek(client& depot, const seek_settings& s, const group_info& gr
       !confirmed_by_user("Group " + s.group + " of topic " + s.topic + " would skip " +
                          counted(all.skipped, "message") + " that it has not read. " +
                          way_back_text(depot, s, all)))
-    throw client_error{{ec::not_allowed, "Group " + s.group + " stays where it was."}};
+    throw client_error{{ec::not_allowed, "Group " + s.group + " was not moved."}};
 }
 
 /// How an ambiguous target was understood; empty: the target is plain.
@@ -43,7 +43,7 @@ std::string sought_text(const seek_settings& s, const seek_to& target, const see
   table t{{{"PARTITION", align::right},
            {"OFFSET", align::right},
            {"SKIPPED", align::right},
-           {"AGAIN", align::right}}};
+           {"REPLAYED", align::right}}};
   for (const auto& [number, done] : all.partitions)
     t.add({std::to_string(number), grouped(done.offset.value), grouped(done.skipped),
            grouped(done.reopened)});
@@ -85,17 +85,18 @@ std::string similar_text(client& depot, const std::string& topic, const std::str
 }
 
 constexpr const char* seek_explanation =
-    R"(What lies before that place and is not acknowledged is skipped: the group does
-not get it, unless it seeks back within a day (delivery.skipped-kept of the
-node's configuration): then exactly that comes again. Until then it stays on the
-disk; a topic that drops messages by itself (--retain-age, --retain-bytes) may
-drop it before. Where unread messages are skipped, a terminal is asked first.
-What lies behind the place comes again, also if it was acknowledged, but for dead
-letters, and for what every group has acknowledged: that may be gone, unless the
-topic keeps it (--keep).
-A time is that of the first message which the node took then or later: local,
-unless it ends in Z or an offset. One ahead is refused. A number alone is an
-offset: 2026-01-31 is a day, 20260131 is none.
+    R"(Unacknowledged messages before the position are skipped. If the group seeks back within a day (the
+node setting delivery.skipped-kept), it gets exactly those messages again. They stay on disk until
+then, unless the topic's retention (--retain-age, --retain-bytes) deletes them first. On a terminal,
+the command asks for confirmation before it skips unread messages.
+
+Messages after the position are delivered again, even if they were acknowledged. Dead letters are
+not, and messages that every group has acknowledged may already be deleted, unless the topic retains
+them (--keep).
+
+A TIME selects the first message that the node received at or after that time. It is local time
+unless it ends in Z or a UTC offset, and must not be in the future. A plain number is an offset:
+2026-01-31 is a date, but 20260131 is not.
 Examples: waybill group seek orders billing latest --dry-run
           waybill group seek orders billing 2026-01-31T12:00:00Z
           waybill group seek orders billing 1700 --partition 2)";
@@ -104,10 +105,10 @@ Examples: waybill group seek orders billing latest --dry-run
 
 void add_from(CLI::App& command, std::string& from) {
   command
-      .add_option("--from", from,
-                  "Where the group begins if it is new: earliest, latest, a TIME, or a span ago "
-                  "(earliest)")
-      ->type_name("WHERE");
+      .add_option(
+          "--from", from,
+          "Where a new group starts: earliest, latest, a TIME, or a DURATION ago (earliest)")
+      ->type_name("POSITION");
 }
 
 std::string missed_by_new_group(client& depot, const std::string& topic, const std::string& group) {
@@ -145,12 +146,12 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
     return false; // nobody can tell now
   }
   if (begins && (from.empty() || from == "earliest"))
-    text = " is new: it begins at the oldest message that topic " + topic + " has for it." + text +
+    text = " is new: it starts at the oldest message that topic " + topic + " has for it." + text +
            (c.json_wanted ? "" : missed_by_new_group(depot, topic, group));
   else if (begins)
     text = make_group(depot, {.topic = topic, .group = group, .target = from}) + text;
   else if (!from.empty())
-    text = " is there already, and goes on where it was; `waybill group seek " + topic + " " +
+    text = " already exists, and continues from its position; `waybill group seek " + topic + " " +
            group + " " + from + "` moves it.";
   if (!text.empty() && !c.json_wanted)
     c.err.note("Group " + group + text);
@@ -159,17 +160,20 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
 
 void add_seek_command(CLI::App& group, context& c) {
   auto s = std::make_shared<seek_settings>();
-  auto* command = group.add_subcommand("seek", "Go on reading from another place; may ask");
+  auto* command =
+      group.add_subcommand("seek", "Reset a group's offsets, to replay or skip messages");
   command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
   command->add_option("GROUP", s->group, "The group")->required()->check(name_of_something());
-  command->add_option("WHERE", s->target, "earliest, latest, an OFFSET, a TIME, or a span ago")
+  command
+      ->add_option("POSITION", s->target, "earliest, latest, an OFFSET, a TIME, or a DURATION ago")
       ->required();
-  command->add_option("-p,--partition", s->partition, "Of this partition alone");
-  command->add_flag("--dry-run", s->dry_run, "Only say what would be skipped, and what would come");
-  command->add_flag("--for-good", s->for_good,
-                    "What is skipped never comes back, nor what was skipped there before: it may "
-                    "leave the disk at once");
-  command->add_flag("-y,--yes", s->yes, "Do not ask");
+  command->add_option("-p,--partition", s->partition, "Only this partition");
+  command->add_flag("--dry-run", s->dry_run,
+                    "Show what would be skipped and replayed, without changing anything");
+  command->add_flag("--permanent,--for-good", s->for_good,
+                    "Skip permanently, including messages skipped there earlier, so that they can "
+                    "be deleted from disk immediately");
+  command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(seek_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return seek_group(c, *s); }; });
 }

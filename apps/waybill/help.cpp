@@ -66,7 +66,7 @@ option_facts facts_of(const CLI::Option& option) {
     result.others.push_back("default " + option.get_default_str());
   if (!option.get_envname().empty())
     result.others.push_back("or " + option.get_envname() + " in the environment");
-  add_others("with ", option.get_needs(), result);
+  add_others("requires ", option.get_needs(), result);
   add_others("not with ", option.get_excludes(), result);
   return result;
 }
@@ -93,9 +93,9 @@ std::string help_layout::make_option(const CLI::Option* option, bool is_argument
   if (!facts.choices.empty())
     told.insert(told.begin(), "one of " + joined(facts.choices, ", "));
   if (option->get_required() && !is_argument)
-    told.emplace_back("must be given");
+    told.emplace_back("required");
   if (facts.repeatable)
-    told.emplace_back("may be given several times");
+    told.emplace_back("repeatable");
   const auto name = make_option_name(option, is_argument);
   return row(is_argument || facts.value.empty() ? name : name + " " + facts.value,
              option->get_description() + (told.empty() ? "" : " (" + joined(told, "; ") + ")"));

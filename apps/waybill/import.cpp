@@ -24,27 +24,25 @@ constexpr const char* import_explanation =
   waybill import orders orders.jsonl --producer restore-2026-01
   echo '{"key":"order-17","body":"two boxes"}' | waybill import orders
 
-A message is a line of JSON, as `waybill export` and `consume --format json`
-write it: "body", and if wanted "key", "headers" (a list of name and value, or
-an object), "deliver_at" and "expires"; bytes that are no text as "body_base64",
-"key_base64" and "value_base64". Messages with the same key keep their order.
-The input may also be one JSON array of such messages.
+Each message is a line of JSON, as written by `waybill export` and `consume --format json`. It has
+"body", and optionally "key", "headers" (a list of names and values, or an object), "deliver_at" and
+"expires". Binary data goes in "body_base64", "key_base64" and "value_base64". The input may also be
+one JSON array of such messages. Messages with the same key keep their order.
 
-To move messages from one topic to another, use `waybill copy`: it acknowledges
-a message only when the target has confirmed it.
+To move messages from one topic to another, use `waybill copy`, which acknowledges a message only
+after the target has confirmed it.
 
-They are new messages, with new ids. When each was first published stands in
-its header waybill-published; one that has expired since is a dead letter of
-each group at once. --as-new leaves that header and all times out.
+Imported messages are new messages with new ids. The original publish time is stored in the header
+waybill-published. A message that has already expired immediately becomes a dead letter of each
+group. --as-new omits that header and all times.
 
-A file is checked before anything is sent: a line that is no message is named.
+A file is validated before anything is sent, and an invalid line is reported with its number.
 
---producer NAME makes it resumable: the same command on the same file, run again
-after a crash, goes on where it stopped and doubles nothing, as with `publish`.
-Without it a second run sends all once more.
+--producer NAME makes the import resumable, as with `publish`: after a crash, the same command on
+the same file continues without duplicates. Without it, a second run sends everything again.
 
-Exit status: 0 every message is confirmed; 3 all were read, and some given up
-on; 1 any other failure: not every message was read.)";
+Exit status: 0 every message was confirmed; 3 all messages were read, but some were not confirmed; 1
+any other failure, so not every message was read.)";
 
 /// 16 MiB, the most that any node takes, each byte as \u00XX.
 constexpr std::size_t record_bytes_max = 100u << 20;
@@ -90,7 +88,7 @@ public:
       sender.pass_blocked_partitions();
     start_ = std::chrono::steady_clock::now();
     if (c_.err.shows_progress() && ::isatty(fd_) == 1)
-      c_.err.note("Type a message a line, as JSON; Ctrl-D ends.");
+      c_.err.note("Type one JSON message per line; Ctrl-D ends the input.");
     {
       const auto so_far = [this] {
         const auto t = state_->log.so_far();
@@ -145,7 +143,7 @@ private:
         break;
       case line_reader::kind::piece:
       case line_reader::kind::last_piece:
-        trouble_ = "Line " + grouped(number) + " is longer than any message can be.";
+        trouble_ = "Line " + grouped(number) + " exceeds the maximum message size.";
         return false;
       case line_reader::kind::idle:
         idle();
@@ -153,16 +151,16 @@ private:
       case line_reader::kind::end:
         if (!array || array->is_closed())
           return true;
-        trouble_ = "The input is a JSON array without its closing bracket: was it cut?";
+        trouble_ = "The input is a JSON array without its closing bracket: was it truncated?";
         return false;
       case line_reader::kind::stopped:
-        trouble_ = "Stopped by a signal: not all of the input was read.";
+        trouble_ = "Interrupted: not all of the input was read.";
         return false;
       case line_reader::kind::failed:
       case line_reader::kind::no_text:
         trouble_ = "The input cannot be read" +
-                   (number == 1 ? "" : " on behind line " + grouped(number - 1)) + ": " +
-                   item.bytes + ".";
+                   (number == 1 ? "" : " after line " + grouped(number - 1)) + ": " + item.bytes +
+                   ".";
         return false;
       }
     }
@@ -187,7 +185,8 @@ private:
   bool is_message(std::string_view line, const char* noun, std::uint64_t number) {
     const auto message = parse_message(line, how_);
     if (!message) {
-      trouble_ = noun + (" " + grouped(number)) + " is no message: " + message.error().detail + ".";
+      trouble_ = noun + (" " + grouped(number)) +
+                 " is not a valid message: " + message.error().detail + ".";
       return false;
     }
     const auto now = std::chrono::system_clock::now();
@@ -219,14 +218,14 @@ private:
     if (const auto failed = state_->log.failure())
       trouble_ = *failed;
     if (const auto stopped = state_->stopped())
-      trouble_ = sentence(stopped->detail) + " Messages behind number " + grouped(messages_) +
+      trouble_ = sentence(stopped->detail) + " Messages after number " + grouped(messages_) +
                  " were not read.";
     if (!trouble_.empty())
-      trouble_ += s_.producer.empty() ? " Without --producer a second run sends all once more."
-                                      : " The same command goes on from here.";
+      trouble_ += s_.producer.empty() ? " Without --producer, a second run sends everything again."
+                                      : " Run the same command again to resume.";
     for (const auto& some : state_->failures())
       report_error(c_, to_string(some.why.code),
-                   counted(some.count, "message") + " given up on, the first of them number " +
+                   counted(some.count, "message") + " not confirmed, starting with number " +
                        grouped(some.line) + ": " + some.why.detail,
                    retry_can_help(some.why.code));
     tell(t);
@@ -240,7 +239,7 @@ private:
       c_.err.note(trouble_);
     if (expired_ > 0)
       c_.err.note(counted(expired_, "message") +
-                  " had expired: each group has them as dead letters. --as-new leaves times out.");
+                  " had expired and became dead letters of each group. --as-new omits the times.");
     if (c_.json_wanted) {
       print(json_line({{"topic", s_.topic},
                        {"messages", messages_},
@@ -256,7 +255,7 @@ private:
     if (t.earlier > 0)
       text += ", " + grouped(t.earlier) + " by an earlier run";
     if (t.given_up > 0)
-      text += ", " + grouped(t.given_up) + " given up on";
+      text += ", " + grouped(t.given_up) + " not confirmed";
     c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
   }
 
@@ -275,14 +274,20 @@ private:
 } // namespace
 
 void add_import_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("import", "Send the messages of a file, as export writes it");
+  auto* command = app.add_subcommand("import", "Publish the messages of a file written by export");
   auto s = std::make_shared<import_settings>();
-  command->add_option("TOPIC", s->topic, "Where to")->required()->check(name_of_something());
-  command->add_option("FILE", s->file, "What to send; - or nothing: standard input");
-  command->add_option("--producer", s->producer, "Resumable, under this name: see below")
+  command->add_option("TOPIC", s->topic, "The topic to publish to")
+      ->required()
+      ->check(name_of_something());
+  command->add_option("FILE", s->file, "The input file; - or omitted for standard input");
+  command
+      ->add_option("--producer", s->producer,
+                   "Producer name, which makes the import resumable; see below")
       ->type_name("NAME");
-  command->add_flag("--as-new", s->as_new, "Leave out when each was published, and all times");
-  command->add_option("--unconfirmed", s->unconfirmed, "Gets the lines given up on, as they were")
+  command->add_flag("--as-new", s->as_new, "Omit the original publish time and all other times");
+  command
+      ->add_option("--unconfirmed", s->unconfirmed,
+                   "Write unconfirmed lines to this file, unchanged")
       ->type_name("FILE");
   command->footer(import_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return import_run{c, *s}.run(); }; });

@@ -35,7 +35,7 @@ CLI::Option* add_parsed(CLI::App& command, const std::string& name, std::optiona
   const auto read = [&to, parse, name, wanted](const std::string& text) {
     to = parse(text);
     if (!to)
-      throw CLI::ValidationError{name, "wants " + std::string{wanted} + ", not `" +
+      throw CLI::ValidationError{name, "must be " + std::string{wanted} + ", not `" +
                                            printable(text, 80) + "`"};
   };
   return command.add_option_function<std::string>(name, read, says);
@@ -46,30 +46,33 @@ CLI::Option* add_parsed(CLI::App& command, const std::string& name, std::optiona
 void add_input_options(CLI::App& command, input_choice& to, CLI::Option* key, CLI::Option* whole) {
   const auto as = [&to](input_form form) { return [&to, form](std::int64_t) { to.form = form; }; };
   auto* csv =
-      command.add_flag_function("--csv", as(input_form::csv), "A message is a record of CSV")
+      command.add_flag_function("--csv", as(input_form::csv), "Send each CSV record as a message")
           ->excludes(whole);
-  command.add_flag("--header-line", to.has_header_line, "The first record is no message")
+  command
+      .add_flag("--header-line", to.has_header_line,
+                "Treat the first record as a header, and do not send it")
       ->needs(csv);
   add_parsed(command, "--key-field", to.key, parse_column,
-             "The key is this field of the line; with --csv this column",
+             "Take the key from this field of the line, or this column with --csv",
              "a number from 1 to 1,000,000, or with --csv the name of a column")
       ->type_name("N|NAME")
       ->excludes(key)
       ->excludes(whole);
   add_parsed(command, "--separator", to.separator, parse_separator,
-             "Between fields (a tab; with --csv what the first line has)",
+             "Field separator (a tab; with --csv, detected from the first line)",
              "one character (of one byte), or `tab`")
       ->type_name("C");
   command
-      .add_flag_function("--raw", as(input_form::as_it_is), "Send lines as they are, every byte")
+      .add_flag_function("--raw", as(input_form::as_it_is),
+                         "Send lines byte for byte, without any conversion")
       ->excludes(csv);
 }
 
 void check(const input_choice& given) {
   if (given.key && std::holds_alternative<std::string>(*given.key) && !given.is_csv())
-    throw usage_error{"--key-field wants the number of a field, or with --csv a column's name"};
+    throw usage_error{"--key-field must be a field number, or with --csv a column name"};
   if (given.separator && !given.key && !given.is_csv())
-    throw usage_error{"--separator goes with --key-field or --csv"};
+    throw usage_error{"--separator requires --key-field or --csv"};
 }
 
 } // namespace waybill::cli

@@ -25,7 +25,7 @@ result<void> json_array_splitter::add(std::string_view text, std::vector<std::st
 
 result<void> json_array_splitter::take(char c, std::vector<std::string>& elements) {
   if (element_.size() > bytes_max_)
-    return failure{ec::bad_argument, "an element is longer than any message can be"};
+    return failure{ec::bad_argument, "an element exceeds the maximum message size"};
   if (is_in_string_) {
     if (c == '\n')
       return failure{ec::bad_argument, "a string has no closing quote on its line"};
@@ -40,14 +40,14 @@ result<void> json_array_splitter::take(char c, std::vector<std::string>& element
     return {};
   }
   if (state_ == state::closed)
-    return failure{ec::bad_argument, "more follows behind its closing bracket"};
+    return failure{ec::bad_argument, "there is data after its closing bracket"};
   if (state_ == state::before) {
     state_ = state::first;
     return {};
   }
   if (depth_ == 0 && (c == ',' || c == ']')) {
     if (element_.empty() && (c == ',' || state_ == state::next))
-      return failure{ec::bad_argument, "it has a comma too many"};
+      return failure{ec::bad_argument, "it has an extra comma"};
     if (!element_.empty())
       elements.push_back(std::exchange(element_, {}));
     state_ = c == ',' ? state::next : state::closed;

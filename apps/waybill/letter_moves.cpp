@@ -10,7 +10,7 @@ namespace {
 
 std::string move_text(const letter_move& move, const std::string& done) {
   if (move.left)
-    return move.from + " stays: " + printable(move.left->detail, 1'000) + "\n";
+    return move.from + " was not moved: " + printable(move.left->detail, 1'000) + "\n";
   return move.from + (move.to.empty() ? done : " -> " + move.to) + "\n";
 }
 
@@ -37,8 +37,8 @@ status move_letters(context& c, client& depot, const letter_wish& s, letter_acti
     print(json_line(mover.summary()));
   else
     c.err.note(counted(mover.moved(), "dead letter") + done +
-               (left > 0 ? ", " + grouped(left) + " left as they are" : "") +
-               (missing > 0 ? ", " + grouped(missing) + " not found (any more)." : "."));
+               (left > 0 ? ", " + grouped(left) + " left unchanged" : "") +
+               (missing > 0 ? ", " + grouped(missing) + " not found." : "."));
   return missing + left == 0 && !stop_signal::requested() ? status::done : status::failed;
 }
 

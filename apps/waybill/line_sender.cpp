@@ -160,12 +160,11 @@ void settle_confirmed(send_state& state, const sent_batch& sent,
 bool told_other_input(send_state& state, sent_batch& sent, const failure& why) {
   if (!sent.compared || why.code != ec::number_reused)
     return false;
-  state.stop(
-      {why.code,
-       "Line " + std::to_string(sent.batch.last()) +
-           ", or one shortly before it, is not what this producer has sent under that number: "
-           "this is another input. Give another input another name.",
-       std::move(sent.compared)});
+  state.stop({why.code,
+              "Line " + std::to_string(sent.batch.last()) +
+                  ", or one shortly before it, differs from what this producer sent under that "
+                  "number: this is a different input. Use a new producer name for a new input.",
+              std::move(sent.compared)});
   for (auto& line : sent.batch.lines)
     state.give_up(std::move(line), why);
   return true;
@@ -200,21 +199,21 @@ void settle_failed(send_state& state, sent_batch& sent, const failure& why) {
 
 namespace {
 
-failure not_sent() { return {ec::stopping, "not sent, because of the failure before it"}; }
+failure not_sent() { return {ec::stopping, "not sent, because of an earlier failure"}; }
 
 /// The error text for a run that sends its lines another way than earlier runs.
 std::string sent_another_way(sent_as earlier) {
   switch (earlier) {
   case sent_as::lines:
-    return "This producer has sent its lines without --csv before: leave that out, or give another "
+    return "This producer sent its earlier lines without --csv: omit that option, or use another "
            "name.";
   case sent_as::text:
-    return "This producer has sent its lines without byte-order marks and carriage returns before: "
-           "leave out --raw and --csv, and give it the same input, or give another name.";
+    return "This producer sent its earlier lines without byte-order marks and carriage returns: "
+           "omit --raw and --csv and give it the same input, or use another name.";
   case sent_as::records:
     break;
   }
-  return "This producer has sent records of CSV before: give --csv again, or another name.";
+  return "This producer sent CSV records before: use --csv again, or use another name.";
 }
 
 } // namespace
@@ -268,10 +267,10 @@ bool numbered_sender::begin_text(std::uint64_t line) {
   if (const auto partition = numbers_.awaits(line)) {
     state_->stop({ec::partition_offline,
                   "Partition " + std::to_string(*partition) +
-                      " cannot be asked now, and it may know that an earlier run has sent line " +
+                      " is unavailable, so it is unknown whether an earlier run sent line " +
                       std::to_string(line) +
-                      " as it stands, with what programs put around it. Run the same command "
-                      "again when the partition has a leader."});
+                      " unchanged, with its byte-order mark or carriage return. Run the same "
+                      "command again when the partition has a leader."});
     return true;
   }
   const bool as_text = numbers_.begin_text(line);
@@ -303,10 +302,10 @@ bool numbered_sender::was_elsewhere(const numbered_line& line, std::uint32_t par
   const bool is_other = end->first != line.number || end->second != partition;
   ends_.erase(end);
   if (is_other)
-    state_->stop({ec::bad_argument,
-                  "Line " + std::to_string(line.number) +
-                      " had another key when this producer sent it: this is another input, or the "
-                      "key is looked for elsewhere. Give another input another name."});
+    state_->stop(
+        {ec::bad_argument, "Line " + std::to_string(line.number) +
+                               " had a different key when this producer sent it: the input or the "
+                               "key field has changed. Use a new producer name for a new input."});
   return is_other;
 }
 
@@ -394,11 +393,11 @@ void numbered_sender::finish() {
 void numbered_sender::ended() {
   for (const auto& each : lanes_)
     if (last_line_ < each.last && !state_->stopped())
-      state_->stop(
-          {ec::bad_argument,
-           "The input ends at line " + std::to_string(last_line_) +
-               ", but the node has lines of this producer up to " + std::to_string(each.last) +
-               ": this is another input, or it was cut. Give another input another name."});
+      state_->stop({ec::bad_argument, "The input ends at line " + std::to_string(last_line_) +
+                                          ", but the node has lines of this producer up to " +
+                                          std::to_string(each.last) +
+                                          ": this is a different input, or it was truncated. Use a "
+                                          "new producer name for a new input."});
   if (passed_)
     state_->stop({passed_->code, passed_->detail});
 }
@@ -417,12 +416,12 @@ bool numbered_sender::must_be_sent(std::uint32_t partition, const line_batch& ba
       settle_earlier(batch, fate::recorded);
       return false;
     }
-    state_->stop({ec::bad_argument,
-                  "There are receipts for line " + std::to_string(batch.last()) +
-                      ", but the node has nothing of this producer beyond line " +
-                      std::to_string(last) + " in partition " + std::to_string(partition) +
-                      ": this is another topic, or the producer was forgotten. Check the receipts "
-                      "with `waybill verify --file`."});
+    state_->stop({ec::bad_argument, "There are receipts for line " + std::to_string(batch.last()) +
+                                        ", but the node has nothing of this producer beyond line " +
+                                        std::to_string(last) + " in partition " +
+                                        std::to_string(partition) +
+                                        ": this is a different topic, or the producer has expired. "
+                                        "Check the receipts with `waybill verify --file`."});
   }
   // A line that travels alone may have been refused for its size while later lines were taken. Only
   // the node can say.

@@ -13,7 +13,7 @@ constexpr std::size_t token_id_begins = 3, token_id_letters = 8;
 status log_in(context& c, const std::string& servers) {
   auto& given = c.as.given;
   if (given.user.empty())
-    throw usage_error{"Say who you are: --user NAME."};
+    throw usage_error{"Specify a user with --user NAME."};
   if (given.secret.empty() && given.secret_file.empty())
     given.secret = read_password("Password of " + given.user);
   if (!servers.empty())
@@ -55,15 +55,15 @@ status log_out(context& c) {
     } catch (const client_error& e) {
       if (e.code() != ec::not_allowed) { // `not_allowed`: the token is void already
         report_error(c, to_string(e.code()),
-                     "The token is forgotten here, and holds until " + iso_time(kept->ends) + ": " +
-                         e.what(),
+                     "The token was removed here, but stays valid until " + iso_time(kept->ends) +
+                         ": " + e.what(),
                      false);
         outcome = status::failed;
       }
     }
   std::filesystem::remove(login_file());
   answer(c, {{"logged_out", kept.has_value()}},
-         kept ? "Logged out of " + kept->servers + ".\n" : "Nobody was logged in.\n");
+         kept ? "Logged out of " + kept->servers + ".\n" : "You were not logged in.\n");
   return outcome;
 }
 
@@ -71,16 +71,15 @@ status log_out(context& c) {
 
 void add_login_commands(CLI::App& app, context& c) {
   auto servers = std::make_shared<std::string>();
-  auto* in = app.add_subcommand("login", "Give your password once, for 12 hours");
-  in->add_option("HOST", *servers, "HOST:PORT, several with commas between");
-  in->footer(
-      "Asks for the password; in a script it is the first line of standard input. A token is "
-      "kept in ~/.config/waybill, and commands that name no server go there from then on,\n"
-      "or to another node of that cluster while it does not answer.\n"
-      "Example: waybill login depot-1:7411 --user anna --ca certs/ca.crt");
+  auto* in = app.add_subcommand("login", "Log in with a password, for 12 hours");
+  in->add_option("HOST", *servers, "Comma-separated HOST:PORT");
+  in->footer("Prompts for the password; in a script, it is read from the first line of standard "
+             "input. A token is saved in ~/.config/waybill. Commands without --server then use "
+             "this node, or another node of its cluster if it does not answer.\n"
+             "Example: waybill login depot-1:7411 --user anna --ca certs/ca.crt");
   in->callback([servers, &c] { c.run = [servers, &c] { return log_in(c, *servers); }; });
 
-  auto* out = app.add_subcommand("logout", "Revoke the token of `waybill login`, and forget it");
+  auto* out = app.add_subcommand("logout", "Revoke and remove the token of `waybill login`");
   out->footer("Example: waybill logout");
   out->callback([&c] { c.run = [&c] { return log_out(c); }; });
 }

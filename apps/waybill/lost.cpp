@@ -20,16 +20,22 @@ constexpr const char* lost_explanation =
   waybill lost /var/lib/waybill.broken --messages orders > orders.jsonl
   waybill import orders orders.jsonl --producer lost-2026-01
 
-For the time after data directories were put back from a backup: what was confirmed since that was made is
-gone, but most of it still lies in the directory that a node had before. This prints a receipt a line of
-each message there that the log has not got now, consumed or not; the last ones may never have been
-confirmed. Notes (#) say of which offsets no receipts are left.
-The directory may be damaged: what can be read of it is. Nothing in it is changed, and no node may use it.
---messages TOPIC prints that topic's lost messages instead, as lines for `waybill import`: with keys,
-headers and times, each partition's in order. Consumers may have had some of them before the restore.
-With --json an object a line: "receipt", or "note".
-Exit status: 0 nothing is missing; 1 something is, or not all could be compared.
-With --messages: 0 all that is missing was printed; 1 otherwise.)";
+Use this after restoring data directories from a backup. Messages confirmed since the backup are
+missing from the log, but most of them are still in a node's old data directory. The command prints
+a receipt for each message that is in that directory but not in the current log, whether or not it
+was consumed. The last ones may never have been confirmed. Comment lines (#) list the offsets for
+which no receipts remain.
+
+The directory may be damaged; everything readable is read. It is not modified, and must not be in
+use by a node.
+
+--messages TOPIC prints the lost messages of that topic instead, in the format of `waybill import`:
+with keys, headers and times, in order per partition. Consumers may have received some of them
+before the restore.
+
+With --json, each line is an object with "receipt" or "note".
+Exit status: 0 nothing is missing; 1 something is missing, or not everything could be compared. With
+--messages: 0 every missing message was printed; 1 otherwise.)";
 
 /// The JSON of a record, behind its version.
 json record_of(const std::string& text) {
@@ -76,11 +82,11 @@ public:
 
   status run() {
     for (const auto& each : old_.unread)
-      note(each + " cannot be read, or not wholly: messages may be missing here.");
+      note(each + " cannot be read completely: messages may be missing from this list.");
     for (const auto& [id, log] : old_.logs)
       compare(id, log);
     if (!s_.topic.empty() && !has_topic_)
-      note("The directory has no messages of a topic " + s_.topic + ".");
+      note("The directory has no messages of topic " + s_.topic + ".");
     if (!to_write_.empty())
       write_messages();
     else if (is_well_)
@@ -96,7 +102,7 @@ private:
       note(counted(sum.unreadable, "message") + " cannot be read any more.");
     if (sum.redriven > 0)
       c_.err.note(counted(sum.redriven, "redriven dead letter") +
-                  " left out: each repeats an earlier message for one group.");
+                  " omitted: each repeats an earlier message for one group.");
   }
 
   void compare(partition_id id, const std::vector<log_place>& log) {
@@ -110,13 +116,13 @@ private:
     if (was_deleted || (name.empty() && !old_.topics.empty()))
       return; // the topic was deleted before
     if (name.empty())
-      return note("The topic with the id " + std::to_string(id.topic.value) +
-                  " was left out, since nobody knows its name: it was deleted, or made after the "
-                  "backup.");
+      return note(
+          "The topic with the id " + std::to_string(id.topic.value) +
+          " was skipped because its name is unknown: it was deleted, or created after the backup.");
     const auto now = std::ranges::find(topics_, id.topic.value, &topic_info::id);
     if (now != topics_.end() && now->partitions.at(id.number).state != "leading")
       return note(partition_text(name, id.number) +
-                  " has no leader now, and was not compared: repeat this when it has.");
+                  " has no leader and was not compared: try again when it has one.");
     // An entry's hash covers all earlier entries. So nothing is lost before the last entry that the
     // log has.
     auto lost = log.end();
@@ -170,9 +176,10 @@ private:
 
 void add_lost_command(CLI::App& app, context& c) {
   auto* command = app.add_subcommand(
-      "lost", "What an old data directory of a node has, and the log has not: after a restore");
+      "lost", "After a restore, find messages that only an old data directory has");
   auto s = std::make_shared<lost_settings>();
-  command->add_option("DIRECTORY", s->directory, "The data directory that was put aside")
+  command
+      ->add_option("DIRECTORY", s->directory, "The node's data directory from before the restore")
       ->required();
   command->add_option("--messages", s->topic, "Print this topic's lost messages, for import")
       ->type_name("TOPIC")

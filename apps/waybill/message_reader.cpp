@@ -13,7 +13,7 @@ namespace waybill::cli {
 namespace {
 
 constexpr std::size_t record_bytes_max = 17u << 20;
-constexpr const char* too_long = "longer than 16 MiB, the most that any node takes";
+constexpr const char* too_long = "longer than 16 MiB, the maximum message size of any node";
 
 line_reader::options lines_of(const message_reader::options& o) {
   auto lines = o.lines;
@@ -87,8 +87,9 @@ message_reader::item message_reader::next_line(std::chrono::milliseconds patienc
   }
   if (lines_ == 1 && !line.newline && !options_.is_growing &&
       line.bytes.find('\r') != std::string::npos)
-    return failed("its lines end in carriage returns alone, as on old Macs: make them newlines, as "
-                  "with tr '\\r' '\\n', or send it as one message with --whole or --raw");
+    return failed(
+        "its lines end in carriage returns only, as on old Macs: convert them with tr '\\r' '\\n"
+        "', or send the input as one message with --whole or --raw");
   return line;
 }
 
@@ -106,7 +107,7 @@ std::optional<message_reader::item> message_reader::take_record_line(item line) 
     return half_a_record(line.bytes);
   if (line.bytes.find('\0') != std::string::npos)
     return failed("line " + grouped(lines_) +
-                  " has NUL bytes: this is no CSV file, but a workbook or an archive perhaps");
+                  " has NUL bytes: this is not a CSV file, but perhaps a workbook or an archive");
   if (lines_ == 1 && tells_separator(line.bytes)) {
     options_.separator = options_.separator.value_or(line.bytes.back());
     record_ = csv_record{std::string{*options_.separator}};
@@ -150,7 +151,7 @@ std::optional<message_reader::item> message_reader::begin_records(bool newline) 
   }
   record_ = csv_record{std::string{*options_.separator}};
   if (const auto again = record_.add(text_); !again || !*again)
-    return failed("line " + grouped(record_begins_) + " is no record with " +
+    return failed("line " + grouped(record_begins_) + " is not a record with " +
                   separator_text(*options_.separator) + " between its fields");
   if (const auto chosen = choose_columns(); !chosen)
     return failed(chosen.error().detail);
@@ -177,7 +178,7 @@ result<void> message_reader::choose_columns() {
   const auto at = std::ranges::find_if(fields, is_meant);
   if (at == fields.end())
     return failure{ec::bad_argument, "the first line has no column `" + printable(name, 80) +
-                                         "`, but " + names_of(fields)};
+                                         "`; its columns are " + names_of(fields)};
   if (std::any_of(at + 1, fields.end(), is_meant))
     return failure{ec::bad_argument, "the first line has two columns `" + printable(name, 80) +
                                          "`: give the number of the right one to --key-field"};
@@ -196,7 +197,8 @@ std::optional<message_reader::item> message_reader::finish_record(bool newline) 
     made.key = key_at_ < fields.size() ? fields[key_at_] : std::string{};
   if (!is_utf8(made.bytes))
     return failed("the record of line " + grouped(record_begins_) + ", `" +
-                  printable(made.bytes, 40) + "`, is not UTF-8: save the file so, or convert it, " +
+                  printable(made.bytes, 40) +
+                  "`, is not UTF-8: save the file as UTF-8, or convert it, " +
                   "as with `iconv -f WINDOWS-1252 -t UTF-8`");
   return made;
 }
@@ -211,8 +213,8 @@ std::string message_reader::told(const item& first_that_differs) const {
     const bool has_header = !header_.empty();
     return std::string{"The input is "} + (is_utf16 ? "UTF-16 " : "") + "CSV with " +
            separator_text(options_.separator.value_or(',')) + " between fields; its first line " +
-           (has_header ? "names them, and is no message."
-                       : "is a message too (not with --header-line).");
+           (has_header ? "is a header, and is not sent."
+                       : "is sent as a message too (--header-line skips it).");
   }
   if (is_utf16)
     return "The input is UTF-16 and is sent as UTF-8; --raw sends its bytes as they are.";
@@ -220,9 +222,9 @@ std::string message_reader::told(const item& first_that_differs) const {
     return {};
   return std::string{"The input has "} + (first_that_differs.had_mark ? "a byte-order mark" : "") +
          (first_that_differs.had_mark && first_that_differs.had_return ? " and " : "") +
-         (first_that_differs.had_return ? "line ends of Windows (CR LF)" : "") +
-         (first_that_differs.had_return ? ", which belong" : ", which belongs") +
-         " to no message; --raw sends lines as they are.";
+         (first_that_differs.had_return ? "Windows line endings (CR LF)" : "") +
+         (first_that_differs.had_return ? ", which are" : ", which is") +
+         " removed from the messages; --raw sends lines unchanged.";
 }
 
 } // namespace waybill::cli

@@ -25,7 +25,8 @@ std::string upgrade_note(const std::vector<node_info>& nodes) {
       changed.push_back(each.name);
   return "\nThe cluster has version " + std::to_string(version) +
          ". When every node is upgraded, run `waybill cluster finalize`.\n" +
-         (changed.empty() ? "" : "These nodes cannot go back: " + joined(changed, ", ") + ".\n");
+         (changed.empty() ? ""
+                          : "These nodes cannot be downgraded: " + joined(changed, ", ") + ".\n");
 }
 
 status list_nodes(context& c) {
@@ -35,7 +36,7 @@ status list_nodes(context& c) {
   table t{{{"NODE"},
            {"CLIENTS"},
            {"RACK"},
-           {"AGE", align::right},
+           {"UPTIME", align::right},
            {"LEADERS", align::right},
            {"REPLICAS", align::right},
            {"RELEASE"},
@@ -58,7 +59,7 @@ status drain(context& c, const drain_wish& s) {
   const std::uint64_t moved = done["partitions"];
   answer(c, done,
          "Node " + s.node + " has no replicas any more (" + counted(moved, "partition") +
-             " went elsewhere): stop it for good.\n");
+             " moved): you can now shut it down permanently.\n");
   return status::done;
 }
 
@@ -79,37 +80,36 @@ void add_standing(CLI::App& command, context& c, node_standing how) {
 } // namespace
 
 void add_node_commands(CLI::App& app, context& c) {
-  auto& all = *app.add_subcommand("node", "The nodes of a cluster; empty one before it goes");
+  auto& all = *app.add_subcommand("node", "List, drain and ban the nodes of a cluster");
   all.require_subcommand(1);
   all.footer("Example: waybill node list");
   auto s = std::make_shared<drain_wish>();
 
-  auto* every =
-      all.add_subcommand("list", "Nodes: address, rack, how long they run, what they have");
-  every->footer(
-      "A node that is not in the cluster now is shown as long as it should have replicas.\n"
-      "Example: waybill node list --json");
+  auto* every = all.add_subcommand(
+      "list", "List nodes with their address, rack, uptime, leaders and replicas");
+  every->footer("A node that is down is listed as long as replicas are assigned to it.\n"
+                "Example: waybill node list --json");
   every->callback([&c] { c.run = [&c] { return list_nodes(c); }; });
 
-  auto* empty = all.add_subcommand("drain", "Move all that a node has to the others");
+  auto* empty = all.add_subcommand("drain", "Move all replicas of a node to other nodes");
   empty->add_option("NODE", s->node, "The node's name")->required();
   empty->add_flag("--fewer-replicas", s->fewer,
-                  "Where every other node has a replica already, do with one fewer, until a "
-                  "rebalance finds a node for it");
+                  "If every other node already has a replica, run with one fewer until a rebalance "
+                  "can place it");
   add_within(*empty, s->within);
-  empty->footer("Its leaders hand over, its replicas go to other nodes, and clients go on "
-                "meanwhile. Stop the node\nwhen the command returns: a topic that is made later "
-                "may get replicas on it again.\n"
-                "Example: waybill node drain 3");
+  empty->footer(
+      "Leadership and replicas move to other nodes while clients keep working. Stop the node as "
+      "soon as the command returns, because new topics may place replicas on it again.\n"
+      "Example: waybill node drain 3");
   empty->callback([s, &c] { c.run = [s, &c] { return drain(c, *s); }; });
 
   add_can_stop_command(all, c);
-  add_standing(*all.add_subcommand("ban", "Shut a node out whose key is in the wrong hands")
-                    ->footer("No node keeps or makes a link with it. Whoever has its folder has "
-                             "ZooKeeper's secret too: see docs/security.md.\n"
+  add_standing(*all.add_subcommand("ban", "Lock out a node whose key is compromised")
+                    ->footer("All nodes close and refuse connections with it. Anyone who has its "
+                             "TLS directory also has the ZooKeeper secret: see docs/security.md.\n"
                              "Example: waybill node ban depot-3"),
                c, node_standing::banned);
-  add_standing(*all.add_subcommand("unban", "Let a node in again that was banned")
+  add_standing(*all.add_subcommand("unban", "Allow a banned node to rejoin")
                     ->footer("Example: waybill node unban depot-3"),
                c, node_standing::welcome);
 }

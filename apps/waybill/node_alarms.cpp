@@ -31,7 +31,7 @@ std::vector<told_alarms> ask_for_alarms(const std::vector<node_info>& nodes, con
     all[i].node = nodes[i];
     const auto address = address_of(nodes[i], nodes.size(), c.servers);
     if (address.empty()) {
-      all[i].why = "it is not in the cluster now";
+      all[i].why = "it is down";
       continue;
     }
     asking.emplace_back([&one = all[i], &c, address] {

@@ -87,7 +87,7 @@ status run_can_stop(context& c, const can_stop_options& options) {
 void add_can_stop_command(CLI::App& node, context& c) {
   auto options = std::make_shared<can_stop_options>();
   auto* command =
-      node.add_subcommand("can-stop", "Whether this machine's node is safe to stop now");
+      node.add_subcommand("can-stop", "Check whether this machine's node is safe to restart");
   add_duration(
       *command, "--wait", options->wait,
       "Wait up to this long until it is, and reserve the stop: other nodes that wait go on "

@@ -65,12 +65,12 @@ std::string likely_cause(client& depot, const std::string& topic, const std::str
     case length_change::last_grew:
       return "Line " + grouped(what.last_line) + " is " +
              counted(what.bytes.back() - last->bytes, "byte") +
-             " longer than it was then: if it was still being written, --growing, given from the "
-             "first run on, lets such a line wait for its end.";
+             " longer than before: if it was still being written, use --growing from the first run "
+             "on, which waits for such a line to be complete.";
     case length_change::none:
       if (what.has_headers)
-        return "Its lines are as long as they were then: if only a --header differs, give the one "
-               "of the first run, for a message that is sent again must be the same.";
+        return "Its lines have the same lengths as before: if only a --header differs, use the one "
+               "from the first run, because a resent message must be identical.";
       break;
     case length_change::other:
       break;

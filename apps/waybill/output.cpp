@@ -31,7 +31,7 @@ write_outcome write_out(int fd, std::string_view bytes, int stop_fd) {
         return {outcome.bytes, write_end::failed, std::strerror(errno)};
       if ((watched[0].revents & (POLLOUT | POLLERR | POLLHUP | POLLNVAL)) == 0) {
         if ((watched[1].revents & POLLIN) != 0)
-          return {outcome.bytes, write_end::stopped, "a stop was asked for"};
+          return {outcome.bytes, write_end::stopped, "interrupted"};
         continue;
       }
     }
@@ -61,7 +61,7 @@ void print(std::string_view text) { print_bytes(admin::visible(text)); }
 void print_bytes(std::string_view bytes) {
   const auto outcome = write_out(STDOUT_FILENO, bytes, -1);
   if (outcome.end != write_end::whole)
-    throw output_error{"The answer could not be written to standard output: " + outcome.reason +
+    throw output_error{"The result could not be written to standard output: " + outcome.reason +
                        "."};
 }
 

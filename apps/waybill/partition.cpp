@@ -59,8 +59,8 @@ std::string partition_words(const std::string& topic, const partition_info& p) {
                              std::to_string(p.min_in_sync) + " nothing is confirmed)") +
          line("Committed", "up to entry " + grouped(p.commit.index.value) + " of epoch " +
                                std::to_string(p.commit.written.value)) +
-         line("Messages", grouped(p.held_messages) + " on the disk, the next gets offset " +
-                              grouped(p.next_offset.value));
+         line("Messages",
+              grouped(p.held_messages) + " stored, next offset " + grouped(p.next_offset.value));
 }
 
 status describe(context& c, const partition_settings& s) {
@@ -93,27 +93,27 @@ status move(context& c, const partition_settings& s) {
 std::string loss_text(const forced_info& f) {
   const auto committed = grouped(f.committed.index.value);
   std::string text =
-      "Every message that was confirmed at offset " + grouped(f.next_offset) + " or later is gone";
+      "Every message that was confirmed at offset " + grouped(f.next_offset) + " or later is lost";
   if (f.has_committed)
     text += f.committed.index == log_index{}
                 ? ", and perhaps earlier ones: nothing is recorded as committed. "
-                : ", and perhaps earlier ones behind entry " + committed +
+                : ", and perhaps earlier ones after entry " + committed +
                       ", the last one that is recorded as committed. ";
   else if (f.last_index < f.committed.index.value)
     text += ": it lacks entries " + grouped(f.last_index + 1) + " to " + committed +
             " at least, which were committed. ";
   else
-    text += ", and earlier ones: its log is another one than was committed at entry " + committed +
-            ". ";
-  return text + "`waybill verify` tells of each receipt, and a node that comes back with such "
+    text +=
+        ", and earlier ones: its log differs from what was committed at entry " + committed + ". ";
+  return text + "`waybill verify` checks individual receipts, and a node that returns with such "
                 "messages lists them (alarm messages-lost).\n";
 }
 
 /// The user must type the name: a `yes` is too easily typed without reading.
 bool is_typed_out(const std::string& warning, const std::string& name) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
-    throw usage_error{warning + " There is no terminal to answer on: say --yes-lose-data."};
-  std::cerr << visible(warning) << "\nType " << name << " to go on: " << std::flush;
+    throw usage_error{warning + " There is no terminal to confirm on: use --yes-lose-data."};
+  std::cerr << visible(warning) << "\nType " << name << " to continue: " << std::flush;
   std::string reply;
   return std::getline(std::cin, reply) && reply == name;
 }
@@ -138,7 +138,7 @@ std::vector<forcing> plan_forcing(context& c, const std::vector<topic_info>& top
         continue;
       }
       outcome = status::failed;
-      c.err.note(partition_text(topic.name, p.number) + " is left out: " + sentence(p.detail));
+      c.err.note(partition_text(topic.name, p.number) + " is skipped: " + sentence(p.detail));
     }
   if (outcome == status::failed)
     c.err.note("After a restore, the nodes need up to half a minute to compare their replicas.");
@@ -159,9 +159,8 @@ status force_all(context& c, const partition_settings& s) {
   for (const auto& each : plan)
     list += "  " + partition_text(each.topic, each.number) + " on node " + each.node + "\n";
   if (!s.yes &&
-      !is_typed_out(list +
-                        "These replicas have the longest logs. Made the leaders, they lose every "
-                        "message that was confirmed since their backup, for good.",
+      !is_typed_out(list + "These replicas have the longest logs. Making them leaders permanently "
+                           "loses every message that was confirmed since their backup.",
                     counted(plan.size(), "partition")))
     throw client_error{{ec::not_allowed, "Nothing was changed."}};
   for (const auto& each : plan) {
@@ -169,8 +168,8 @@ status force_all(context& c, const partition_settings& s) {
     try {
       const auto forced = depot.force_leader(each.topic, each.number, each.node);
       answer(c, forced_json(each.topic, each.number, each.node, forced),
-             "Node " + each.node + " leads " + name + ": whatever was confirmed from offset " +
-                 grouped(forced.next_offset) + " on is gone.\n");
+             "Node " + each.node + " leads " + name + ": every message confirmed from offset " +
+                 grouped(forced.next_offset) + " on is lost.\n");
     } catch (const client_error& e) {
       outcome = status::failed;
       report_error(c, to_string(e.code()), name + ": " + e.what(), retry_can_help(e.code()));
@@ -186,7 +185,7 @@ status force_leader(context& c, const partition_settings& s) {
   if (s.all)
     return force_all(c, s);
   if (s.node.empty())
-    throw usage_error{"Name TOPIC, N and NODE, or say --all."};
+    throw usage_error{"Specify TOPIC, N and NODE, or use --all."};
   client depot = c.connect();
   const auto name = partition_text(s.topic, *s.number);
   const auto warning = warning_of_force(depot, s.topic, *s.number, s.node);
@@ -207,7 +206,7 @@ CLI::App* add(CLI::App& group, const char* name, const char* about, const char* 
 
 void add_partition(CLI::App& command, partition_settings& s, bool is_required) {
   command.add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
-  command.add_option("N", s.number, "The partition's number, from 0 on")
+  command.add_option("N", s.number, "The partition number, starting at 0")
       ->required(is_required)
       ->check(whole_number(0, 100'000));
 }
@@ -216,49 +215,51 @@ void add_partition(CLI::App& command, partition_settings& s, bool is_required) {
 
 void add_partition_commands(CLI::App& app, context& c) {
   auto& all = *app.add_subcommand("partition",
-                                  "Who leads which partition, and has its replicas; move them");
+                                  "Show the leaders and replicas of partitions, and move them");
   all.require_subcommand(1);
   all.footer("Example: waybill partition list orders");
   auto s = std::make_shared<partition_settings>();
 
-  auto* every = add(all, "list", "Partitions: leader, replicas, in-sync set",
+  auto* every = add(all, "list", "List partitions with their leader, replicas and in-sync set",
                     "Example: waybill partition list orders --json");
-  every->add_option("TOPIC", s->topic, "Only of this topic")->check(name_of_something());
+  every->add_option("TOPIC", s->topic, "Only this topic")->check(name_of_something());
   every->callback([s, &c] { c.run = [s, &c] { return list(c, *s); }; });
 
-  auto* one = add(all, "describe", "One partition, or all of a topic, at length",
-                  "With --json an object a line for each partition; `leader` is the node's name.\n"
-                  "Example: waybill partition describe orders 0");
+  auto* one =
+      add(all, "describe", "Show details of one partition, or of all partitions of a topic",
+          "With --json, each partition is one object per line; `leader` is the node's name.\n"
+          "Example: waybill partition describe orders 0");
   add_partition(*one, *s, false);
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
-  auto* there = add(all, "move", "Have other nodes keep a partition",
-                    "The nodes are the new list, the preferred leader first. Returns when all of "
-                    "them are in sync,\nthe others have left, and the first one leads. Clients go "
-                    "on meanwhile.\n"
+  auto* there = add(all, "move", "Move a partition's replicas to other nodes",
+                    "--to is the new replica list, with the preferred leader first. The command "
+                    "returns when all these replicas are in sync, the old ones are removed, and "
+                    "the first node leads. Clients keep working meanwhile.\n"
                     "Example: waybill partition move orders 0 --to 2,3");
   add_partition(*there, *s, true);
-  there->add_option("--to", s->nodes, "The nodes, with commas between")
+  there->add_option("--to", s->nodes, "Comma-separated node names")
       ->required()
       ->delimiter(',')
       ->type_name("NODE,...");
   add_within(*there, s->within);
   there->callback([s, &c] { c.run = [s, &c] { return move(c, *s); }; });
 
-  auto* forced = add(
-      all, "force-leader", "Make a replica the leader that may lack messages: loses them",
-      "The last resort, when no other node comes back that has a replica in sync: says what may\n"
-      "be lost, and asks for the partition's name. Raises the alarm `leader-forced`.\n"
-      "--all is for a restore of the nodes without ZooKeeper's data. It takes each partition "
-      "whose\n"
-      "replicas are all older than ZooKeeper's record, and forces the one with the longest log.\n"
-      "Example: waybill partition force-leader orders 0 3\n"
-      "         waybill partition force-leader --all");
+  auto* forced =
+      add(all, "force-leader", "Force an out-of-sync replica to lead; this can lose messages",
+          "The last resort when no node with an in-sync replica will return. The command shows "
+          "what may be lost, asks you to type the partition's name, and raises the alarm "
+          "`leader-forced`.\n\n"
+          "Use --all after restoring the nodes without ZooKeeper's data. For each partition whose "
+          "replicas are all older than ZooKeeper's record, it forces the replica with the longest "
+          "log.\n"
+          "Example: waybill partition force-leader orders 0 3\n"
+          "         waybill partition force-leader --all");
   add_partition(*forced, *s, false);
   forced->get_option("TOPIC")->required(false);
-  forced->add_option("NODE", s->node, "Whose replica is to lead");
+  forced->add_option("NODE", s->node, "The node whose replica becomes the leader");
   forced->add_flag("--all", s->all, "All restored partitions, or those of TOPIC")->excludes("N");
-  forced->add_flag("--yes-lose-data", s->yes, "Do not ask");
+  forced->add_flag("--yes-lose-data", s->yes, "Do not ask for confirmation");
   forced->callback([s, &c] { c.run = [s, &c] { return force_leader(c, *s); }; });
 }
 

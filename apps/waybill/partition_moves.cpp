@@ -8,9 +8,9 @@ namespace waybill::cli {
 std::string state_text(const partition_info& p) { return p.waiting ? "not confirming" : p.state; }
 
 shown_moves::shown_moves(context& c)
-    : shown_{c.err, [this] {
-               return grouped(done_) + " of " + counted(of_, "partition") + " where they should be";
-             }} {}
+    : shown_{c.err,
+             [this] { return grouped(done_) + " of " + counted(of_, "partition") + " in place"; }} {
+}
 
 moving_hooks shown_moves::hooks() {
   return {stop_signal::requested, [this](moves_done now) {
@@ -21,7 +21,7 @@ moving_hooks shown_moves::hooks() {
 
 void add_within(CLI::App& command, std::optional<milliseconds>& within) {
   add_duration(command, "--within", within,
-               "Wait no longer than that for it to be done (as long as it takes)");
+               "Maximum time to wait for completion (default: no limit)");
 }
 
 } // namespace waybill::cli

@@ -43,11 +43,10 @@ public:
     else if (s.file != "-")
       fd_ = ::open(s.file.c_str(), O_RDONLY | O_CLOEXEC);
     if (fd_ < 0)
-      throw client_error{{ec::not_found, "`" + s.file +
-                                             "` cannot be opened: " + std::strerror(errno) + "." +
-                                             (errno == ENOENT ? " To send the words themselves, "
-                                                                "write --body before them."
-                                                              : "")}};
+      throw client_error{
+          {ec::not_found,
+           "`" + s.file + "` cannot be opened: " + std::strerror(errno) + "." +
+               (errno == ENOENT ? " To send this text as a message, use --body." : "")}};
     struct stat about {};
     if (::fstat(fd_, &about) == 0 && S_ISREG(about.st_mode)) {
       bytes_ = static_cast<std::uint64_t>(about.st_size);
@@ -77,7 +76,7 @@ headers parse_headers(const std::vector<std::string>& texts) {
   for (const auto& text : texts) {
     const auto at = text.find('=');
     if (at == std::string::npos || at == 0)
-      throw usage_error{"--header wants NAME=VALUE, not `" + text + "`."};
+      throw usage_error{"--header must be NAME=VALUE, not `" + text + "`."};
     parsed.emplace_back(text.substr(0, at), text.substr(at + 1));
   }
   return parsed;
@@ -120,8 +119,8 @@ void check_records(const publish_settings& s, const input_file& input) {
   while (item.what == line_reader::kind::line || item.what == line_reader::kind::idle)
     item = reader.next(milliseconds{200});
   if (item.what == line_reader::kind::failed || item.what == line_reader::kind::no_text)
-    throw client_error{
-        {ec::bad_argument, "Nothing was sent, for the input cannot be read: " + item.bytes + "."}};
+    throw client_error{{ec::bad_argument,
+                        "Nothing was sent, because the input cannot be read: " + item.bytes + "."}};
   if (!input.rewind())
     throw client_error{{ec::internal, "The input cannot be read a second time."}};
 }
@@ -162,7 +161,7 @@ public:
     start_ = std::chrono::steady_clock::now();
     if (c_.err.shows_progress() && ::isatty(input_.fd()) == 1)
       c_.err.note(s_.whole ? "Type the message; Ctrl-D on a line of its own ends it."
-                           : "Type a message a line; Ctrl-D ends.");
+                           : "Type one message per line; Ctrl-D ends the input.");
     {
       const progress shown{c_.err, [this] { return progress_line(); }, input_.fd()};
       const bool has_ended = read_all();
@@ -225,14 +224,14 @@ private:
       case line_reader::kind::end:
         return true;
       case line_reader::kind::stopped:
-        trouble_ = "Stopped by a signal: what follows line " + grouped(lines_) + " was not read.";
+        trouble_ = "Interrupted: the input after line " + grouped(lines_) + " was not read.";
         return false;
       case line_reader::kind::no_text:
         item.bytes += ": save it as UTF-8, or send its bytes as they are with --raw";
         [[fallthrough]];
       case line_reader::kind::failed:
         trouble_ = "The input cannot be read" +
-                   (lines_ == 0 ? "" : " on behind " + noun() + " " + grouped(lines_)) + ": " +
+                   (lines_ == 0 ? "" : " after " + noun() + " " + grouped(lines_)) + ": " +
                    item.bytes + ".";
         return false;
       }
@@ -267,16 +266,16 @@ private:
       state_->log.set_heading(reader_.header());
     } else if (!sender_->begin_text(lines_ + 1)) {
       if (reader_.encoding() != text_encoding::as_it_is)
-        state_->stop({ec::bad_argument, "An earlier run has sent this UTF-16 input as mere bytes: "
-                                        "--raw goes on so, and another name begins anew."});
+        state_->stop({ec::bad_argument,
+                      "An earlier run sent this UTF-16 input as raw bytes: use --raw to "
+                      "resume it, or another producer name to start over."});
       is_as_it_stood_ = true;
     }
     if (state_->stopped())
       return false;
     c_.err.note(is_as_it_stood_
-                    ? "An earlier run has sent these lines as they stand, with carriage "
-                      "returns or a byte-order mark, and so does this one; under "
-                      "another name they go without."
+                    ? "An earlier run sent these lines with their carriage returns or byte-order "
+                      "mark, so this run does too; under another producer name they are removed."
                     : reader_.told(first));
     return true;
   }
@@ -284,12 +283,13 @@ private:
   /// Shows how the given times were understood.
   void tell_times() {
     if (s_.deliver_at)
-      c_.err.note(
-          "Not delivered before " + told_when(*s_.deliver_at, this_moment()) +
-          (is_over(*s_.deliver_at, this_moment()) ? ", which is over: they go at once." : "."));
+      c_.err.note("Not delivered before " + told_when(*s_.deliver_at, this_moment()) +
+                  (is_over(*s_.deliver_at, this_moment())
+                       ? ", which is in the past: they are delivered immediately."
+                       : "."));
     if (s_.expires)
-      c_.err.note("A dead letter, unless acknowledged, from " +
-                  told_when(*s_.expires, this_moment()) + " on.");
+      c_.err.note("Unacknowledged messages become dead letters at " +
+                  told_when(*s_.expires, this_moment()) + ".");
   }
 
   [[nodiscard]] std::string noun() const { return is_csv() ? "record" : "line"; }
@@ -310,7 +310,7 @@ private:
     state_->log.begin(++lines_);
     state_->give_up(
         {lines_, {}, item.newline},
-        {ec::message_too_large, "it is longer than 16 MiB, the most that any node takes"});
+        {ec::message_too_large, "it is longer than 16 MiB, the maximum message size of any node"});
   }
 
   std::string progress_line() {
@@ -321,7 +321,7 @@ private:
       shown.fraction =
           std::min(1.0, static_cast<double>(bytes_read_) / static_cast<double>(input_.bytes()));
     std::string text = progress_text(shown);
-    return t.given_up == 0 ? text : text + ", " + grouped(t.given_up) + " given up on";
+    return t.given_up == 0 ? text : text + ", " + grouped(t.given_up) + " not confirmed";
   }
 
   [[nodiscard]] double seconds() const {
@@ -340,19 +340,19 @@ private:
     if (const auto failed = state_->log.failure())
       trouble_ = *failed;
     if (stopped && stopped->other && is_as_it_stood_)
-      likely_cause_ = "Its lines may have had no carriage returns or byte-order mark then: give "
-                      "them back that form.";
+      likely_cause_ = "Its lines may have had no carriage returns or byte-order mark then: restore "
+                      "that format.";
     if (stopped && stopped->code == ec::bad_argument && half_line_bytes_ > 0)
-      likely_cause_ = "A run without --growing may have sent the line that is half there now.";
+      likely_cause_ = "A run without --growing may have sent the line that is still incomplete.";
     if (stopped)
       trouble_ = sentence(stopped->detail) + (likely_cause_.empty() ? "" : " ") + likely_cause_ +
-                 " Lines behind " + grouped(lines_) + " were not read" +
+                 " Lines after " + grouped(lines_) + " were not read" +
                  (!s_.producer.empty() && retry_can_help(stopped->code)
-                      ? "; run the same command again to go on."
+                      ? "; run the same command again to resume."
                       : ".");
     if (t.receipts_missing > 0 && trouble_.empty())
       trouble_ = counted(t.receipts_missing, "line") +
-                 " of an earlier run have no receipt: the node does not remember them any more.";
+                 " of an earlier run have no receipt: the node no longer remembers them.";
     tell(t);
     if (!trouble_.empty())
       return status::failed; // also with lines given up on: not every line was read
@@ -363,14 +363,14 @@ private:
     for (const auto& lines : state_->failures()) {
       const auto more = lines.count > 1 ? " (and " + counted(lines.count - 1, "other") + ")" : "";
       report_error(c_, to_string(lines.why.code),
-                   "Line " + grouped(lines.line) + more + " given up on: " + lines.why.detail,
+                   "Line " + grouped(lines.line) + more + " not confirmed: " + lines.why.detail,
                    retry_can_help(lines.why.code));
     }
     if (!trouble_.empty())
       c_.err.note(trouble_);
     if (half_line_bytes_ > 0)
-      c_.err.note("The last line has no end yet: its " + counted(half_line_bytes_, "byte") +
-                  " wait for the next run.");
+      c_.err.note("The last line is incomplete: its " + counted(half_line_bytes_, "byte") +
+                  " will be sent by the next run.");
     tell_oddities();
     const double took = seconds();
     const double rate = static_cast<double>(t.confirmed) / std::max(took, 1e-6);
@@ -396,7 +396,7 @@ private:
                        (s_.outbox.empty() ? " confirmed" : " written to the outbox");
     if (t.earlier > 0 && !is_other_input())
       text += ", " + grouped(t.earlier) + " confirmed by an earlier run";
-    text += ", " + grouped(t.given_up) + " given up on; " + fixed(took, 1) + " s, " +
+    text += ", " + grouped(t.given_up) + " not confirmed; " + fixed(took, 1) + " s, " +
             grouped(static_cast<std::uint64_t>(rate)) + " " + noun() + "s/s.";
     c_.err.note(text);
     if (left_)
@@ -406,24 +406,24 @@ private:
   void tell_oddities() {
     if (blank_lines_ > 0)
       c_.err.note(s_.whole
-                      ? "The input is blank, and is a message all the same."
+                      ? "The input is blank, and is sent as a message anyway."
                       : "Blank lines are messages too: this input has " + grouped(blank_lines_) +
                             ", first at line " + grouped(first_blank_line_) + ".");
     if (reader_.empty_records() > 0)
-      c_.err.note(counted(reader_.empty_records(), "empty record") + " passed over.");
+      c_.err.note(counted(reader_.empty_records(), "empty record") + " skipped.");
     if (without_key_ > 0)
       c_.err.note(counted(without_key_, noun()) +
-                  " had no such field, or nothing in it: sent without a key.");
+                  " had a missing or empty key field: sent without a key.");
     if (quoted_keys_ > 0)
-      c_.err.note(counted(quoted_keys_, "key") + (quoted_keys_ == 1 ? " begins" : " begin") +
-                  " with a quote, which is a letter like others: for a CSV file say --csv.");
+      c_.err.note(
+          counted(quoted_keys_, "key") + (quoted_keys_ == 1 ? " begins" : " begin") +
+          " with a quote, which is treated as an ordinary character: for a CSV file use --csv.");
     if (spaced_keys_ > 0)
       c_.err.note(counted(spaced_keys_, "key") + (spaced_keys_ == 1 ? " has" : " have") +
-                  " white space around, which makes another key: --csv takes it off.");
+                  " leading or trailing white space, which is part of the key: --csv removes it.");
     if (odd_keys_ > 0)
-      c_.err.note(
-          counted(odd_keys_, "key") + (odd_keys_ == 1 ? " is" : " are") +
-          " not UTF-8: the same word out of a file that is saved otherwise is another key.");
+      c_.err.note(counted(odd_keys_, "key") + (odd_keys_ == 1 ? " is" : " are") +
+                  " not UTF-8: the same word in another encoding is a different key.");
   }
 
   context& c_;

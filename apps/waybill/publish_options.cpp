@@ -12,138 +12,135 @@ constexpr const char* publish_explanation =
   waybill publish orders orders.csv --csv --key-field shop
   waybill publish reminders mail.txt --deliver-at 8h --expires 3d
   generate | waybill publish orders --header source=till --unconfirmed lost.txt
-While no node can be reached, too:
+Even while no node is reachable:
   waybill publish orders orders.txt --outbox till.outbox
-Resumable, to be run again after a crash; and again and again, for what is new:
+Resumable after a crash, or repeatedly for new lines:
   waybill publish orders orders.txt --producer import-2026-01
   waybill publish visits access.log --producer web-1 --growing
 
-A message is a line without its newline; empty lines count, and so does a last
-line without one. Lines may hold any bytes. What programs put around the lines of
-a text belongs to no message: a byte-order mark, and the carriage return before a
-newline. UTF-16 that begins with such a mark is sent as UTF-8. Where one of these
-was seen, a note says so; --raw sends every byte. A line that the node does not
-take for its size is given up on, the others go on.
+Each line, without its newline, is one message. This includes empty lines and a last line without a
+newline. Lines may contain any bytes. A byte-order mark and a carriage return before a newline are
+removed, and UTF-16 with a byte-order mark is converted to UTF-8. A note reports such changes; --raw
+sends every byte unchanged. A line that is too large for the node is not confirmed, and the
+following lines are still sent.
 
---key-field N takes the key out of each line: its Nth field, from 1 on, between
-separators (a tab, or --separator C). The body is the whole line all the same. A
-line without that field, or with nothing in it, is sent without a key, and
-counted. Quotes mean nothing there.
+--key-field N takes the key from the Nth field of each line, counting from 1. Fields are separated
+by a tab, or by --separator C; quotes have no special meaning. The body is still the whole line.
+Lines in which the field is missing or empty are sent without a key, and counted.
 
---csv reads records as spreadsheets write them: a field in quotes may hold
-separators, doubled quotes and line breaks. The body is the record as it stands;
-an empty one is passed over. What separates fields is taken from the first
-record: a comma, semicolon, tab or |. --key-field takes a column's name as well,
-in upper or lower case; then the first record is the header line, and is not
-sent. With a column's number it is sent, unless --header-line is given. A record
-that is none is named, with its line: of a file nothing is sent then, of a pipe
-what came before.
+--csv reads records as spreadsheets write them: a quoted field may contain separators, doubled
+quotes and line breaks. The body is the unchanged record; empty records are skipped. The separator
+(comma, semicolon, tab or |) is detected from the first record. --key-field also accepts a column
+name, in upper or lower case; the first record is then the header and is not sent. With a column
+number it is sent, unless you give --header-line. An invalid record is reported with its line
+number. In that case nothing is sent from a file, and only the preceding records from a pipe.
 
---deliver-at and --expires take a time (local, unless it ends in Z or an offset),
-or a span that runs from the moment at which the node takes the message, by the
-node's clock. What has expired before a group acknowledged it becomes a dead
-letter of that group, `expired`; nothing is dropped.
+--deliver-at and --expires accept a time (local, unless it ends in Z or a UTC offset) or a duration.
+A duration starts when the node receives the message, by the node's clock. A message that expires
+before a group acknowledges it is not deleted: it becomes a dead letter of that group, with the
+cause `expired`.
 
---compress makes batches smaller before they are sent, and the node stores and
-delivers them as they are; text becomes a third to a tenth of itself. A batch
-that would not get smaller goes as it is. Not with --producer: what a later run
-repeats must be the same bytes, and another version of zstd would make others.
+--compress compresses batches before sending; the node stores and delivers them compressed. Text
+shrinks to between a third and a tenth of its size. A batch that would not shrink is sent
+uncompressed. It cannot be combined with --producer, because a resumed run must resend identical
+bytes, and another version of zstd would produce different ones.
 
---producer NAME makes the publish resumable. Lines (with --csv, records) are
-numbered from 1 and dealt to the partitions in blocks of 1,000, or by their keys;
-the node tells how far it has each partition, those lines are passed over, and
-the rest is sent. So the same command on the same input (or on one that has grown
-at its end) doubles nothing. It holds for as long as the node remembers the
-producer (7 days without use, by default) and while only one process uses the
-name: a second one fences the first. After a failure it stops instead of going on
-with later lines: run it again. Of a file, a partition that has no leader at the
-start holds up no other. A line beyond 64 KiB is always sent again; the
-node knows the repeat. Lines that an earlier release has begun to send with their
-carriage returns go on so.
+--producer NAME makes publishing resumable. Lines (records with --csv) are numbered from 1, and
+assigned to partitions by key or in blocks of 1,000. The node reports the last line that it has in
+each partition, and only later lines are sent. Running the same command on the same input, or on an
+input with appended lines, therefore creates no duplicates. This holds while the node remembers the
+producer (by default, 7 days after its last use) and only one process uses the name: a second
+process fences the first. After a failure, the command stops instead of sending later lines: run it
+again. When reading a file, a partition that has no leader at the start does not block the others. A
+line longer than 64 KiB is always resent, and the node deduplicates it. If an earlier release
+started sending the input with carriage returns, they are kept.
 
---growing is for an input that is still being written: a last line without its
-newline is neither sent nor counted, and the next run begins with it. Give it
-from the first run on.
+The node detects a different input under the same producer name by the last lines that it has, and
+the input is refused. So is an input that ends before those lines.
 
---receipts FILE gets a line per message, in the input's order: the receipt, or
-`unconfirmed CODE` for a line that was given up on. With --producer an existing
-FILE is continued. A line that an earlier run confirmed, but whose receipt the
-node cannot tell any more, gets `confirmed-earlier`: that is no receipt, `waybill
-verify` refuses it, and the exit status is 1.
+--growing is for an input that is still being written: a last line without a newline is neither sent
+nor counted, and the next run starts with it. Use it from the first run on.
 
-Another input under the same name is noticed by the last lines that the node has,
-and refused; so is one that ends before them.
+--receipts FILE writes one line per message, in input order: the receipt, or `unconfirmed CODE` for
+a line that was not confirmed. With --producer, an existing FILE is continued. If an earlier run
+confirmed a line but the node no longer has its receipt, the entry is `confirmed-earlier`. That is
+not a receipt: `waybill verify` rejects it, and the exit status is 1.
 
---outbox DB writes the lines into an outbox, a file that is made if it is missing,
-and needs no node for that. It sends meanwhile and for --flush afterwards, then
-says what still waits. The next run, `waybill outbox flush` or `waybill relay`
-sends the rest, each line once. A line counts as confirmed when it is on that disk.
+--outbox DB writes the lines to an outbox file, which is created if needed; this works without a
+node. The command sends while it writes and for --flush afterwards, then reports what is still
+pending. The next run, `waybill outbox flush` or `waybill relay` sends the rest, each line exactly
+once. A line counts as confirmed once it is on the outbox's disk.
 
-Exit status: 0 every line is confirmed; 3 all were read, and some given up on;
-1 any other failure (a file that could not be written, too), or stopped: not
-every line was read.)";
+Exit status: 0 every line was confirmed; 3 all lines were read, but some were not confirmed; 1
+interrupted or any other failure (including an output file that could not be written), so not every
+line was read.)";
 
 /// A relay numbers, compresses and repeats as it sees fit, and keeps no receipts.
 void add_outbox_options(CLI::App& command, publish_settings& s) {
-  auto* box = command.add_option("--outbox", s.outbox, "Write the lines here first: see below")
-                  ->type_name("DB")
-                  ->check([](const std::string& text) {
-                    return std::string{text.empty() ? "wants a value that is not empty" : ""};
-                  });
+  auto* box =
+      command.add_option("--outbox", s.outbox, "Write the lines to this outbox first; see below")
+          ->type_name("DB")
+          ->check([](const std::string& text) {
+            return std::string{text.empty() ? "must not be empty" : ""};
+          });
   for (const auto* other : {"--producer", "--compress", "--receipts", "--ledger", "--attempts",
                             "--retry-interval", "--attempt-timeout", "--delivery-timeout"})
     box->excludes(other);
   add_duration(command, "--flush", s.flush,
-               "Send for so long after the last line (5s); 0: only write")
+               "Keep sending for this long after the last line (5s); 0 only writes")
       ->needs(box);
-  add_size(command, "--bytes-max", s.bytes_max, "The outbox is full with so much in it (1GiB)")
-      ->needs(box);
+  add_size(command, "--bytes-max", s.bytes_max, "Maximum size of the outbox (1GiB)")->needs(box);
   add_database_options(command, s.db_options, box);
 }
 
 } // namespace
 
 void add_publish_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("publish", "Send lines as messages, each with a confirm");
+  auto* command =
+      app.add_subcommand("publish", "Publish each input line as a message, and wait for confirms");
   auto s = std::make_shared<publish_settings>();
-  command->add_option("TOPIC", s->topic, "Where to")->required();
-  auto* file = command->add_option("FILE", s->file, "What to send; - or nothing: standard input");
+  command->add_option("TOPIC", s->topic, "The topic to publish to")->required();
+  auto* file =
+      command->add_option("FILE", s->file, "The input file; - or omitted for standard input");
   auto* body =
-      command->add_option("--body", s->body, "One message with this body, instead of a FILE")
+      command->add_option("--body", s->body, "Publish one message with this body instead of a FILE")
           ->type_name("TEXT")
           ->excludes(file);
   add_ledger(*command, c);
-  auto* whole =
-      command->add_flag("--whole", s->whole, "The whole input is one message")->excludes(body);
+  auto* whole = command->add_flag("--whole", s->whole, "Publish the whole input as one message")
+                    ->excludes(body);
   auto* key =
-      command->add_option("-k,--key", s->key, "Key of every message: chooses the partition");
+      command->add_option("-k,--key", s->key, "Key for every message; it selects the partition");
   add_input_options(*command, s->input, key, whole);
   body->excludes("--csv"); // the body would be a record, and the key a column
-  command->add_option("--header", s->headers, "A header of every message")
+  command->add_option("--header", s->headers, "Add this header to every message")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
-  add_when(*command, "--deliver-at", s->deliver_at, "Not delivered before");
+  add_when(*command, "--deliver-at", s->deliver_at,
+           "Delay delivery until this time, or by this duration");
   add_when(*command, "--expires", s->expires,
-           "A dead letter from then on, unless acknowledged; a span begins now");
-  auto* producer =
-      command->add_option("--producer", s->producer, "Resumable, under this name: see below")
-          ->excludes(add_compress(*command, s->compress_level));
-  command
-      ->add_flag("--growing", s->growing, "A last line that is half there waits for the next run")
+           "Dead-letter unacknowledged messages at this time, or this long after publishing (TTL)");
+  auto* producer = command
+                       ->add_option("--producer", s->producer,
+                                    "Producer name, which makes publishing resumable; see below")
+                       ->excludes(add_compress(*command, s->compress_level));
+  command->add_flag("--growing", s->growing, "Leave an incomplete last line for the next run")
       ->needs(producer)
       ->excludes(whole)
       ->excludes(body);
-  command->add_option("--attempts", s->attempts, "Sends of one batch before it is given up on")
+  command->add_option("--attempts", s->attempts, "Maximum send attempts per batch")
       ->check(CLI::Range(1u, 1'000'000u))
       ->capture_default_str();
-  add_duration(*command, "--retry-interval", s->retry_interval, "Between two attempts (1s)");
-  add_duration(*command, "--attempt-timeout", s->attempt_timeout,
-               "An attempt without an answer (10s)");
+  add_duration(*command, "--retry-interval", s->retry_interval, "Delay between attempts (1s)");
+  add_duration(*command, "--attempt-timeout", s->attempt_timeout, "Timeout of one attempt (10s)");
   add_duration(
       *command, "--delivery-timeout", s->delivery_timeout,
-      "For all attempts, looking for a node included (30s, or as long as the attempts take)");
-  command->add_option("--receipts", s->receipts, "Gets a receipt per line")->type_name("FILE");
-  command->add_option("--unconfirmed", s->unconfirmed, "Gets the lines given up on, as they were")
+      "Timeout of all attempts, including connecting (30s, or as long as the attempts take)");
+  command->add_option("--receipts", s->receipts, "Write each line's receipt to this file")
+      ->type_name("FILE");
+  command
+      ->add_option("--unconfirmed", s->unconfirmed,
+                   "Write unconfirmed lines to this file, unchanged")
       ->type_name("FILE");
   add_outbox_options(*command, *s);
   command->footer(publish_explanation);

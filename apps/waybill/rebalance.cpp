@@ -17,7 +17,7 @@ status show_plan(context& c, client& depot) {
   std::string text;
   for (const auto& each : moves)
     text += partition_text(each.topic, each.partition) + " to " + joined(each.nodes, ", ") + "\n";
-  answer(c, plan_json(moves), moves.empty() ? "Everything is where it should be.\n" : text);
+  answer(c, plan_json(moves), moves.empty() ? "The cluster is already balanced.\n" : text);
   return status::done;
 }
 
@@ -28,8 +28,8 @@ status rebalance(context& c, const rebalance_settings& s) {
   const auto done = admin::rebalance(depot, s.within, shown_moves{c}.hooks());
   const std::uint64_t moved = done["partitions"];
   answer(c, done,
-         moved == 0 ? "Everything is where it should be.\n"
-                    : counted(moved, "partition") + " moved; leaders and replicas are even.\n");
+         moved == 0 ? "The cluster is already balanced.\n"
+                    : counted(moved, "partition") + " moved; leaders and replicas are balanced.\n");
   return status::done;
 }
 
@@ -38,13 +38,13 @@ status rebalance(context& c, const rebalance_settings& s) {
 void add_rebalance_command(CLI::App& app, context& c) {
   auto* command = app.add_subcommand("rebalance", "Spread leaders and replicas evenly over nodes");
   auto s = std::make_shared<rebalance_settings>();
-  command->add_flag("--dry-run", s->dry, "Only say what would move");
+  command->add_flag("--dry-run", s->dry, "Show the moves without making them");
   add_within(*command, s->within);
   command->footer(
-      "After a node has come, for instance. Partitions that have fewer replicas than were asked "
-      "for get the\nothers, where there are nodes for them. Replicas go to nodes with fewer, and "
-      "to racks that have none of\ntheir partition; leaders go to their preferred nodes, which "
-      "they do by themselves after a while.\nClients go on meanwhile.\n"
+      "Use this after adding a node, for example. Partitions with fewer replicas than configured "
+      "get the missing ones, if there are enough nodes. Replicas move to nodes that have fewer, "
+      "and to racks that have no replica of their partition. Leadership moves to the preferred "
+      "nodes, which also happens automatically after a while. Clients keep working meanwhile.\n"
       "Example: waybill rebalance --dry-run");
   command->callback([s, &c] { c.run = [s, &c] { return rebalance(c, *s); }; });
 }

@@ -29,8 +29,8 @@ std::string_view written_part(std::string_view bytes) {
 
 failure foreign_line(const std::string& path, std::uint64_t number, const std::string& topic) {
   return {ec::bad_argument, "Line " + std::to_string(number) + " of `" + path +
-                                "` is no receipt of topic `" + topic +
-                                "`; name another file, or move this one away."};
+                                "` is not a receipt of topic `" + topic +
+                                "`; use another file, or move this one away."};
 }
 
 } // namespace
@@ -53,8 +53,8 @@ result<std::uint64_t> keep_receipts(const std::string& path, const std::string& 
     }
     if (read.find('\0') != std::string::npos)
       return failure{ec::bad_argument, "`" + path +
-                                           "` is UTF-16, or no text, and cannot be continued: save "
-                                           "it as UTF-8, or name another file."};
+                                           "` is UTF-16 or binary, and cannot be continued: save "
+                                           "it as UTF-8, or use another file."};
     const auto line = bare_line(read);
     const auto parsed = parse_receipt(line);
     if (!parsed && (line == earlier_mark || line.starts_with(given_up_mark)))
@@ -67,7 +67,7 @@ result<std::uint64_t> keep_receipts(const std::string& path, const std::string& 
   in.close();
   std::filesystem::resize_file(path, bytes, error);
   if (error)
-    return failure{ec::not_found, "`" + path + "` cannot be cut: " + error.message() + "."};
+    return failure{ec::not_found, "`" + path + "` cannot be truncated: " + error.message() + "."};
   return kept;
 }
 

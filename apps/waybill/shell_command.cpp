@@ -47,7 +47,7 @@ public:
   explicit memory_file(const std::string& content)
       : file_{out_of_the_way(::memfd_create("message", MFD_CLOEXEC))} {
     if (file_.get() < 0)
-      throw not_started{"there is no file in memory for its input: " + words_of(errno)};
+      throw not_started{"cannot create an in-memory file for its input: " + words_of(errno)};
     const auto outcome = write_out(file_.get(), content, -1);
     if (outcome.bytes != content.size())
       throw not_started{"its input cannot be written: " + outcome.reason};
@@ -168,7 +168,7 @@ pid_t start(const shell_command& what, const provision& with, const environment&
         next = std::max(next, each.second.size());
     if (now.error != E2BIG || next <= short_value_bytes)
       throw not_started{now.error == E2BIG
-                            ? "its text and the environment are longer than the system takes"
+                            ? "the command and its environment exceed the system's size limit"
                             : words_of(now.error)};
     longest = next - 1;
   }
@@ -182,7 +182,7 @@ public:
     if (!reader)
       return;
     if (::pipe2(ends, O_CLOEXEC) != 0)
-      throw not_started{"there is no pipe for its errors: " + words_of(errno)};
+      throw not_started{"cannot create a pipe for its standard error: " + words_of(errno)};
     ours_ = descriptor{out_of_the_way(ends[0])};
     theirs_ = descriptor{out_of_the_way(ends[1])};
   }

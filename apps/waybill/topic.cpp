@@ -73,12 +73,12 @@ std::string retention_text(const retention_change& r) {
   std::string text;
   const auto add = [&text](const std::string& line) { text += paragraph(line); };
   if (r.keep && *r.keep > milliseconds{0})
-    add("What every group has settled is kept for " + to_string(*r.keep) + ".");
+    add("Messages that every group has settled are kept for " + to_string(*r.keep) + ".");
   if (r.age && *r.age > milliseconds{0})
-    add("Messages go after " + to_string(*r.age) + ", read or not.");
+    add("Messages are deleted after " + to_string(*r.age) + ", even if unread.");
   if (r.bytes && *r.bytes > 0)
-    add("Messages go when " + human_bytes(static_cast<double>(*r.bytes)) +
-        " were published behind them in their partition, read or not.");
+    add("The oldest messages are deleted when a partition exceeds " +
+        human_bytes(static_cast<double>(*r.bytes)) + ", even if unread.");
   return text;
 }
 
@@ -90,7 +90,7 @@ status create(context& c, const topic_settings& s) {
   const auto made = depot.describe_topic(s.name);
   const auto replicas = first_replicas(made);
   answer(c, created_json(made),
-         "Topic " + s.name + " is there, with " + counted(s.partitions, "partition") +
+         "Topic " + s.name + " is ready, with " + counted(s.partitions, "partition") +
              (replicas > 1 ? ", each on " + counted(replicas, "node") : "") + ".\n" +
              retention_text(made.retention));
   return status::done;
@@ -101,7 +101,7 @@ std::string taken_early(const topic_info& topic) {
   const auto longest = longest_wait(topic);
   if (!takes_early(topic))
     return {};
-  return paragraph("Some wait for a later time, and go before it: one of them is due " +
+  return paragraph("Some delayed messages will be deleted before they are due: one is due " +
                    to_string(longest > std::chrono::hours{2}
                                  ? std::chrono::ceil<std::chrono::hours>(longest)
                                  : std::chrono::ceil<std::chrono::seconds>(longest)) +
@@ -110,12 +110,12 @@ std::string taken_early(const topic_info& topic) {
 
 /// The text for a user who has just asked for another number of replicas.
 std::string placed_text(const topic_info& topic) {
-  const auto shows = "`waybill partition list " + topic.name + "` shows who is in sync";
-  return paragraph("Each partition is to have " + counted(topic.replicas, "replica") + ": " +
-                   shows +
-                   (least_replicas(topic) < topic.replicas
-                        ? ". Where a node was missing, `waybill rebalance` brings the others later."
-                        : "."));
+  const auto shows = "`waybill partition list " + topic.name + "` shows which replicas are in sync";
+  return paragraph(
+      "Each partition is configured for " + counted(topic.replicas, "replica") + ": " + shows +
+      (least_replicas(topic) < topic.replicas
+           ? ". If a node was missing, `waybill rebalance` adds the remaining replicas later."
+           : "."));
 }
 
 status set(context& c, const topic_settings& s) {
@@ -123,20 +123,20 @@ status set(context& c, const topic_settings& s) {
     const auto count = std::to_string(*s.other_partitions);
     const auto other = s.name + "-" + count;
     throw usage_error{
-        "A topic keeps its number of partitions, since each key has its place in one. "
+        "The number of partitions cannot be changed, because it determines each key's partition. "
         "Nothing was changed. Copy the messages to a new topic: `waybill topic create " +
         other + " --partitions " + count + "`, then `waybill copy " + s.name + " " + other +
         " --follow`."};
   }
   const topic_change change{retention_of(s), s.kept};
   if (change.is_empty())
-    throw usage_error{"nothing to set: give --replicas, --keep, --retain-age or --retain-bytes"};
+    throw usage_error{"nothing to set: use --replicas, --keep, --retain-age or --retain-bytes"};
   client depot = c.connect();
   const auto now = change_topic(depot, s.name, change);
   const auto text = retention_text(now.retention) + taken_early(now);
   answer(c, changed_json(now),
-         "Topic " + s.name + " is set.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
-             (text.empty() ? "Messages stay until every group has settled them.\n" : text));
+         "Topic " + s.name + " was updated.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
+             (text.empty() ? "Messages are kept until every group has settled them.\n" : text));
   return status::done;
 }
 
@@ -144,8 +144,8 @@ status list(context& c) {
   const auto topics = c.connect().list_topics();
   table t{{{"TOPIC"},
            {"PARTITIONS", align::right},
-           {"ON DISK", align::right},
-           {"READY", align::right},
+           {"STORED", align::right},
+           {"LAG", align::right},
            {"GROUPS", align::right},
            {"REPLICAS"},
            {"STATE"}}};
@@ -163,12 +163,11 @@ status list(context& c) {
   return status::done;
 }
 
-constexpr const char* on_local =
-    "It is local: a message is confirmed when its partition's leader alone has it, and a change of "
-    "leader can lose the last moments.";
+constexpr const char* on_local = "Its durability is local: a message is confirmed once the leader "
+                                 "alone has stored it, so a failover can lose the latest messages.";
 
 constexpr const char* on_missing =
-    "`waybill rebalance` brings the others where there are nodes for them.";
+    "`waybill rebalance` adds the missing ones if there are enough nodes.";
 
 status describe(context& c, const topic_settings& s) {
   const auto topic = c.connect().describe_topic(s.name);
@@ -178,7 +177,7 @@ status describe(context& c, const topic_settings& s) {
            {"IN SYNC"},
            {"FIRST", align::right},
            {"NEXT", align::right},
-           {"ON DISK", align::right}}};
+           {"STORED", align::right}}};
   std::string details;
   for (const auto& p : topic.partitions) {
     t.add({std::to_string(p.number), state_text(p), p.leader, joined(p.in_sync, ","),
@@ -189,7 +188,7 @@ status describe(context& c, const topic_settings& s) {
   }
   answer(c, topic_json(topic),
          paragraph("Topic " + topic.name + ", created " + iso_time(topic.created) + ", has " +
-                   counted(held_messages(topic), "message") + " on the disk.") +
+                   counted(held_messages(topic), "message") + " stored.") +
              (least_replicas(topic) < topic.replicas
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
@@ -203,10 +202,11 @@ status remove(context& c, const topic_settings& s) {
   if (!s.yes) {
     const auto topic = depot.describe_topic(s.name);
     if (!confirmed_by_user("Topic " + s.name + " and its " +
-                           counted(held_messages(topic), "message") + " will be gone for good."))
+                           counted(held_messages(topic), "message") +
+                           " will be permanently deleted."))
       throw client_error{{ec::not_allowed, "Topic " + s.name + " was not deleted."}};
   }
-  answer(c, delete_topic(depot, s.name), "Topic " + s.name + " is deleted.\n");
+  answer(c, delete_topic(depot, s.name), "Topic " + s.name + " was deleted.\n");
   return status::done;
 }
 
@@ -215,42 +215,43 @@ status remove(context& c, const topic_settings& s) {
 namespace {
 
 constexpr const char* on_retention =
-    "A message stays until every group has settled it, and without a group for good, unless\n"
-    "  --keep SPAN         it stays so long although every group has settled it: groups can be "
-    "sent\n"
-    "                      back to it, and new ones get it\n"
-    "  --retain-age SPAN   it goes after so long, read or not\n"
-    "  --retain-bytes N    it goes when so much was published behind it in its partition, read or "
-    "not\n"
-    "0 turns each off. Before unread messages go, the alarm `unread-dropped` is raised; `waybill "
-    "audit`\n"
-    "counts them.\n";
+    "By default, a message is kept until every group has settled it, and forever if there is no "
+    "group. These options change that:\n"
+    "  --keep DURATION        minimum retention: keep settled messages, so\n"
+    "                         that groups can seek back to them and new\n"
+    "                         groups get them\n"
+    "  --retain-age DURATION  maximum retention: delete older messages, even\n"
+    "                         if unread\n"
+    "  --retain-bytes SIZE    delete a message, even if unread, once this\n"
+    "                         much was published after it in its partition\n"
+    "0 disables an option. The alarm `unread-dropped` is raised before unread messages are "
+    "deleted, and `waybill audit` counts them.\n";
 
 void add_retention(CLI::App& command, topic_settings& s) {
-  add_duration(command, "--keep", s.keep, "Keep settled messages for so long");
-  add_duration(command, "--retain-age", s.retain_age, "Drop messages after so long, read or not");
+  add_duration(command, "--keep", s.keep, "Minimum retention: keep settled messages this long");
+  add_duration(command, "--retain-age", s.retain_age,
+               "Maximum retention: delete older messages, even if unread");
   add_size(command, "--retain-bytes", s.retain_bytes,
-           "Drop messages with so many bytes behind them, read or not: 500000, 10GB, 4GiB");
+           "Maximum size per partition: delete the oldest messages, even if unread (500000, 10GB, "
+           "4GiB)");
 }
 
 void add_set_command(CLI::App& topic, context& c, const std::shared_ptr<topic_settings>& s) {
-  auto* change = topic.add_subcommand(
-      "set", "Set how many replicas a topic has, and how long its messages stay");
+  auto* change = topic.add_subcommand("set", "Change a topic's replica count and retention");
   change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   change
       ->add_option("--replicas", s->kept.replicas,
-                   "How many nodes are to keep each partition: more catch up and join, or some go; "
-                   "never fewer than --min-in-sync was when the topic was created")
+                   "Replicas per partition. New replicas catch up and join, and extra ones are "
+                   "removed. Cannot be less than the topic's --min-in-sync")
       ->check(whole_number(1, 100));
   change->add_flag("--allow-single-replica", s->kept.allow_single_replica,
-                   "In a cluster, take one replica, which is gone with its node");
+                   "Allow a single replica in a cluster; its data is lost with its node");
   change
-      ->add_option(
-          "-p,--partitions", s->other_partitions,
-          "Cannot be changed: `waybill copy` moves the messages to a topic with another number")
+      ->add_option("-p,--partitions", s->other_partitions,
+                   "Cannot be changed: use `waybill copy` to move the messages to a new topic")
       ->check(whole_number(1, 100'000));
   add_retention(*change, *s);
-  change->footer(std::string{"What is not given stays as it is.\n"} + on_retention +
+  change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
 }
@@ -258,9 +259,7 @@ void add_set_command(CLI::App& topic, context& c, const std::shared_ptr<topic_se
 } // namespace
 
 void add_topic_commands(CLI::App& app, context& c) {
-  auto* topic = app.add_subcommand(
-      "topic", "Create topics, set how long messages stay and how many replicas there are, look at "
-               "them, delete them");
+  auto* topic = app.add_subcommand("topic", "Create, configure, inspect, purge and delete topics");
   topic->require_subcommand(1);
   topic->footer("Example: waybill topic create orders --partitions 4");
   auto s = std::make_shared<topic_settings>();
@@ -269,52 +268,52 @@ void add_topic_commands(CLI::App& app, context& c) {
   make->add_option("NAME", s->name, "1 to 128 of a-z A-Z 0-9 . _ -")
       ->required()
       ->check(name_of_something());
-  make->add_option("-p,--partitions", s->partitions,
-                   "Units of order and of work; they stay as many")
+  make->add_option(
+          "-p,--partitions", s->partitions,
+          "Number of partitions, the units of ordering and parallelism; cannot be changed later")
       ->check(whole_number(1, 100'000))
       ->capture_default_str();
-  make->add_option("--replicas", s->kept.replicas,
-                   "How many nodes keep each partition; without it 3, and 1 on a single node")
+  make->add_option("--replicas", s->kept.replicas, "Replicas per partition (3; 1 on a single node)")
       ->check(whole_number(1, 100));
   make->add_option("--min-in-sync", s->kept.min_in_sync,
-                   "With fewer replicas in sync nothing is confirmed; without it 2")
+                   "Minimum in-sync replicas needed to confirm a message (2)")
       ->check(whole_number(1, 100));
   make->add_option("--durability", s->durability,
-                   "When a message is confirmed: replicated (every replica in sync has it on disk) "
-                   "or local (the leader has: a failover can lose the last moments)")
+                   "When a message is confirmed: replicated (on the disk of every in-sync replica) "
+                   "or local (on the leader's disk; a failover can lose the latest messages)")
       ->check(CLI::IsMember({"replicated", "local"}))
       ->capture_default_str();
   make->add_flag("--allow-single-replica", s->kept.allow_single_replica,
-                 "In a cluster, take one replica, which is gone with its node");
+                 "Allow a single replica in a cluster; its data is lost with its node");
   add_retention(*make, *s);
-  make->footer(
-      std::string{"Nodes that are away, and are to have replicas of other topics, get theirs "
-                  "when they are back.\n"} +
-      on_retention + "Example: waybill topic create orders --partitions 4 --keep 1d");
+  make->footer(std::string{"Nodes that are down, but have replicas of other topics, get their "
+                           "replicas when they return.\n"} +
+               on_retention + "Example: waybill topic create orders --partitions 4 --keep 1d");
   make->callback([s, &c] { c.run = [s, &c] { return create(c, *s); }; });
 
   add_set_command(*topic, c, s);
 
-  auto* all = topic->add_subcommand("list", "All topics");
-  all->footer("READY: messages that wait for a consumer, of the group that has most of them.\n"
-              "ON DISK: messages that the log still has, read or not. That all are consumed\n"
-              "does not make it 0: what every group has settled goes when nothing else is\n"
-              "needed of the part of the journal in which it lies, and not before the time\n"
-              "for which the topic keeps it (--keep).\n"
-              "Example: waybill topic list --json");
+  auto* all = topic->add_subcommand("list", "List topics");
+  all->footer(
+      "LAG counts the messages that are ready for a consumer, in the group that has the most.\n\n"
+      "STORED counts the messages in the log, read or unread. It does not drop to 0 as soon as "
+      "everything is consumed: settled messages are deleted when nothing else in their part of the "
+      "journal is needed, and not before the topic's --keep has passed.\n"
+      "Example: waybill topic list --json");
   all->callback([&c] { c.run = [&c] { return list(c); }; });
 
   auto* one =
-      topic->add_subcommand("describe", "A topic's partitions: who leads them, what they hold");
+      topic->add_subcommand("describe", "Show a topic's partitions with their leaders and offsets");
   one->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   one->footer("Example: waybill topic describe orders");
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
   add_purge_command(*topic, c);
 
-  auto* gone = topic->add_subcommand("delete", "Delete a topic and all that it holds; asks");
+  auto* gone =
+      topic->add_subcommand("delete", "Delete a topic and all its messages, after confirmation");
   gone->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
-  gone->add_flag("-y,--yes", s->yes, "Do not ask");
+  gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   gone->footer("Example: waybill topic delete orders --yes");
   gone->callback([s, &c] { c.run = [s, &c] { return remove(c, *s); }; });
 }

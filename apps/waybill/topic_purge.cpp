@@ -15,7 +15,8 @@ struct purge_settings : purge_wish {
 };
 
 std::string purged_text(const purge_settings& s, const purge_sums& all, const topic_info& topic) {
-  table t{{{"GROUP"}, {s.dry_run ? "WOULD GO" : "PURGED", align::right}, {"LEASED", align::right}}};
+  table t{
+      {{"GROUP"}, {s.dry_run ? "TO PURGE" : "PURGED", align::right}, {"UNACKED", align::right}}};
   for (const auto& each : all.groups)
     t.add({each.group.empty() ? "(none)" : each.group, grouped(each.messages),
            grouped(each.in_hand)});
@@ -25,8 +26,8 @@ std::string purged_text(const purge_settings& s, const purge_sums& all, const to
     text += (s.dry_run ? "So would " : "So were ") + counted(all.skipped, "message") +
             " that `group seek` had skipped.\n";
   if (const auto keep = topic.retention.keep.value_or(milliseconds{0}); keep > milliseconds{0})
-    text += "The topic keeps what is settled for " + to_string(keep) +
-            ": until then it stays on the disk.\n";
+    text += "The topic keeps settled messages for " + to_string(keep) +
+            ": they stay on disk until then.\n";
   return text;
 }
 
@@ -39,8 +40,8 @@ std::string purge_question(const purge_settings& s, const purge_sums& all) {
                       (each.group.empty() ? " that no group has read" : " of group " + each.group));
   if (parts.empty())
     return {};
-  return "These will be gone for good from topic " + s.topic + ": " + joined(parts, ", ") +
-         ". (`waybill group seek` goes past messages, and back.)";
+  return "These will be permanently deleted from topic " + s.topic + ": " + joined(parts, ", ") +
+         ". (`waybill group seek` skips messages reversibly.)";
 }
 
 status purge(context& c, const purge_settings& s) {
@@ -56,11 +57,10 @@ status purge(context& c, const purge_settings& s) {
 }
 
 constexpr const char* purge_explanation =
-    R"(Every message goes that a group has not settled, also one that waits for its
-time or its next attempt. What a consumer has in hand stays until it is
-acknowledged or fails, dead letters stay (`waybill dlq purge`), and so does what
-is published after the question was asked.
-Other groups keep their messages if --group names one.
+    R"(Deletes every message that a group has not settled, including delayed messages and those waiting for
+a retry. Unacked messages remain until they are acknowledged or fail. Dead letters remain (see
+`waybill dlq purge`), and so do messages published after the confirmation prompt. With --group,
+other groups keep their messages.
 Examples: waybill topic purge orders --dry-run
           waybill topic purge orders --group billing --yes)";
 
@@ -68,13 +68,15 @@ Examples: waybill topic purge orders --dry-run
 
 void add_purge_command(CLI::App& topic, context& c) {
   auto s = std::make_shared<purge_settings>();
-  auto* command = topic.add_subcommand("purge", "Empty a topic, and keep it; asks");
+  auto* command =
+      topic.add_subcommand("purge", "Delete a topic's pending messages, after confirmation");
   command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
-  command->add_option("-g,--group", s->group, "What waits for this group alone")
+  command->add_option("-g,--group", s->group, "Purge only this group's messages")
       ->type_name("GROUP")
       ->check(name_of_something());
-  command->add_flag("--dry-run", s->dry_run, "Only say what would go");
-  command->add_flag("-y,--yes", s->yes, "Do not ask");
+  command->add_flag("--dry-run", s->dry_run,
+                    "Show what would be purged, without changing anything");
+  command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(purge_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return purge(c, *s); }; });
 }

@@ -14,17 +14,22 @@ constexpr const char* trace_explanation =
   waybill trace orders/0/17
   waybill trace orders --key order-17 --max 3
 
-When it was received and from whom, on which nodes' disks it was and when, when it was committed; for each
-group when it was delivered to whom, and how that ended; and where it went as a dead letter. Times are the
-leader's. A receipt names a message as well.
-It is read from the log of the message's partition. What every group has settled stays there for a while:
-storage.history-bytes of the node. What is no longer recorded, or never was, is said to be so: a leader
-writes down every few seconds what it sees, and what it had not written when it died is gone. Groups that
-were deleted are told of as far as the log had to be read.
-With --key: the newest messages with that key, in the partition that the client libraries choose for it;
-if there is none, in the others, for a producer may choose the partition itself.
-With --json a message is one object a line, its "steps" in order of time.
-Exit status: 0 it is told; 1 there is no such message, or the node could not be asked.)";
+Shows when a message was received and from which producer, when each node stored it, and when it was
+committed. For each group, it shows every delivery with its consumer and outcome, and where the
+message went as a dead letter. Times are those of the leader. A receipt can be used instead of a
+message id.
+
+The history is read from the partition's log. Messages that every group has settled stay there for a
+while (the node setting storage.history-bytes). Gaps in the history are reported: a leader records
+events every few seconds, and unrecorded events are lost if it crashes. Deleted groups appear only
+in the part of the log that had to be read.
+
+--key traces the newest messages with that key. It searches the partition that the client libraries
+select for the key. If there is no match, it searches the others, because a producer may choose the
+partition itself.
+
+With --json, each message is one object per line, with its "steps" in chronological order.
+Exit status: 0 success; 1 there is no such message, or the node is unreachable.)";
 
 struct trace_settings {
   std::string what;
@@ -41,7 +46,7 @@ void show(const context& c, client& depot, const message_place& of) {
 status trace_key(context& c, client& depot, const trace_settings& s) {
   const auto looking = [&](std::uint32_t partition, wall_time before) {
     if (c.err.shows_progress())
-      c.err.show("looking at what came before " + iso_time(before) + " in " +
+      c.err.show("searching before " + iso_time(before) + " in " +
                  partition_text(s.what, partition));
     return true;
   };
@@ -64,8 +69,8 @@ status trace_key(context& c, client& depot, const trace_settings& s) {
 status trace(context& c, const trace_settings& s) {
   const auto place = parse_place(s.what);
   if (s.key ? !is_valid_name(s.what) : !place)
-    throw usage_error{s.key ? "With --key, name a topic."
-                            : "Name a message as TOPIC/PARTITION/OFFSET, or a topic and --key."};
+    throw usage_error{s.key ? "With --key, specify a topic."
+                            : "Specify a message as TOPIC/PARTITION/OFFSET, or a topic and --key."};
   client depot = c.connect();
   if (s.key)
     return trace_key(c, depot, s);
@@ -76,12 +81,13 @@ status trace(context& c, const trace_settings& s) {
 } // namespace
 
 void add_trace_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("trace", "Tell what happened to a message, and when");
+  auto* command = app.add_subcommand("trace", "Show the history of a message");
   auto s = std::make_shared<trace_settings>();
   command->add_option("MESSAGE", s->what, "TOPIC/PARTITION/OFFSET, or with --key a topic")
       ->required();
-  command->add_option("-k,--key", s->key, "The newest messages with this key")->type_name("KEY");
-  command->add_option("-n,--max,--most", s->most, "With --key: so many")
+  command->add_option("-k,--key", s->key, "Trace the newest messages with this key")
+      ->type_name("KEY");
+  command->add_option("-n,--max,--most", s->most, "With --key, trace at most N messages")
       ->type_name("N")
       ->check(whole_number(1, 1'000))
       ->capture_default_str();

@@ -13,7 +13,7 @@ namespace {
 
 std::string heading(const message_trace& t) {
   if (!t.is_there)
-    return "no longer in the log: every group had settled it, or retention took it";
+    return "no longer in the log: every group had settled it, or retention deleted it";
   std::string text = counted(t.bytes, "byte");
   if (!t.key.empty())
     text += ", key " + traced_name(t.key);
@@ -33,9 +33,10 @@ std::string gaps(const message_trace& t) {
   if (t.is_there && std::ranges::none_of(t.steps, is_committed))
     text += "Not recorded: when it was committed.\n";
   if (t.told_from != wall_time{})
-    text += "The log tells nothing from before " + iso_time(t.told_from) + ".\n";
+    text += "The log has no history from before " + iso_time(t.told_from) + ".\n";
   if (t.told_until != wall_time{})
-    text += "There was no time to read what came after " + iso_time(t.told_until) + ".\n";
+    text +=
+        "The search timed out before reading the history after " + iso_time(t.told_until) + ".\n";
   return text;
 }
 
@@ -68,7 +69,7 @@ std::string trace_text(std::string_view topic, std::uint32_t partition, const me
   text += steps.text();
   for (const auto& each : t.groups)
     add(never_had_it(t, each)
-            ? "Group " + traced_name(each.group) + " began behind it, and does not get it."
+            ? "Group " + traced_name(each.group) + " started after it, and does not receive it."
             : "For group " + traced_name(each.group) + " it " + standing_text(each) + ".");
   return text + gaps(t);
 }

@@ -22,27 +22,26 @@ constexpr const char* verify_explanation =
   waybill verify orders/0/17@1.9.00112233445566778899aabbccddeeff
   waybill verify --file receipts.txt --quiet
 
-A line per receipt: the verdict, and the receipt. In a --file empty lines are
-passed over, and notes (#), and white space and quotes around a receipt; Windows
-or a spreadsheet may have saved it, also as UTF-16.
-  in-log       exactly this message is in the log, and was read there
-  dropped      it was; every group had settled it, or the topic's retention took
-               it unread (the books count those), and its place was given back
-  different    another entry is in its place: the receipt is not of this log
-  lost         it was in the log, and its place cannot be read any more
-  unknown      never seen here, not known any more, or nothing is left that could
-               tell
-  no-receipt   the text is no whole receipt
-  not-asked    its partition did not answer in time: nothing is said of the
-               message
-A partition that is offline is asked as well, and what is damaged of it: a
-message that is in-log there is delivered when the partition serves again.
-In a cluster every replica is asked that can be reached, and the line says how
-many of them have, or had, the message. A receipt is not proved if one of them
-has another message there, or has lost it. After a partition has failed to answer
-it is not asked about its other receipts, which are not-asked too.
-Exit status: 0 every receipt is in the log or was dropped; 1 otherwise, also if
-there is no receipt at all.)";
+Prints a verdict for each receipt. In a --file, empty lines, comments (#), and white space or quotes
+around a receipt are ignored. The file may have been saved by Windows or a spreadsheet, also as
+UTF-16.
+  in-log       exactly this message was found in the log
+  dropped      it was in the log, and was deleted after every group had settled
+               it, or unread by the topic's retention (the audit counts those)
+  different    another entry is at its position: the receipt is from another log
+  lost         it was in the log, but its position can no longer be read
+  unknown      it was never seen here, or no record of it remains
+  no-receipt   the text is not a complete receipt
+  not-asked    its partition did not answer in time, so it was not checked
+
+Offline partitions are checked too, including damaged ones. A message that is in-log there is
+delivered when the partition is back online.
+
+In a cluster, every reachable replica is checked, and the line shows how many of them have or had
+the message. A receipt fails if any replica has a different message at its position, or has lost it.
+Once a partition has failed to answer, its remaining receipts are also reported as not-asked.
+Exit status: 0 every receipt is in the log or was dropped; 1 otherwise, or if there is no receipt at
+all.)";
 
 /// Receipts of one entry that are asked about together cost as much as one or two.
 constexpr std::size_t asked_at_once = 10'000;
@@ -85,16 +84,17 @@ public:
       print(pending_);
     }
     const auto good = verifier_.proved(), asked = verifier_.asked(), unasked = verifier_.unasked();
-    std::string sum = counted(good, "receipt") + " proved, " + grouped(asked - good) + " not";
-    sum += unasked == 0 ? "." : "; of these nobody could be asked about " + grouped(unasked) + ".";
+    std::string sum = counted(good, "receipt") + " verified, " + grouped(asked - good) + " not";
+    sum += unasked == 0 ? "." : "; of these, " + grouped(unasked) + " could not be checked.";
     if (c_.json_wanted)
       print(json_line(verifier_.summary()));
     else
       c_.err.note(sum);
     if (asked == 0)
-      throw client_error{{ec::bad_argument, "`" + s_.file +
-                                                "` has no receipt, so nothing is proved: did the "
-                                                "job that writes it fail?"}};
+      throw client_error{
+          {ec::bad_argument,
+           "`" + s_.file +
+               "` contains no receipt, so nothing was verified: did the job that writes it fail?"}};
     return good == asked ? status::done : status::failed;
   }
 
@@ -110,8 +110,7 @@ private:
         depot, std::exchange(waiting_, {}),
         [this](const std::string& text, const receipt_verdict& found) {
           if (stop_signal::requested())
-            throw client_error{
-                {ec::stopping, "Stopped by a signal: not every receipt was verified."}};
+            throw client_error{{ec::stopping, "Interrupted: not every receipt was verified."}};
           tell(text, found);
         });
   }
@@ -154,7 +153,7 @@ private:
       if (item.what == line_reader::kind::failed || item.what == line_reader::kind::no_text)
         throw client_error{{ec::internal, "`" + s_.file + "` cannot be read: " + item.bytes + "."}};
       if (item.what == line_reader::kind::stopped)
-        throw client_error{{ec::stopping, "Stopped by a signal: not every receipt was verified."}};
+        throw client_error{{ec::stopping, "Interrupted: not every receipt was verified."}};
       if (item.what == line_reader::kind::idle)
         verify_waiting(depot);
       else if (item.what == line_reader::kind::last_piece)
@@ -189,17 +188,17 @@ private:
 
 void add_verify_command(CLI::App& app, context& c) {
   auto* command =
-      app.add_subcommand("verify", "Prove that the messages of receipts are in the log");
+      app.add_subcommand("verify", "Check that the messages of receipts are in the log");
   auto s = std::make_shared<verify_settings>();
   command->add_option("RECEIPT", s->receipts, "TOPIC/PARTITION/OFFSET@EPOCH.INDEX.HASH");
-  command->add_option("--file", s->file, "A receipt per line; - for standard input")
+  command->add_option("--file", s->file, "File with one receipt per line; - for standard input")
       ->type_name("FILE");
-  command->add_flag("--quiet", s->quiet, "Only those that are not proved");
+  command->add_flag("--quiet", s->quiet, "Print only the receipts that fail");
   command->footer(verify_explanation);
   command->callback([s, &c] {
     c.run = [s, &c] {
       if (s->receipts.empty() && s->file.empty())
-        throw usage_error{"Name receipts, or a --file of them."};
+        throw usage_error{"Specify receipts, or a --file that contains them."};
       return verify_run{c, *s}.run();
     };
   });

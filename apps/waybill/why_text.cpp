@@ -25,7 +25,7 @@ std::string told(const std::string& topic, const same_finding& same) {
   auto says = printable(same.most->says, reasons_max);
   if (same.partitions > 1)
     says += " The same in " + counted(same.partitions - 1, "other partition") + ", " +
-            counted(same.messages, "message") + " in all.";
+            counted(same.messages, "message") + " in total.";
   const auto command = same.most->command.empty()
                            ? std::string{}
                            : "\n  " + printable(same.most->command, reasons_max) + "\n";

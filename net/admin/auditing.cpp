@@ -32,9 +32,10 @@ std::vector<std::string> nodes_of(const partition_info& p, audit_depth how) {
 void expect_topics_of_ends(const own_sums& ends, const std::vector<topic_info>& topics) {
   for (const auto& [where, sum] : ends.all)
     if (std::ranges::find(topics, where.topic, &topic_info::name) == topics.end())
-      throw client_error{{ec::unknown_topic, "A ledger has messages of topic \"" + where.topic +
-                                                 "\", which does not exist here; name a topic to "
-                                                 "compare that one alone."}};
+      throw client_error{
+          {ec::unknown_topic,
+           "A ledger has messages of topic \"" + where.topic +
+               "\", which does not exist here; specify a topic to compare only that one."}};
 }
 
 void look_for_strays(client& depot, const std::string& topic, audit_verdict& all) {

@@ -29,9 +29,10 @@ std::string gap_text(const std::string& topic, const browse_gap& gap) {
   const bool is_one = gap.messages.end.value - gap.messages.first.value == 1;
   std::string text =
       topic + "/" + std::to_string(gap.partition) + ": " + grouped(gap.messages.first.value);
-  text += is_one ? " is gone: " : " to " + grouped(gap.messages.end.value - 1) + " are gone: ";
+  text +=
+      is_one ? " was deleted: " : " to " + grouped(gap.messages.end.value - 1) + " were deleted: ";
   if (gap.maybe_unread)
-    return text + "settled by every group, or taken by the topic's retention.";
+    return text + "settled by every group, or removed by the topic's retention.";
   return text + "every group had settled " + (is_one ? "it." : "them.");
 }
 

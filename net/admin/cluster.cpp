@@ -33,12 +33,12 @@ std::string force_warning(const std::string& name, const std::string& node,
   const auto who = std::string{others.size() == 1 ? "node " : "nodes "};
   if (is_in_sync)
     return replica +
-           " is in sync, but nobody can tell whether its disk has lost the end of its "
-           "log. Made the leader, it loses that end for good, if so; " +
+           " is in sync, but it is unknown whether its disk has lost the end of its log. If so, "
+           "making it the leader loses those messages permanently; " +
            who + would;
   return replica +
-         " is not in sync. Made the leader, it loses every message that was confirmed "
-         "without it, for good; " +
+         " is not in sync. Making it the leader permanently loses every message that was confirmed "
+         "without it; " +
          who + would;
 }
 
@@ -83,21 +83,21 @@ std::string warning_of_force(client& depot, const std::string& topic, std::uint3
   const auto name = partition_text(topic, number);
   const auto now = find_partition(depot, topic, number);
   if (now.state == "leading")
-    throw client_error{{ec::not_allowed,
-                        name + " is led by node " + now.leader + ": nothing is gained by force."}};
+    throw client_error{{ec::not_allowed, name + " is led by node " + now.leader +
+                                             ": there is no need to force a leader."}};
   if (says_older_than_record(now.detail)) {
     const auto best = advised_leader(now.detail);
     return "No replica of " + name + " that was in sync has all that ZooKeeper records as " +
-           "committed, so waiting does not help. Made the leader, node " + node +
-           " loses every message that its log lacks, for good." +
+           "committed, so waiting does not help. As the leader, node " + node +
+           " permanently loses every message that its log lacks." +
            (best.empty() || best == node ? "" : " The longest log is on node " + best + ".");
   }
   std::string living; // waiting for a living node may be enough
   for (const auto& each : live_nodes(depot.list_nodes()))
     if (each != node && std::ranges::find(now.in_sync, each) != now.in_sync.end())
       living = " Node " + each +
-               " lives: wait for it, unless its replica is damaged or was restored too; within "
-               "half a minute `waybill topic describe` says so.";
+               " is running: wait for it, unless its replica is damaged or was also restored; "
+               "`waybill topic describe` shows that within half a minute.";
   return force_warning(name, node, now) + living;
 }
 
@@ -120,7 +120,7 @@ std::vector<std::pair<std::string, std::string>> new_names(const std::vector<std
   for (const auto& each : texts) {
     const auto at = each.find('=');
     if (at == 0 || at == std::string::npos || at + 1 == each.size())
-      throw usage_error{"--as wants TOPIC=NAME, not `" + printable(each, 200) + "`."};
+      throw usage_error{"--as must be TOPIC=NAME, not `" + printable(each, 200) + "`."};
     names.emplace_back(each.substr(0, at), each.substr(at + 1));
   }
   return names;

@@ -61,7 +61,7 @@ end_view compare_group(const std::string& name, const own_sums::sum& theirs, mes
     view.faults.push_back("consumers of group " + name + " have acknowledged " +
                           counted(view.theirs, "message") + " of " + range +
                           ", and the broker knows of " + grouped(view.brokers) +
-                          " (a group that was deleted and made again begins anew)");
+                          " (a group that was deleted and recreated starts from zero)");
   else if (view.theirs == view.brokers && theirs.messages.sum != group->sums.acked)
     view.faults.push_back("consumers of group " + name + " have acknowledged as many messages of " +
                           range + " as the broker knows of, but not the same ones");

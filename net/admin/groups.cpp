@@ -45,14 +45,15 @@ group_info find_group(client& depot, const std::string& topic, const std::string
   const auto found = std::ranges::find(groups, group, &group_info::name);
   if (found != groups.end())
     return std::move(*found);
-  const auto unknown = "Whether topic " + topic + " has a group `" + group + "` cannot be told: ";
+  const auto unknown = "Cannot determine whether topic " + topic + " has a group `" + group + "`: ";
   for (const auto& p : depot.describe_topic(topic).partitions)
     if (p.state != "leading")
       throw client_error{{ec::partition_offline, unknown + partition_text(topic, p.number) +
                                                      " is " + p.state +
                                                      (p.detail.empty() ? "." : ": " + p.detail)}};
   throw client_error{{ec::unknown_group, "Topic " + topic + " has no group `" + group +
-                                             "`; `waybill group list " + topic + "` shows all."}};
+                                             "`; `waybill group list " + topic +
+                                             "` lists its groups."}};
 }
 
 json why_json(const std::string& topic, const std::string& group, const group_finding& f) {

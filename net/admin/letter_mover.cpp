@@ -141,8 +141,9 @@ message_offset letter_mover::end_of(const partition_info& p) {
   static_cast<void>(find_letter(depot_, s_, {p.number, {}}, with_bodies::no));
   const auto now = find_partition(depot_, s_.topic, p.number);
   if (now.state != "leading")
-    throw client_error{{ec::partition_offline, partition_text(s_.topic, p.number) +
-                                                   " has no leader now: its dead letters stay."}};
+    throw client_error{
+        {ec::partition_offline,
+         partition_text(s_.topic, p.number) + " has no leader: its dead letters were not moved."}};
   return now.next_offset;
 }
 

@@ -28,8 +28,8 @@ std::vector<letter_id> chosen_ids(const letter_wish& s) {
   for (const auto& text : s.ids) {
     const auto id = parse_letter_id(text, s.topic);
     if (!id)
-      throw usage_error{"`" + text + "` is no message of topic " + s.topic +
-                        ": write TOPIC/PARTITION/OFFSET or PARTITION/OFFSET."};
+      throw usage_error{"`" + text + "` is not a message id of topic " + s.topic +
+                        ": use TOPIC/PARTITION/OFFSET or PARTITION/OFFSET."};
     chosen.push_back(*id);
   }
   return chosen;
@@ -48,8 +48,8 @@ std::optional<dead_letter_info> find_letter(client& depot, const letter_wish& s,
 }
 
 std::string no_letter_text(const letter_wish& s, const letter_id& id) {
-  return message_id(s.topic, id.partition, id.offset) + " is no dead letter of group " + s.group +
-         " (any more).";
+  return message_id(s.topic, id.partition, id.offset) + " is not a dead letter of group " +
+         s.group + ".";
 }
 
 json letter_json(const std::string& topic, const dead_letter_info& d) {

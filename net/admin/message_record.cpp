@@ -28,9 +28,9 @@ std::string from_base64(std::string_view text, const std::string& field) {
   const auto padding = text.size() - letters.size();
   if (text.size() % 4 != 0 || padding > 2 ||
       text.find_first_not_of('=', letters.size()) != std::string_view::npos)
-    throw bad_record{in_marks(field) + " is no base64: it was cut, or has no padding"};
+    throw bad_record{in_marks(field) + " is not valid base64: it is truncated, or has no padding"};
   if (const auto odd = letters.find_first_not_of(base64_letters); odd != std::string_view::npos)
-    throw bad_record{in_marks(field) + " is no base64: it holds " +
+    throw bad_record{in_marks(field) + " is not valid base64: it contains " +
                      in_marks(letters.substr(odd, 1))};
   return base64_decoded(letters).value_or("");
 }
@@ -38,7 +38,7 @@ std::string from_base64(std::string_view text, const std::string& field) {
 const std::string& text_in(const json& object, const std::string& field) {
   const auto& value = object.at(field);
   if (!value.is_string())
-    throw bad_record{in_marks(field) + " is " + value.type_name() + ", and has to be text"};
+    throw bad_record{in_marks(field) + " is " + value.type_name() + ", but must be a string"};
   return value.get_ref<const std::string&>();
 }
 
@@ -47,7 +47,7 @@ bool read_bytes(const json& object, const std::string& name, std::string& into) 
   const auto encoded = name + "_base64";
   if (object.contains(name) && object.contains(encoded))
     throw bad_record{"both " + in_marks(name) + " and " + in_marks(encoded) +
-                     " are there: leave one"};
+                     " are present: use only one"};
   if (object.contains(encoded))
     into = from_base64(text_in(object, encoded), encoded);
   else if (object.contains(name))
@@ -65,7 +65,7 @@ headers read_headers(const json& from) {
       all.emplace_back(name, text_in(from, name));
   else if (!from.is_array())
     throw bad_record{"`headers` is " + std::string{from.type_name()} +
-                     ", and has to be a list of {\"name\", \"value\"}"};
+                     ", but must be a list of {\"name\", \"value\"}"};
   else
     for (const auto& each : from) {
       std::string name, value;
@@ -87,29 +87,31 @@ std::optional<wall_time> read_time(const json& object, const std::string& field)
   const auto at = parse_time(text);
   if (!at)
     throw bad_record{in_marks(field) +
-                     " is no time such as 2026-01-31T12:00:00Z: " + in_marks(text)};
+                     " is not a time such as 2026-01-31T12:00:00Z: " + in_marks(text)};
   return at;
 }
 
 json parse_object(std::string_view line) {
   if (!is_utf8(line))
-    throw bad_record{"it is not UTF-8: save the file so, or convert it, as with `iconv -f "
+    throw bad_record{"it is not UTF-8: save the file as UTF-8, or convert it, as with `iconv -f "
                      "WINDOWS-1252 -t UTF-8`"};
   json object;
   try {
     object = json::parse(line);
   } catch (const json::parse_error& e) {
-    throw bad_record{e.byte > line.size()
-                         ? "its JSON has no end: a message is one line (`jq -c .` writes it so)"
-                         : "it is no JSON, from character " + std::to_string(e.byte) + " on"};
+    throw bad_record{
+        e.byte > line.size()
+            ? "its JSON is incomplete: each message must be on one line (use `jq -c .`)"
+            : "it is not valid JSON, from character " + std::to_string(e.byte) + " on"};
   }
   if (!object.is_object())
     throw bad_record{"it is " + std::string{object.type_name()} +
-                     " and no object: a message is {\"key\": …, \"body\": …}"};
+                     ", not an object: a message is {\"key\": …, \"body\": …}"};
   for (const auto& [name, value] : object.items())
     if (std::ranges::find(known_fields, name) == known_fields.end())
-      throw bad_record{in_marks(name) + " is no field of a message: those are key, headers, body, "
-                                        "deliver_at and expires"};
+      throw bad_record{
+          in_marks(name) +
+          " is not a message field: the fields are key, headers, body, deliver_at and expires"};
   return object;
 }
 

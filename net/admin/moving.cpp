@@ -52,7 +52,7 @@ public:
   /// Why one of the unfinished moves is not done.
   [[nodiscard]] std::string trouble() const {
     if (under_way_.empty())
-      return "the others were not asked for";
+      return "the remaining moves were not started";
     const auto& first = under_way_.front();
     return partition_text(first.what->topic, first.what->partition) + ": " + first.missing;
   }
@@ -129,10 +129,9 @@ void carry_out(client& depot, const std::vector<partition_move>& moves,
     const bool is_late = within && steady::now() - begun > *within;
     if (is_late || hooks.is_stopped())
       throw client_error{{ec::timed_out, grouped(all.done()) + " of " +
-                                             counted(moves.size(), "partition") +
-                                             " are where they should be" +
+                                             counted(moves.size(), "partition") + " are in place" +
                                              (is_late ? " after " + to_string(*within) : "") +
-                                             "; what is under way goes on. " + all.trouble()}};
+                                             "; moves in progress continue. " + all.trouble()}};
     hooks.tell({all.done(), moves.size()});
     pause(look_interval, hooks.is_stopped);
   }

@@ -16,17 +16,17 @@ void check_drained(const std::string& topic, const partition_info& before,
   if (after.size() == before.replicas.size())
     return;
   const auto least = std::max(before.min_in_sync, 1u);
-  const auto why = partition_text(topic, before.number) +
-                   " has a replica on every live node already, so that none can take the place of "
-                   "the one on node " +
-                   s.node + ": start another node first";
+  const auto why =
+      partition_text(topic, before.number) +
+      " already has a replica on every live node, so no node can take over the one on node " +
+      s.node + ": start another node first";
   if (after.size() < least)
     throw client_error{{ec::limit_reached, why + "; with " + counted(after.size(), "replica") +
-                                               " nothing of it would be confirmed (it takes " +
+                                               " it could not confirm messages (it needs " +
                                                std::to_string(least) + ")"}};
   if (!s.fewer)
-    throw client_error{{ec::limit_reached, why + ", or have it do with one replica fewer "
-                                                 "(--fewer-replicas)"}};
+    throw client_error{
+        {ec::limit_reached, why + ", or run with one replica fewer (--fewer-replicas)"}};
 }
 
 } // namespace
@@ -79,7 +79,7 @@ placed placed_partitions(const std::vector<topic_info>& topics) {
   for (const auto& topic : topics)
     for (const auto& p : topic.partitions) {
       if (p.replicas.empty())
-        throw client_error{{ec::partition_offline, "Nobody can tell now which nodes have " +
+        throw client_error{{ec::partition_offline, "Cannot currently determine which nodes have " +
                                                        partition_text(topic.name, p.number) + ": " +
                                                        p.detail}};
       result.partitions.emplace_back(topic.name, p);

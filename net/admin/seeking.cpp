@@ -21,8 +21,8 @@ sought seek_one(client& depot, const seek_wish& s, std::uint32_t partition, cons
         std::string_view{e.what()}.find("18446744073709551615") == std::string_view::npos)
       throw;
     throw client_error{{ec::version_unsupported,
-                        "The node is older than this command, and cannot tell what a seek would "
-                        "skip: nothing was changed. With --yes it goes there without a word."}};
+                        "The node is older than this command, and cannot report what a seek would "
+                        "skip: nothing was changed. Use --yes to seek without that check."}};
   }
 }
 
@@ -34,7 +34,7 @@ void check_beginning(client& depot, const seek_wish& s, const seek_to& target) {
   const auto topic = depot.describe_topic(s.topic);
   check_offset(topic, s.target);
   if (topic.partitions.size() > 1)
-    throw usage_error{"An offset is one partition's, and topic " + s.topic + " has several."};
+    throw usage_error{"An offset applies to one partition, but topic " + s.topic + " has several."};
   if (const auto end = topic.partitions.front().next_offset; target.offset > end)
     throw usage_error{"Topic " + s.topic + " has no offset beyond " + grouped(end.value) + "."};
 }
@@ -44,10 +44,10 @@ void expect_leaders(const topic_info& topic, const seek_wish& s, const group_inf
   for (const auto& p : topic.partitions)
     if (p.state != "leading" && s.partition.value_or(p.number) == p.number &&
         std::ranges::count(group.partitions, p.number, &group_partition_info::partition) == 0)
-      throw client_error{{ec::partition_offline,
-                          partition_text(s.topic, p.number) +
-                              " has no leader now, so nothing was changed: repeat later, or name "
-                              "another partition with --partition."}};
+      throw client_error{
+          {ec::partition_offline, partition_text(s.topic, p.number) +
+                                      " has no leader, so nothing was changed: try again later, or "
+                                      "select another partition with --partition."}};
 }
 
 } // namespace
@@ -60,7 +60,7 @@ void check_offset(const topic_info& topic, const std::string& typed) {
   for (const auto& p : topic.partitions)
     end = std::max(end, p.next_offset.value);
   if (std::stoull(typed) > end)
-    throw usage_error{"A number alone is an offset, and topic " + topic.name + " has none beyond " +
+    throw usage_error{"A plain number is an offset, and topic " + topic.name + " has none beyond " +
                       grouped(end) + ": for a time write " + meant};
 }
 
@@ -74,14 +74,13 @@ seek_to place_in_log(const std::string& text) {
   if (const auto at = parse_time(text)) {
     if (*at > this_moment())
       throw usage_error{"`" + text + "` is " + told_time(*at) +
-                        ", which is still to come: nothing was published then. Behind the last "
-                        "message is `latest`."};
+                        ", which is in the future. To seek past the last message, use `latest`."};
     return {kind::time, {}, *at};
   }
   if (const auto span = parse_duration(text))
     return {kind::time, {}, this_moment() - *span};
-  throw usage_error{"Wanted is `earliest`, `latest`, an offset such as 1700, a time such as "
-                    "2026-01-31T12:00:00Z or a span ago such as 2h, not `" +
+  throw usage_error{"Expected `earliest`, `latest`, an offset such as 1700, a time such as "
+                    "2026-01-31T12:00:00Z or a duration ago such as 2h, not `" +
                     printable(text, 80) + "`."};
 }
 
@@ -99,7 +98,7 @@ void check_seek(client& depot, const seek_wish& s, const group_info& group, cons
     check_offset(topic, s.target);
   if (target.where == seek_to::kind::offset && group.partitions.size() > 1 && !s.partition)
     throw usage_error{"Topic " + s.topic + " has " + counted(group.partitions.size(), "partition") +
-                      ": an offset is one partition's, say which with --partition."};
+                      ": an offset applies to one partition, so select it with --partition."};
 }
 
 seek_effects seek_all(client& depot, const seek_wish& s, const group_info& group,
@@ -127,13 +126,13 @@ std::string way_back_text(client& depot, const seek_wish& s, const seek_effects&
   const auto retention = depot.describe_topic(s.topic).retention;
   if (all.back_until == wall_time{})
     return retention.keep.value_or(milliseconds{0}) > milliseconds{0}
-               ? "Seeking back brings them again as long as the topic keeps them."
-               : "Seeking back does not bring them again.";
+               ? "Seeking back restores them as long as the topic keeps them."
+               : "Seeking back does not restore them.";
   const bool may_go =
       retention.age.value_or(milliseconds{0}) > milliseconds{0} || retention.bytes.value_or(0) > 0;
   return "Seeking back, as with `waybill group seek " + s.topic + " " + s.group +
-         " earliest`, brings them again until " + iso_time(all.back_until) +
-         (may_go ? ", unless the topic's retention takes them before." : ".");
+         " earliest`, restores them until " + iso_time(all.back_until) +
+         (may_go ? ", unless the topic's retention deletes them first." : ".");
 }
 
 std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& group,
@@ -157,9 +156,9 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
     return {};
   const auto keep = topic.retention.keep.value_or(milliseconds{0});
   return counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group" +
-         (keep > milliseconds{0} ? " and not kept: --keep holds for " + to_string(keep) +
-                                       ", and only for messages published since it was set."
-                                 : "; only a topic with `--keep` gives them again.");
+         (keep > milliseconds{0} ? " and not kept: --keep is " + to_string(keep) +
+                                       ", and applies only to messages published since it was set."
+                                 : "; only a topic with `--keep` can replay them.");
 }
 
 json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all) {
@@ -185,13 +184,13 @@ std::string make_group(client& depot, const seek_wish& s) {
   try {
     const auto all = seek_all(depot, s, find_group(depot, s.topic, s.group), target);
     const auto back = way_back_text(depot, s, all);
-    return " is new, and begins at " + place + ": " + counted(all.skipped, "older message") +
+    return " is new, and starts at " + place + ": " + counted(all.skipped, "older message") +
            " skipped." + (back.empty() ? "" : " " + back);
   } catch (const client_error& e) {
-    throw client_error{{e.code(), "Group " + s.group + " is made, but does not begin at " + place +
-                                      " everywhere: " + sentence(e.what()) +
+    throw client_error{{e.code(), "Group " + s.group + " was created, but does not start at " +
+                                      place + " in every partition: " + sentence(e.what()) +
                                       " `waybill group seek " + s.topic + " " + s.group + " " +
-                                      s.target + "` sends it there."}};
+                                      s.target + "` moves it there."}};
   }
 }
 

@@ -33,17 +33,17 @@ std::string filled(std::string text, const trace_step& s) {
   put("{epoch}", std::to_string(s.epoch));
   put("{until}", s.until == wall_time{} ? "now" : iso_time(s.until));
   put("{id}", traced_words(s.id));
-  put("{who}", s.who.empty() ? "somebody who is not recorded" : traced_name(s.who));
+  put("{who}", s.who.empty() ? "an unrecorded client" : traced_name(s.who));
   put("{reason}", s.reason.empty() ? "" : ": " + traced_words(s.reason));
   return text;
 }
 
 std::string failure_of(const trace_step& s) {
-  static const word_list known{{"nack", "{who} gave it up{reason}"},
-                               {"lease-expired", "the lease of {who} ran out"},
+  static const word_list known{{"nack", "{who} rejected it{reason}"},
+                               {"lease-expired", "the lease of {who} expired"},
                                {"disconnected", "the connection to {who} was lost"},
-                               {"leader-changed", "the partition's leader ended"},
-                               {"expired", "its own time ran out"}};
+                               {"leader-changed", "the partition's leader changed"},
+                               {"expired", "the message expired"}};
   return filled(look_up(known, s.why), s);
 }
 
@@ -100,28 +100,28 @@ std::string traced_words(const std::string& text) { return printable(text, words
 std::string step_text(const trace_step& s) {
   static const word_list known{
       {"received", "received from producer {who}"},
-      {"came-back", "sent back to the group: it was dead letter {id}"},
-      {"stored", "on the disk of node {who}"},
+      {"came-back", "redriven to the group from dead letter {id}"},
+      {"stored", "stored on node {who}"},
       {"committed", "committed"},
-      {"leader-changed", "epoch {epoch} began; what the leader before had seen last, and not "
-                         "written, is not recorded"},
+      {"leader-changed",
+       "epoch {epoch} began; the previous leader's last events may not be recorded"},
       {"group-created", "the group was created"},
-      {"left-out", "too much at once: until {until} not everything is recorded"},
+      {"left-out", "too many events: the history is incomplete until {until}"},
       {"begun", "attempt {attempt} was about to begin"},
       {"delivered", "delivered to {who}, attempt {attempt}"},
-      {"given-back", "given back by {who}, uncounted"},
+      {"given-back", "requeued by {who}, no attempt counted"},
       {"failed", "attempt {attempt} failed: "},
       {"acked", "acknowledged by {who}"},
-      {"skipped", "skipped: the group was sent on, to behind it"},
-      {"dropped-unread", "taken unread by the topic's retention"},
+      {"skipped", "skipped by a seek"},
+      {"dropped-unread", "deleted unread by the topic's retention"},
       {"dead", "dead letter after {attempts}: "},
-      {"went-back", "the group was sent back, to it or before it"},
-      {"redriven", "sent back to the group, as {id}"},
+      {"went-back", "a seek moved the group back to it or before it"},
+      {"redriven", "redriven to the group as {id}"},
       {"purged", "the dead letter was deleted"},
-      {"transfer-begun", "on its way to {id}"},
-      {"transferred", "arrived there, as {id}"},
-      {"transfer-ended", "it did not go{reason}"},
-      {"transfer-doubted", "nobody knows whether it arrived{reason}"},
+      {"transfer-begun", "transfer to {id} started"},
+      {"transferred", "transferred as {id}"},
+      {"transfer-ended", "the transfer was abandoned{reason}"},
+      {"transfer-doubted", "the transfer is in doubt{reason}"},
       {"group-removed", "the group was deleted"}};
   if (s.what == "skipped" && s.reason == "purged")
     return "deleted unread: the group was purged";
@@ -129,14 +129,14 @@ std::string step_text(const trace_step& s) {
   if (!s.why.empty())
     text += failure_of(s);
   if (s.what == "failed" && s.until > s.at)
-    text += "; it waits for " + elapsed(s.until - s.at).substr(1);
+    text += "; retry in " + elapsed(s.until - s.at).substr(1);
   return text;
 }
 
 std::string standing_text(const group_standing& g) {
-  static const word_list known{{"ready", "waits to be delivered"},
-                               {"out", "is with a consumer, or about to be"},
-                               {"delayed", "waits for its time"},
+  static const word_list known{{"ready", "is ready for delivery"},
+                               {"out", "is unacked, or about to be delivered"},
+                               {"delayed", "is delayed"},
                                {"dead-letter", "is a dead letter"},
                                {"settled", "is settled"}};
   return look_up(known, g.now);
@@ -214,10 +214,10 @@ std::vector<std::string> left_out(const std::string& partition, const key_search
   std::vector<std::string> notes;
   if (found.others > 0)
     notes.push_back("There are " + counted(found.others, "older one") +
-                    " besides: " + std::string{option} + " shows more of them.");
+                    " as well: " + std::string{option} + " shows more of them.");
   if (found.reached != log_index{})
-    notes.push_back("What came before " + iso_time(found.told_from) + " in " + partition +
-                    " was not looked at: " + std::string{option} + " does that.");
+    notes.push_back("The history before " + iso_time(found.told_from) + " in " + partition +
+                    " was not searched: " + std::string{option} + " searches it.");
   return notes;
 }
 

@@ -24,7 +24,7 @@ json finalize_cluster(client& cluster, const finalize_options& options, const au
   const auto verdict =
       run_audit(cluster, plan_audit(cluster, {"", audit_depth::every_replica}), hooks);
   if (!verdict.is_proved())
-    throw client_error{{ec::not_allowed, "the audit has not proved every replica, so nothing was "
+    throw client_error{{ec::not_allowed, "not every replica passed the audit, so nothing was "
                                          "changed: `waybill audit --deep` shows why"}};
   outcome["audit"] = verdict_json(verdict);
   if (!options.dry_run) {

@@ -101,7 +101,7 @@ receipt_verdict verifier::ask(client& depot, const std::optional<receipt>& parse
   if (!parsed)
     return {"no-receipt", "It is not TOPIC/PARTITION/OFFSET@EPOCH.INDEX.HASH.", false};
   if (silent_.contains({parsed->topic, parsed->partition}))
-    return {"not-asked", "As for an earlier receipt of its partition.", false};
+    return {"not-asked", "Its partition did not answer for an earlier receipt.", false};
   verification v;
   try {
     v = depot.verify(*parsed);

@@ -23,17 +23,17 @@ std::string when_wanted(std::string_view text) {
   const std::string given{text.substr(0, 80)};
   const auto meant = time_like_number(text);
   if (meant.empty())
-    return "wants a span such as 10m or 1h30m, or a time such as 2026-01-31 08:00 (here) or "
+    return "must be a duration such as 10m or 1h30m, or a time such as 2026-01-31 08:00 (local) or "
            "2026-01-31T08:00Z, not `" +
            given + "`";
-  return "takes a number alone for seconds, and `" + given + "` looks like a time: write " + meant +
-         (parse_duration(text) ? ", or " + given + "s for so many seconds" : "");
+  return "reads a plain number as seconds, but `" + given + "` looks like a time: write " + meant +
+         (parse_duration(text) ? ", or " + given + "s for that many seconds" : "");
 }
 
 std::string told_when(const when& what, wall_time now) {
   if (const auto* const span = std::get_if<milliseconds>(&what))
     return to_string(*span) +
-           " after the node has taken them (taken now: " + told_time(now + *span) + ")";
+           " after the node receives them (if received now: " + told_time(now + *span) + ")";
   return told_time(std::get<wall_time>(what));
 }
 
@@ -53,13 +53,13 @@ std::optional<std::string> objection_to(const std::optional<when>& deliver_at,
   const auto end = moment(*expires);
   if (end <= now)
     return "--expires is " + told_time(end) +
-           ", which is over: the messages would be dead letters at once.";
+           ", which is in the past: the messages would become dead letters immediately.";
   if (!deliver_at || moment(*deliver_at) < end)
     return std::nullopt;
   return "The messages would expire at " + told_time(end) +
-         ", and not be delivered before --deliver-at, " + told_time(moment(*deliver_at)) +
-         ": nobody could ever get them. A span of --expires begins now: make it longer, or give "
-         "the time itself.";
+         ", before they are due at --deliver-at, " + told_time(moment(*deliver_at)) +
+         ", so they could never be delivered. A duration in --expires starts now: make it longer, "
+         "or give an absolute time.";
 }
 
 } // namespace waybill::admin

@@ -267,7 +267,8 @@ TEST_CASE("holes in the inbox and an outbox without a relay reach the log and th
   CHECK(comes_true([&] { return !stands("inbox-holes"); }));
   depot.stop();
   consuming.join();
-  CHECK_THAT(lines, Catch::Contains("inbox-holes: ") && Catch::Contains("inbox-holes is over") &&
+  CHECK_THAT(lines, Catch::Contains("inbox-holes: ") &&
+                        Catch::Contains("inbox-holes has cleared") &&
                         Catch::Contains("outbox-without-relay: "));
 }
 

@@ -90,7 +90,7 @@ def postgresql(trial: Trial) -> None:
 def without_inbox(trial: Trial) -> None:
     printed = trial.finish(trial.start("--orders", "100", "--kills", "0", "--without", "inbox"), 1)
     must("a second charge is named", "charged 2 times" in printed)
-    must("its trace tells why", "the group was sent back" in next(trial.folder.glob("*/traces.txt")).read_text())
+    must("its trace tells why", "a seek moved the group back" in next(trial.folder.glob("*/traces.txt")).read_text())
     must("the verdict is the last line", printed.splitlines()[-1].startswith("FAILED. Wrong orders: "))
 
 

@@ -69,14 +69,14 @@ def groups_that_go(cli):
 def wrong_usage(cli):
     """Each is status 2, names what is wrong, and points to the help of its own command."""
     for words, wanted in (
-            (("nonsense",), ("`nonsense` is no command of `waybill`", "topic", "`waybill --help`")),
-            (("topic", "nonsense"), ("`nonsense` is no command of `waybill topic`", "create", "`waybill topic --help`")),
-            (("topic",), ("`waybill topic` wants a command", "delete", "`waybill topic --help`")),
+            (("nonsense",), ("`nonsense` is not a command of `waybill`", "topic", "`waybill --help`")),
+            (("topic", "nonsense"), ("`nonsense` is not a command of `waybill topic`", "create", "`waybill topic --help`")),
+            (("topic",), ("`waybill topic` requires a command", "delete", "`waybill topic --help`")),
             (("group", "set", "orders", "billing", "--attempts", "0"),
              ("--attempts", "from 1 to 1,000,000", "`0`", "`waybill group set --help`")),
             (("topic", "create", "a", "--partitions", "abc"), ("--partitions", "whole number", "`abc`")),
             (("topic", "create", "a", "b"), ("b", "`waybill topic create --help`")),
-            (("topic", "create", ".a"), ("`.a` is no name",)),
+            (("topic", "create", ".a"), ("`.a` is not a valid name",)),
             (("topic", "delete", "orders"), ("--yes", "`waybill topic delete --help`")),
             (("verify",), ("--file", "`waybill verify --help`")),
             (("--server", "nonsense:x", "topic", "list"), ("--server", "nonsense", "HOST:PORT"))):

@@ -95,7 +95,7 @@ def copies_are_taken_in_again(cluster):
          == 3_600_000)
     rest = cli.call("consume", "orders", "--group", "billing", "--idle-exit", "2").splitlines()
     must("the group goes on where it was", len(rest) == MESSAGES + 200 - 500, len(rest))
-    must("there is nothing left to do", "Every copy is served" in cli.call("cluster", "adopt"))
+    must("there is nothing left to do", "Every replica is served" in cli.call("cluster", "adopt"))
     say("all nodes were started again: one command took everything in")
 
 

@@ -116,7 +116,7 @@ def alarms_of_all_nodes(binaries, work):
         cluster.do("stop", "3")
         cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[:2])
         status, said = cli.try_call("alarms")
-        must("who is away is named", "Node 3: its alarms are not known" in said, (status, said))
+        must("who is away is named", "Node 3: its alarms are unknown" in said, (status, said))
         must("it ends cleanly", cluster.end()[0] == 0)
     finally:
         cluster.end_if_alive()

@@ -63,7 +63,7 @@ def all_groups_at_a_glance(cli: Any) -> None:
     must("with the time of its oldest message", found[0]["oldest"] <= found[1]["oldest"], found)
     shown = cli.call("group", "list").splitlines()
     must("people get a table",
-         shown[0].split() == "TOPIC GROUP READY OLDEST LEASED DEAD".split(), shown)
+         shown[0].split() == "TOPIC GROUP LAG OLDEST UNACKED DEAD".split(), shown)
     shown = cli.call("topic", "list")
     must("topics tell it too", re.search(r"^orders +1 +50 +50 ", shown, re.MULTILINE), shown)
     topic = next(each for each in cli.objects("topic", "list") if each["topic"] == "orders")

@@ -81,8 +81,8 @@ def all_at_once(cli, work):
 
 def for_people(cli, work):
     text = cli.call("bench", "latency", "--messages", "50", "--warm-up", "0", "--floor-dir", work)
-    for words in ("FLOOR: WRITE + FDATASYNC", "W2-latency", "p50 ms", "server CPU us a message",
-                  "server peak memory MiB", "fdatasyncs a message"):
+    for words in ("BASELINE: WRITE + FDATASYNC", "W2-latency", "p50 ms", "server CPU us per message",
+                  "server peak memory MiB", "fdatasyncs per message"):
         must(f"the text says `{words}`", words in text, text)
     say("text: the figures of a run for people")
 
@@ -99,7 +99,7 @@ def broken_off(cli, work):
     run.send_signal(signal.SIGINT)
     answer, told = run.communicate(timeout=60)
     must("it fails", run.returncode == 1, (run.returncode, told))
-    must("and says why", "Stopped by a signal" in told, told)
+    must("and says why", "Interrupted" in told, told)
     must("with a row or nothing", not answer or json.loads(answer)["workload"] == "W1-publish-1KiB", answer)
     must("no topic is left behind", cli.objects("topic", "list") == [])
     say("a signal: figures so far, and no topic is left behind")

@@ -93,7 +93,7 @@ def wrong_words(cli: Any) -> None:
     is_refused(cli, 2, "neither", "browse", "a b")
     is_refused(cli, 2, "one message", "browse", "orders/0/1", "--last", "3")
     is_refused(cli, 2, "earliest", "browse", "orders", "--from", "never")
-    is_refused(cli, 2, "still to come", "browse", "orders", "--from", "2999-01-01")
+    is_refused(cli, 2, "in the future", "browse", "orders", "--from", "2999-01-01")
     is_refused(cli, 1, "--body", "publish", "orders", "hello")
     for other in ("--csv", "--whole", "--growing"):
         is_refused(cli, 2, other, "publish", "orders", "--body", "x", "--producer", "till", other)
@@ -190,9 +190,9 @@ def what_is_gone_is_explained(binaries: pathlib.Path) -> None:
             cli.call("publish", "logs", lines=[f"{n} " + 200 * "x" for n in range(count)])
             cli.call("consume", "logs", "--group", "g", "--max", str(count - 1))
             until("what every group has settled goes, and that is said",
-                  lambda: "are gone: every group had settled them"
+                  lambda: "were deleted: every group had settled them"
                   in cli.try_call("browse", "logs", "--from", "earliest")[1])
-            is_refused(cli, 1, "0 is gone: every group had settled it", "browse", "logs/0/0")
+            is_refused(cli, 1, "0 was deleted: every group had settled it", "browse", "logs/0/0")
             last = cli.objects("browse", "logs", "--last", "1")
             must("what is left is shown", last[0]["id"] == f"logs/0/{count - 1}", last)
             node.stop()

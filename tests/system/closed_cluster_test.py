@@ -100,7 +100,7 @@ def a_banned_node_is_shut_out(w: World) -> None:
 
 
 def the_ca_is_changed(w: World) -> None:
-    for refusal in ("does not trust the new CA yet", "still shows a certificate of the old CA", None):
+    for refusal in ("does not trust the new CA yet", "still presents a certificate of the old CA", None):
         w.sh("waybill certs change-ca certs")
         if refusal:
             w.refused("waybill certs change-ca certs", refusal)
@@ -121,7 +121,7 @@ def certificates_that_ended_yesterday_still_link(w: World) -> None:
         w.start(number)
     w.sh(w.on(1, "waybill publish orders --body late"))
     alarms = alarms_of(w, 1)
-    must("a critical alarm says so", re.search(r"critical.*certificate-expires.*node.crt ended on", alarms), alarms)
+    must("a critical alarm says so", re.search(r"critical.*certificate-expires.*node.crt expired on", alarms), alarms)
     w.refused("waybill topic list", "expired on")
     w.sh("waybill certs renew certs")
     w.hand_out_certificates()

@@ -60,8 +60,8 @@ def a_url_is_all_that_a_client_needs(w: World) -> str:
     w.refused(f"WAYBILL_URL='{url}' waybill --server 10.0.0.1:7411 topic create mails", "shop may not")
     must("a command gets no secret", "wb_" not in pathlib.Path("handed").read_text())
     w.refused(f"WAYBILL_URL='{url[:-4]}0000' waybill topic list", "which is not a CA that this side trusts")
-    w.refused(f"waybill --server '{url}' topic list", "never an argument")
-    w.refused("waybill --secret canary topic list", "never an argument")
+    w.refused(f"waybill --server '{url}' topic list", "cannot be an argument")
+    w.refused("waybill --secret canary topic list", "cannot be an argument")
     w.sh(f"cp {w.files(1)}/lib/waybill/tls/ca.crt .; chmod 644 token")
     as_shop = "waybill --server 10.0.0.1 --secret-file token topic list"
     w.refused(f"{as_shop} --ca ca.crt", "chmod o-rw token")

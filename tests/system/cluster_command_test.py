@@ -124,13 +124,13 @@ def what_is_killed_comes_again(cluster):
         cluster.do("kill", name)
         must("it is dead when the command returns", letter_of(before["pid"]) == "", before)
         line = cluster.heard()
-        must("a line tells it", f"{title} has ended (signal 9, Killed); it is started again" in line, line)
+        must("a line tells it", f"{title} has exited (signal 9, Killed); restarting it" in line, line)
         after = cluster.running(name)
         must("another process is there, at the same address",
              after["pid"] != before["pid"] and after["address"] == before["address"]
              and after["restarts"] == before["restarts"] + 1, (before, after))
     os.kill(cluster.running("3")["pid"], signal.SIGKILL)
-    must("whoever killed it", "node 3 has ended" in cluster.heard())
+    must("whoever killed it", "node 3 has exited" in cluster.heard())
     cluster.running("3")
     say("kill: it is started again")
 
@@ -184,13 +184,13 @@ def what_cannot_be_done(cluster, work):
     must("a directory has one cluster", "runs in" in cluster.refused("up"))
     other = Cluster(cluster.cli.program.parent.parent, work / "other")
     must("a directory without one is told", "No cluster runs in" in other.refused("list"))
-    must("so is a program that is not there", "is no program" in other.refused("up", "--waybilld", work / "none"))
+    must("so is a program that is not there", "is not an executable program" in other.refused("up", "--waybilld", work / "none"))
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = taken.getsockname()[1]
         said = other.refused("up", "--base-port", str(port - 2))
         must("and a port that is taken", f"Port {port} is in use" in said, said)
     said = other.refused("up", "--nodes", "1", "--set", "node.log-level=loud")
-    must("a node that does not start is quoted", "node 1 has ended again and again (exit status 2" in said
+    must("a node that does not start is quoted", "node 1 keeps exiting (exit status 2" in said
          and "loud" in said, said)
     say("what cannot be done is refused, with the reason")
 
@@ -237,7 +237,7 @@ def an_older_directory_goes_on(cluster):
     with socket.create_server(("127.0.0.1", first)):
         cluster.up()
         must("a port that is taken is given up", f"127.0.0.1:{first}" not in cluster.amqp, cluster.amqp)
-        must("and that is told", "AMQP ports that this cluster had are taken" in cluster.heard())
+        must("and that is told", "previous AMQP ports are in use" in cluster.heard())
     must("it ends well", cluster.end() == (0, ""))
     say("a directory without ports for AMQP gets free ones")
 

@@ -73,8 +73,8 @@ def another_input(cli, work):
     must("the first input is confirmed", (status, summary["confirmed"]) == (0, 5_000), told)
     status, summary, told = publish(monday)
     must("the same input again is known", (status, summary["confirmed_earlier"]) == (0, 5_000), summary)
-    for lines, word in ((["tuesday"] + monday[1:500] + ["tuesday"] * 4_600, "another input"),
-                        (["tuesday"] * 7, "another input"), (monday[:4_200], "The input ends at line 4200")):
+    for lines, word in ((["tuesday"] + monday[1:500] + ["tuesday"] * 4_600, "a different input"),
+                        (["tuesday"] * 7, "a different input"), (monday[:4_200], "The input ends at line 4200")):
         for more in ((), ("--receipts", work / f"receipts-{len(lines)}")):
             status, summary, told = publish(lines, *more)
             must("another input is refused", status == 1 and word in summary["trouble"],

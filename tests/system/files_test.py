@@ -46,7 +46,7 @@ def spreadsheets(cli: programs.CommandLine, work: pathlib.Path) -> None:
         status, told = cli.try_call("publish", topic, source, "--csv", "--key-field", "customer")
         must("the file is taken", status == 0 and "3 records confirmed" in told, told)
         must("and it is told how",
-             "CSV with `,` between fields; its first line names them" in told, told)
+             "CSV with `,` between fields; its first line is a header" in told, told)
         must("each record is a message with its key", bodies_and_keys(cli, topic) ==
              [(body.replace("\n", line_break), key) for body, key in zip(RECORDS, keys)])
     source.write_bytes(CSV.replace(",", ";").encode())
@@ -82,7 +82,7 @@ def a_crash_in_between(cli: programs.CommandLine, work: pathlib.Path) -> None:
     wanted = [(each.replace("\n", "\r\n"), f"shop {n % 17}") for n, each in enumerate(records)]
     must("each record is there once, under its key", sorted(found) == sorted(wanted), len(found))
     status, told = cli.try_call("publish", "imports", source, "--producer", "daily")
-    must("without --csv it is another input", status == 1 and "give --csv again" in told, told)
+    must("without --csv it is another input", status == 1 and "use --csv again" in told, told)
     say("--csv --producer: each record once, whatever came in between")
 
 
@@ -91,7 +91,7 @@ def lines_of_windows(cli: programs.CommandLine, work: pathlib.Path) -> None:
     source = work / "lines"
     text = "1 shop-7\n2 shop-8\n"
     for topic, content, note in (("plain", text.encode(), None),
-                                 ("marked", windows(text), "a byte-order mark and line ends"),
+                                 ("marked", windows(text), "a byte-order mark and Windows line endings"),
                                  ("wide", text.encode("utf-16"), "UTF-16")):
         cli.call("topic", "create", topic)
         source.write_bytes(content)
@@ -106,7 +106,7 @@ def lines_of_windows(cli: programs.CommandLine, work: pathlib.Path) -> None:
     cli.call("topic", "create", "spaced")
     source.write_bytes(b"1, shop-7\n2,shop-7\n")
     told = cli.try_call("publish", "spaced", source, "--key-field", "2", "--separator", ",")[1]
-    must("white space that makes another key is told", "1 key has white space around" in told, told)
+    must("white space that makes another key is told", "1 key has leading or trailing white space" in told, told)
     cli.call("topic", "create", "raw")
     source.write_bytes(b"\xef\xbb\xbfone\r\n")
     cli.call("publish", "raw", source, "--raw")
@@ -145,7 +145,7 @@ def begun_by_an_earlier_release(cli: programs.CommandLine, work: pathlib.Path) -
     new = ("publish", "old", source, *keys, "--producer", "new")
     cli.call(*new)
     status, told = cli.try_call(*new, "--raw")
-    must("nor is a new one mixed", status == 1 and "leave out --raw" in told, told)
+    must("nor is a new one mixed", status == 1 and "omit --raw" in told, told)
     say("--producer: what an earlier release has begun goes on as it was")
 
 
@@ -158,7 +158,7 @@ def another_key(cli: programs.CommandLine, work: pathlib.Path) -> None:
              "--key-field")
     cli.call(*words, "1")
     status, told = cli.try_call(*words, "2")
-    must("another field is another input", status == 1 and "another input" in told, told)
+    must("another field is another input", status == 1 and "the key field has changed" in told, told)
     must("and nothing was sent twice", len(messages(cli, "columns")) == 3_000)
     say("--producer: another field for the key is refused")
 
@@ -176,7 +176,7 @@ def edited_receipts(cli: programs.CommandLine, work: pathlib.Path) -> None:
                     b"# a note\r\n" + windows(text)):
         edited.write_bytes(content)
         status, told = cli.try_call("verify", "--file", edited)
-        must("they prove the same", status == 0 and "5 receipts proved, 0 not" in told, told)
+        must("they prove the same", status == 0 and "5 receipts verified, 0 not" in told, told)
     ledger.write_bytes(windows(ledger.read_text()))
     status, told = cli.try_call("audit", "proofs", "--with", ledger)
     must("and so does a ledger", status == 0, told)

@@ -196,7 +196,7 @@ def a_leader_by_force(cluster, leaves="stop", comes_back="start"):
     must("what was confirmed without the new leader is gone", came == ["kept", "new"], came)
     gone = listed(cluster, first, "risky-0")
     status, said = cli.try_call("verify", *gone)
-    must("its receipts are listed where it was", len(gone) == 3 and status == 1 and "0 receipts proved, 3 not" in said,
+    must("its receipts are listed where it was", len(gone) == 3 and status == 1 and "0 receipts verified, 3 not" in said,
          (gone, said))
     cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
     say(f"partition force-leader ({leaves}, {comes_back}): says what it costs, and the others follow")
@@ -218,7 +218,7 @@ def a_local_topic(cluster, work):
     cli.call("topic", "create", "fast", "--durability", "local")
     until("it has its replicas", lambda: len(partitions(cli, "fast")[0]["in_sync"]) == 3)
     must("the topic says how it confirms", cli.objects("topic", "describe", "fast")[0]["durability"] == "local"
-         and "a change of leader can lose the last moments" in cli.call("topic", "describe", "fast"))
+         and "a failover can lose the latest messages" in cli.call("topic", "describe", "fast"))
     leader = partitions(cli, "fast")[0]["leader"]
     followers = [n for n in NODES if n != leader]
     receipts = work / "fast-receipts"

@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import subprocess
 import sys
 from typing import Any
@@ -15,6 +16,11 @@ sys.dont_write_bytecode = True
 import programs  # noqa: E402  (beside this file)
 
 say, must = programs.say, programs.must
+# Each has a usual term: duration, timeout, metrics, active, at most, permanently, requeued, replica, log in.
+UNUSUAL_WORDS = re.compile(
+    r"\b(spans?|patience|figures|stands?|at the (most|least)|for good|so (many|long)|given back|uncounted|"
+    r"copies that|comes? again|goes on|with commas between|somebody|nobody|is told|wants|"
+    r"(?<!there )is no (?!longer)\w+)\b", re.IGNORECASE)
 
 
 def says(cli: programs.CommandLine, words: list[str], status: int, part: str, text: str = "") -> None:
@@ -30,7 +36,7 @@ def settled_messages_are_explained(cli: programs.CommandLine) -> None:
     cli.call("topic", "create", "replay", "--partitions", "2")
     cli.call("publish", "replay", lines="abc")
     cli.call("consume", "replay", "-g", "billing", "-n", "3")
-    reason = "3 messages were settled by every group; only a topic with `--keep` gives them again"
+    reason = "3 messages were settled by every group; only a topic with `--keep` can replay them"
     says(cli, ["consume", "replay", "-g", "analytics", "--from", "earliest", "--idle-exit", "100ms"], 0, reason)
     says(cli, ["group", "seek", "replay", "billing", "earliest"], 0, reason)
     must("a seek that misses nothing says nothing", "settled" not in cli.call("group", "seek", "replay", "billing", "latest"))
@@ -41,7 +47,7 @@ def empty_inputs_are_told(cli: programs.CommandLine, work: pathlib.Path) -> None
     says(cli, ["publish", "lines"], 0, "has 2, first at line 2", "a\n \nb\n\n")
     for text in ("", "\n# a note\n"):
         (work / "receipts").write_text(text)
-        says(cli, ["verify", "--file", str(work / "receipts")], 1, "has no receipt")
+        says(cli, ["verify", "--file", str(work / "receipts")], 1, "contains no receipt")
 
 
 def files_are_taken_as_meant(cli: programs.CommandLine) -> None:
@@ -54,7 +60,7 @@ def files_are_taken_as_meant(cli: programs.CommandLine) -> None:
         cli.call("import", "files", lines=json.dumps(messages, indent=indent).splitlines())
     must("an array is imported", bodies(cli, "files")[1:] == [each["body"] for each in messages] * 2, bodies(cli, "files"))
     for text, part in (('[{"body":"a"},\n', "closing bracket"), ('[{"body":"a"},7]', "Element 2"), ("[,]", "comma"),
-                       ("[]\n[]", "more follows")):
+                       ("[]\n[]", "data after its closing bracket")):
         says(cli, ["import", "files"], 1, part, text)
     says(cli, ["topic", "set", "files", "--retain-age", "604800000"], 0, "7000d")
 
@@ -86,8 +92,44 @@ def nothing_invisible_reaches_a_terminal(cli: programs.CommandLine) -> None:
     must("a terminal gets escapes", b"abc\\u202egnp\\u200b.exe" in os.read(screen, 1_000))
 
 
+def help_uses_the_usual_words(cli: programs.CommandLine, binaries: pathlib.Path) -> None:
+    texts = {f"waybilld {flag}": programs.run(binaries / "waybilld" / "waybilld", flag) for flag in ("--help", "--help-all")}
+    commands: list[list[str]] = [[]]
+    for words in commands:
+        text = texts[" ".join(["waybill", *words])] = cli.call(*words, "--help")
+        listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
+        commands += [[*words, name] for name in re.findall(r"^  (\S+)", listed, re.MULTILINE)]
+    must("nested commands are found", "waybill dlq redrive" in texts, list(texts))
+    found = {name: match[0] for name, text in texts.items() if (match := UNUSUAL_WORDS.search(programs.in_one_line(text)))}
+    must("every help text uses the usual words", not found, found)
+
+
+def both_names_of_an_option_work(cli: programs.CommandLine) -> None:
+    for topic, prefetch, dead_letter_on, pattern, permanent, monitor, batch, poll in (
+            ("usual", "--prefetch", "--dead-letter-on", "--pattern", "--permanent", "monitor", "--batch", "--poll-interval"),
+            ("older", "--credit", "--never-again", "--shape", "--for-good", "look", "--together", "--look-every")):
+        cli.call("topic", "create", topic)
+        cli.call("publish", topic, lines="abcd")
+        consume = ["consume", topic, "-g", "billing"]
+        must(f"{prefetch} limits a peek", cli.call(*consume, "--no-ack", prefetch, "2").split() == ["a", "b"])
+        says(cli, [*consume, "-n", "1", "--exec", "echo order 17 >&2; exit 65", dead_letter_on, "65"], 3, "1 dead letter")
+        for text, count in (("order ‹id›", 1), ("order", 0)):
+            found = cli.objects("dlq", "list", topic, "-g", "billing", pattern, text)
+            must(f"{pattern} selects by the whole reason", len(found) == count, found)
+        says(cli, ["group", "seek", topic, "billing", "latest", permanent], 0, "Seeking back does not restore them")
+        says(cli, [*consume, batch, "2"], 2, "--batch requires --sql")
+        says(cli, ["relay", "missing.db", poll, "0"], 2, "must be greater than 0")
+        says(cli, ["user", "add", topic, f"--{monitor}", "orders"], 0, f"{topic} may monitor orders")
+        must("JSON keeps the released name", cli.objects("user", "show", topic)[0]["grants"] == ["look orders"])
+        says(cli, ["user", "may", topic, monitor, "orders"], 0, "yes: it has the grant monitor orders")
+        says(cli, ["user", "set", topic, f"--no-{monitor}", "orders"], 0, "may do nothing yet")
+
+
 def main() -> None:
-    with programs.a_node(programs.parse_bin(__doc__), "answers") as (cli, work):
+    binaries = programs.parse_bin(__doc__)
+    with programs.a_node(binaries, "answers") as (cli, work):
+        help_uses_the_usual_words(cli, binaries)
+        both_names_of_an_option_work(cli)
         settled_messages_are_explained(cli)
         empty_inputs_are_told(cli, work)
         files_are_taken_as_meant(cli)

@@ -28,7 +28,7 @@ def lines_of(name, count):
 
 def not_proved(cli, receipts):
     status, said = cli.try_call("verify", "--file", receipts, "--quiet")
-    must("not one lost message is proved", status == 1 and " 0 receipts proved" in f" {said}", said[-500:])
+    must("not one lost message is proved", status == 1 and " 0 receipts verified" in f" {said}", said[-500:])
 
 
 def as_it_lies(directory):

@@ -36,7 +36,7 @@ def a_reader_leaves(cli):
     run.stdout.close()
     told = run.stderr.read().decode()
     must("that is no success", run.wait(60) == 1, told)
-    must("it says who has left", "reader of the output has left" in told, told)
+    must("it says who has left", "output was closed by its reader" in told, told)
     must("three were taken, and three are acknowledged", summary_of(told)["acknowledged"] == 3, told)
 
     run = cli.begin("consume", "lines", "--group", "g", "--json", stdout=-1, stderr=-1)
@@ -98,7 +98,7 @@ def an_input_that_grows(cli, work):
     add(" 200\n")
     status, done = publish("--producer", "other")
     must("and when the line has grown", status == 1 and "4 bytes longer" in done["trouble"] and
-         "--growing" in done["trouble"] and "another input" in done["trouble"], done)
+         "--growing" in done["trouble"] and "a different input" in done["trouble"], done)
     must("a header is sent", publish("--producer", "third", "--header", "run=1")[1]["confirmed"] == 5)
     status, done = publish("--producer", "third", "--header", "run=2")
     must("another one is named as the cause", status == 1 and "only a --header differs" in done["trouble"], done)

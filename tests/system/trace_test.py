@@ -46,7 +46,7 @@ def a_whole_life(cli, work):
     told = cli.call("trace", receipt)
     must("it fits a terminal", max(map(len, told.splitlines())) <= 80, told)
     told = programs.in_one_line(told)
-    for words in (r"key order-17", r"received from producer ", r"on the disk of node 3", r" billing delivered to ann",
+    for words in (r"key order-17", r"received from producer ", r"stored on node 3", r" billing delivered to ann",
                   r" billing acknowledged by ann", r"For group billing it is settled\."):
         must(f"people are told: {words}", re.search(words, told), told)
     by_key = cli.objects("trace", "orders", "--key", "order-17")

@@ -61,8 +61,8 @@ def must_say_why(cli, topic, nodes):
          cli.call("topic", "list"))
     code, said = cli.try_call("cluster", "status")
     first = said.split("NODE ")[0]
-    must("the status begins with it", code == 1 and first.startswith("Something is wrong")
-         and "Partitions that wait for replicas" in first and found["detail"][:60] in first, said)
+    must("the status begins with it", code == 1 and first.startswith("Unhealthy")
+         and "Partitions waiting for replicas" in first and found["detail"][:60] in first, said)
     alarms = {each["alarm"]: each for each in status(cli)[1]["alarms"] if each["subject"] == f"{topic}#0"}
     must("a critical alarm", alarms["partition-waits"]["level"] == "critical", alarms)
     must("none says that it still confirms", "set-at-minimum" not in alarms, alarms)

@@ -139,7 +139,7 @@ void group_desk::append_seek(const std::string& group, message_offset place,
             std::to_string(effect->skipped_ranges) + " separate ranges of " +
             context_.lead().subject() + ", and delivery.skipped-ranges-max allows " +
             std::to_string(bounds.skipped_ranges_max) +
-            ": seek back to some of them, or skip permanently (`waybill group seek --for-good`)"});
+            ": seek back to some of them, or skip permanently (`waybill group seek --permanent`)"});
   context_.append(
       entry_kind::group, record, [this, group, answer](const result<applied_entry>& outcome) {
         if (!outcome)

@@ -45,29 +45,30 @@ void add_number(CLI::App& command, const char* name, std::uint32_t& target, std:
 /// The options that every workload has.
 void add_common(CLI::App& command, const std::shared_ptr<wanted>& w) {
   const bool is_stamped = bench::has_consumer(w->what.what);
-  command.add_option("--size", w->what.size, "Bytes of a body")
+  command.add_option("--size", w->what.size, "Message body size in bytes")
       ->type_name("N")
       ->check(whole_number(is_stamped ? bench::stamp_bytes : 0, 16u << 20))
       ->capture_default_str();
   auto* span = add_duration(command, "--seconds", w->span,
-                            "Publish for so long (" + to_string(w->what.span) + ")");
-  command.add_option("-n,--messages", w->what.messages, "So many of each producer instead")
+                            "How long to publish (" + to_string(w->what.span) + ")");
+  command
+      .add_option("-n,--messages", w->what.messages,
+                  "Publish this many messages per producer instead")
       ->type_name("N")
       ->check(whole_number(1, 1'000'000'000'000))
       ->excludes(span);
   add_number(command, "-p,--partitions", w->what.partitions, 1'000,
-             "Of each topic that is made for it");
-  command
-      .add_option("--idle", w->what.idle,
-                  "Sessions of producers that are open beside, and say nothing")
+             "Partitions of each benchmark topic");
+  command.add_option("--idle", w->what.idle, "Number of additional idle producer sessions")
       ->type_name("N")
       ->check(whole_number(0, 1'000'000))
       ->capture_default_str();
   if (!is_stamped)
     add_duration(command, "--warm-up", w->warm_up,
-                 "Publish for so long before, uncounted (" + to_string(w->what.warm_up) + ")");
+                 "Warm-up time, which is not measured (" + to_string(w->what.warm_up) + ")");
   command
-      .add_option("--floor-dir", w->floor_dir, "Where to measure the disk: the node's, if you can")
+      .add_option("--floor-dir", w->floor_dir,
+                  "Directory for the disk baseline; use the node's disk if possible")
       ->type_name("DIR")
       ->capture_default_str();
 }
@@ -75,14 +76,13 @@ void add_common(CLI::App& command, const std::shared_ptr<wanted>& w) {
 /// For the workloads in which several messages are under way together.
 void add_window(CLI::App& command, const std::shared_ptr<wanted>& w) {
   add_number(command, "--window", w->what.window, 10'000'000,
-             "Messages of a producer without a confirm, at most");
-  add_number(command, "--batch", w->what.batch, 10'000, "Messages of one batch, at most");
-  add_number(command, "--in-flight", w->what.in_flight, 10'000,
-             "Batches without a confirm, at most");
-  command.add_flag("--text", w->text, "Bodies are lines of text, instead of random bytes");
+             "Maximum unconfirmed messages per producer");
+  add_number(command, "--batch", w->what.batch, 10'000, "Maximum messages per batch");
+  add_number(command, "--in-flight", w->what.in_flight, 10'000, "Maximum unconfirmed batches");
+  command.add_flag("--text", w->text, "Use lines of text as bodies instead of random bytes");
   add_compress(command, w->what.compress_level);
   add_duration(command, "--linger", w->linger,
-               "How long a batch waits for company (" + to_string(w->what.linger) + ")");
+               "How long a batch waits for more messages (" + to_string(w->what.linger) + ")");
 }
 
 struct about {
@@ -106,44 +106,42 @@ std::shared_ptr<wanted> usual(workload what) {
 } // namespace
 
 void add_bench_commands(CLI::App& app, context& c) {
-  auto& all = *app.add_subcommand("bench", "Measure a node, beside the floor of the disk");
+  auto& all = *app.add_subcommand("bench", "Benchmark a node and compare it with the raw disk");
   all.require_subcommand(1);
-  all.footer(
-      "Each makes topics of its own and deletes them at the end. With --json: a row as those\n"
-      "of tests/peers, which measures other brokers in the same way. --compress makes bodies "
-      "text,\n"
-      "as --text does: what it saves shows beside the same without it.\n"
-      "Example: waybill bench publish --floor-dir /var/lib/waybill");
+  all.footer("Each benchmark creates its own topics and deletes them afterwards. --json prints a "
+             "row in the format of tests/peers, which measures other brokers in the same way. "
+             "--compress implies --text, so compare it with a --text run to see what it saves.\n"
+             "Example: waybill bench publish --floor-dir /var/lib/waybill");
 
   auto w = usual(workload::publish);
   add_window(add(all, c, w,
-                 {"publish", "W1: many messages under way; how many a second, and what each costs",
+                 {"publish", "W1: publish throughput and cost per message",
                   "waybill bench publish --size 1024 --window 4000 --json"}),
              w);
   add(all, c, usual(workload::latency),
-      {"latency", "W2: one message at a time; how long a confirm takes",
+      {"latency", "W2: confirm latency, one message at a time",
        "waybill bench latency --floor-dir /var/lib/waybill"});
   w = usual(workload::end_to_end);
   auto* command = &add(all, c, w,
-                       {"end-to-end", "W3: W1, and a consumer that acknowledges each message",
+                       {"end-to-end", "W3: as W1, with a consumer that acknowledges each message",
                         "waybill bench end-to-end --seconds 20"});
   add_window(*command, w);
   add_number(*command, "--prefetch", w->what.prefetch, 1'000'000,
-             "Messages that the consumer holds, at most");
+             "Maximum unacked messages of the consumer");
   w = usual(workload::paced);
-  command =
-      &add(all, c, w,
-           {"paced", "W3 at a fixed rate; how long from when a message is due to its delivery",
-            "waybill bench paced --rate 5000"});
-  add_number(*command, "--rate", w->what.rate, 10'000'000, "Messages a second");
+  command = &add(all, c, w,
+                 {"paced", "W3 at a fixed rate: latency from scheduled send to delivery",
+                  "waybill bench paced --rate 5000"});
+  add_number(*command, "--rate", w->what.rate, 10'000'000, "Messages per second");
   add_window(*command, w);
   add_number(*command, "--prefetch", w->what.prefetch, 1'000'000,
-             "Messages that the consumer holds, at most");
+             "Maximum unacked messages of the consumer");
   w = usual(workload::fan_in);
   command = &add(all, c, w,
-                 {"fan-in", "W4: several producers, a topic and a connection each",
+                 {"fan-in", "W4: several producers, each with its own topic and connection",
                   "waybill bench fan-in --producers 8"});
-  add_number(*command, "--producers", w->what.producers, 1'000, "Producers, with a topic each");
+  add_number(*command, "--producers", w->what.producers, 1'000,
+             "Number of producers, each with its own topic");
   add_window(*command, w);
 }
 

@@ -31,9 +31,9 @@ std::optional<machine_times> parse_machine_times(std::string_view stat, double t
 
 result<cost> cost_between(const reading& before, const reading& after) {
   if (before.node.started != after.node.started)
-    return failure{ec::stopping,
-                   "The node was started again during the measurement, so its figures "
-                   "say nothing: measure again."};
+    return failure{
+        ec::stopping,
+        "The node restarted during the benchmark, so the results are invalid: run it again."};
   cost c;
   c.seconds = std::chrono::duration<double>(after.at - before.at).count();
   c.server = in_seconds(after.node.cpu_user - before.node.cpu_user) +

@@ -31,7 +31,7 @@ std::string random_bytes(std::size_t count) {
 }
 
 failure io_failure(const std::string& path, const char* what) {
-  return {ec::storage_failed, "The disk's floor cannot be measured: " + path + ": " + what + ": " +
+  return {ec::storage_failed, "Cannot measure the disk baseline: " + path + ": " + what + ": " +
                                   std::strerror(errno) + "."};
 }
 
@@ -101,7 +101,7 @@ std::optional<double> share_of_floor(double speed, double floor) {
 }
 
 std::string floor_text(const std::vector<disk_floor>& floors) {
-  table t{{{"FLOOR: WRITE + FDATASYNC"},
+  table t{{{"BASELINE: WRITE + FDATASYNC"},
            {"PER SECOND", align::right},
            {"MB/S", align::right},
            {"MEDIAN MS", align::right}}};

@@ -32,7 +32,7 @@ public:
     try {
       depot_.delete_topic(name_);
     } catch (const std::exception& e) {
-      c_.err.note("Topic " + name_ + " of this measurement is still there: " + e.what());
+      c_.err.note("Topic " + name_ + " of this benchmark could not be deleted: " + e.what());
     }
   }
   own_topic(const own_topic&) = delete;
@@ -71,7 +71,7 @@ public:
     c_.err.note("Measuring the disk in `" + floor_dir + "`, before and after.");
     row_.floors = floor_of(floor_dir);
     if (stop_signal::requested())
-      throw client_error{{ec::stopping, "Stopped by a signal: nothing was measured."}};
+      throw client_error{{ec::stopping, "Interrupted: nothing was measured."}};
     load_node();
     count();
     if (!stop_signal::requested())
@@ -145,7 +145,7 @@ private:
     if (receiver_)
       count_deliveries(loads_.front());
     if (stop_signal::requested())
-      faults_.emplace_back("Stopped by a signal: these are the figures so far.");
+      faults_.emplace_back("Interrupted: these are partial results.");
     else if (row_.messages == 0)
       faults_.emplace_back("No message was confirmed.");
   }
@@ -160,10 +160,10 @@ private:
     if (row_.delivered->missing > 0)
       faults_.push_back(
           counted(row_.delivered->missing, "message") +
-          " confirmed and not delivered: look at the node's log, and at `waybill audit`.");
+          " confirmed but not delivered: check the node's log, and run `waybill audit`.");
     if (row_.delivered->late_acks > 0)
       faults_.push_back(counted(row_.delivered->late_acks, "acknowledgement") +
-                        " came too late: the lease had run out.");
+                        " came too late: the lease had expired.");
   }
 
   void tell_given_up(const std::string& when) {

@@ -38,10 +38,9 @@ void receiver::take(const message& m) {
   const auto now = clock::now();
   const auto found = bodies_.read(m.body());
   if (!found)
-    throw client_error{
-        {ec::damaged, "Message " + m.id() +
-                          " was delivered with other bytes than it "
-                          "was sent with: stop using this node, and keep its data."}};
+    throw client_error{{ec::damaged, "Message " + m.id() +
+                                         " was delivered with different content than was sent: "
+                                         "stop using this node, and keep its data."}};
   if (!seen_.add(found->number))
     return;
   spans_.add(now - found->sent);

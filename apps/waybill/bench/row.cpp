@@ -128,13 +128,13 @@ std::string row_text(const row& r) {
   t.add({"p99 ms", p(0.99)});
   t.add({"p99.9 ms", p(0.999)});
   if (is_about_latency(r))
-    t.add({"p50, times the 1 KiB floor", number(times_small_floor(r), 2)});
+    t.add({"p50, times the 1 KiB baseline", number(times_small_floor(r), 2)});
   else
-    t.add({"MB/s, of the 256 KiB floor",
+    t.add({"MB/s, of the 256 KiB baseline",
            of_large_floor(r) ? fixed(100 * *of_large_floor(r), 1) + " %" : "?"});
-  t.add({"server CPU us a message", number(server_us(r), 2)});
+  t.add({"server CPU us per message", number(server_us(r), 2)});
   t.add({"server peak memory MiB", fixed(in_mb(r.spent.memory_peak_bytes), 1)});
-  t.add({"fdatasyncs a message", number(syncs_each(r), 5)});
+  t.add({"fdatasyncs per message", number(syncs_each(r), 5)});
   t.add({"CPU s: server, client, others", fixed(r.spent.server, 2) + ", " +
                                               fixed(r.spent.client, 2) + ", " +
                                               number(r.spent.other, 2)});
@@ -147,16 +147,15 @@ std::vector<std::string> doubts(const row& r) {
   std::vector<std::string> found;
   const auto reached = is_about_latency(r) ? times_small_floor(r) : of_large_floor(r);
   if (!reached && r.messages > 0 && !r.floors.empty())
-    found.push_back("These figures are far above the floor of the disk: the machine was too busy "
-                    "while the floor was "
-                    "measured for it to mean something. Measure again when nothing else works.");
+    found.push_back("These results are far above the disk baseline, so the machine was too busy "
+                    "while the baseline was measured. Run the benchmark again on an idle machine.");
   if (const auto noise = noise_of(r.spent, r.cores); noise && *noise > noise_max)
-    found.push_back("Others took " + fixed(100 * *noise, 0) +
-                    " % of this machine's processor time meanwhile, so these figures say something "
-                    "about them too. Measure again when nothing else works.");
+    found.push_back("Other processes used " + fixed(100 * *noise, 0) +
+                    " % of this machine's CPU time, which affects the results. Run the benchmark "
+                    "again on an idle machine.");
   if (!r.spent.other)
-    found.push_back("The node is on another machine: the floor is that of this machine's disk, not "
-                    "of the node's.");
+    found.push_back("The node is on another machine: the baseline describes this machine's disk, "
+                    "not the node's.");
   return found;
 }
 

@@ -20,15 +20,19 @@ constexpr const char* adopt_explanation =
   waybill cluster adopt orders --as orders=orders-old
   waybill cluster adopt --replicas 3
 
-For the time after ZooKeeper's data were lost or put back from a backup, and for a single node that was
-started with coordinator.servers: its messages are all there, but the cluster has no record of them. What
-nodes still lead they have written back by themselves; this is for the rest. Start all nodes first.
-Each topic comes back with its name, its settings, groups, offsets and dead letters. Of each partition the
-copy with the most leads, and the others are filled from it. It says so where too few copies were found to
-be sure that they have all that was confirmed. It says what it will do, and asks.
---replicas gives each partition so many, and has two of them confirm at the least: a single node's topics
-had one.
-Exit status: 0 everything is served, or --dry-run has told; 1 something is not.)";
+Use this after ZooKeeper's data was lost or restored from a backup, or after a single node was
+started with coordinator.servers. In these cases the messages are on disk, but the cluster has no
+metadata for them. Nodes restore the metadata of the partitions that they still lead automatically;
+this command recovers the rest. Start all nodes first.
+
+Each topic is recovered with its name, settings, groups, offsets and dead letters. The most complete
+replica of each partition becomes the leader, and the others catch up from it. The command warns if
+it found too few replicas to be sure that they contain every confirmed message. It shows its plan
+and asks for confirmation.
+
+--replicas sets the number of replicas per partition, of which at least two must confirm each
+message. The topics of a single node have only one.
+Exit status: 0 everything is served, or --dry-run succeeded; 1 something is not served.)";
 
 struct adopt_settings {
   adoption_wish wish;
@@ -43,10 +47,10 @@ std::string title_of(const adopted_topic_info& topic) {
 
 std::string note_of(const adopted_partition_info& p) {
   if (p.leader.empty())
-    return "no sound copy was found";
-  return p.may_lack
-             ? "only " + std::to_string(p.found) + (p.found == 1 ? " copy" : " copies") + " found"
-             : "";
+    return "no intact replica was found";
+  return p.may_lack ? "only " + std::to_string(p.found) +
+                          (p.found == 1 ? " replica" : " replicas") + " found"
+                    : "";
 }
 
 std::string to_text(const adoption_info& told) {
@@ -67,18 +71,18 @@ std::string to_text(const adoption_info& told) {
                  note_of(p)});
     }
     if (topic.was_deleted)
-      add("Topic " + title_of(topic) + " was deleted: what is left of it is removed.");
+      add("Topic " + title_of(topic) + " was deleted: its remaining data is removed.");
     if (!topic.hindrance.empty())
-      add("Not " + title_of(topic) + ": " + sentence(topic.hindrance));
+      add("Cannot adopt " + title_of(topic) + ": " + sentence(topic.hindrance));
   }
   if (may_lack)
-    add("Where not enough copies were found, the last confirmed messages may be missing.");
+    add("Where too few replicas were found, the last confirmed messages may be missing.");
   for (const auto& node : told.silent)
     add("Node " + node +
-        " did not say what it has: if it lives, wait for it; what only its copies have is given up "
-        "otherwise.");
+        " did not report its replicas. If it is running, wait for it; otherwise messages that only "
+        "it has are lost.");
   if (told.topics.empty())
-    return "Every copy is served.\n" + text;
+    return "Every replica is served.\n" + text;
   return (shown.empty() ? "" : shown.text()) + text;
 }
 
@@ -95,8 +99,8 @@ status adopt(context& c, adopt_settings s) {
       return s.wish.dry_run || told.topics.empty() ? status::done : status::failed;
     }
     if (!s.yes) {
-      c.err.note((told.is_other ? "This has changed meanwhile:\n" : "") + to_text(told));
-      if (!confirmed_by_user("These copies are taken in again as they stand there."))
+      c.err.note((told.is_other ? "The plan has changed:\n" : "") + to_text(told));
+      if (!confirmed_by_user("These replicas will be adopted as shown."))
         throw client_error{{ec::not_allowed, "Nothing was changed."}};
       s.wish.shown = told.plan;
     }
@@ -118,16 +122,16 @@ status adopt(context& c, adopt_settings s) {
 void add_adopt_command(CLI::App& group, context& c) {
   auto s = std::make_shared<adopt_settings>();
   auto* command = group.add_subcommand(
-      "adopt", "Take copies in again that ZooKeeper has no record of; a single node's too");
-  command->add_option("TOPIC", s->wish.topics, "These alone, by name or id; otherwise all");
-  command->add_flag("--dry-run", s->wish.dry_run, "Only tell what would be done");
-  command->add_option("--as", s->names, "Another name for a topic whose name is in use")
+      "adopt", "Recover replicas that ZooKeeper has no record of, or those of a single node");
+  command->add_option("TOPIC", s->wish.topics, "Only these topics, by name or id (default: all)");
+  command->add_flag("--dry-run", s->wish.dry_run, "Show the plan without changing anything");
+  command->add_option("--as", s->names, "Rename a topic whose name is already in use")
       ->type_name("TOPIC=NAME")
       ->allow_extra_args(false);
-  command->add_option("--replicas", s->wish.replicas, "Of each partition (as many as it had)")
+  command->add_option("--replicas", s->wish.replicas, "Replicas per partition (default: as before)")
       ->type_name("N")
       ->check(whole_number(1, 100));
-  command->add_flag("-y,--yes", s->yes, "Do not ask");
+  command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(adopt_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return adopt(c, *s); }; });
 }

@@ -76,7 +76,7 @@ CLI::Validator name_of_process() {
     const bool is_node = text.size() == 1 && text.front() >= '1' && text.front() <= '9';
     return is_node || text == "zookeeper"
                ? std::string{}
-               : "wants the number of a node, from 1 on, or `zookeeper`, not `" +
+               : "must be a node number, starting at 1, or `zookeeper`, not `" +
                      printable(text, 80) + "`";
   };
   return {check, ""};
@@ -84,27 +84,27 @@ CLI::Validator name_of_process() {
 
 void add_up(CLI::App& all, context& c) {
   auto o = std::make_shared<up_options>();
-  auto* up = all.add_subcommand("up", "Run a cluster until Ctrl-C");
-  up->add_option("--nodes", o->nodes, "How many nodes (3, or as many as the directory has)")
+  auto* up = all.add_subcommand("up", "Run a local cluster until Ctrl-C");
+  up->add_option("--nodes", o->nodes, "Number of nodes (3, or as many as the directory has)")
       ->type_name("N")
       ->check(whole_number(1, cluster::nodes_max));
   add_directory(*up, o->directory);
   up->add_option("--base-port", o->base_port,
-                 "ZooKeeper's port; node N has this + N for clients, + 10 + N for nodes, and + 20 "
-                 "+ N for HTTP (free ones, from 7420 on)")
+                 "ZooKeeper's port. Node N uses PORT+N for clients, PORT+10+N for other nodes and "
+                 "PORT+20+N for HTTP (default: free ports from 7420)")
       ->type_name("PORT")
       ->check(whole_number(1'024, 65'535 - cluster::ports_per_cluster));
-  up->add_option("--set", o->settings, "A setting of every node, as in waybilld --help-all")
+  up->add_option("--set", o->settings, "A setting for every node; see waybilld --help-all")
       ->type_name("KEY=VALUE")
       ->allow_extra_args(false);
-  up->add_option("--waybilld", o->waybilld, "The node's program (the one beside this one)")
+  up->add_option("--waybilld", o->waybilld, "Path of waybilld (default: next to this program)")
       ->type_name("FILE");
   up->footer(
-      "Starts ZooKeeper and the nodes 1, 2, 3, all on this machine only, and prints `servers:`\n"
-      "with their addresses once all of them answer (within --timeout: 2m). The line `amqp:` has\n"
-      "a URL of each node for AMQP clients, on a free port. What ends by itself is started again.\n"
-      "Ctrl-C ends all of it cleanly, a second one at once. The directory keeps the messages: the\n"
-      "same command goes on with them.\n"
+      "Starts ZooKeeper and the nodes 1, 2, 3, listening on this machine only, and prints "
+      "`servers:` with their addresses once all of them answer (--timeout, default 2m). The line "
+      "`amqp:` lists an AMQP URL for each node, on a free port. A process that exits is restarted. "
+      "Ctrl-C shuts everything down cleanly; a second Ctrl-C stops it immediately. The messages "
+      "stay in the directory, so the same command resumes the cluster.\n"
       "Example: waybill cluster up --nodes 3 --dir /tmp/trial");
   up->callback([o, &c] { c.run = [o, &c] { return cluster::up(c, *o); }; });
 }
@@ -112,7 +112,8 @@ void add_up(CLI::App& all, context& c) {
 } // namespace
 
 void add_cluster_commands(CLI::App& app, context& c) {
-  auto& all = *app.add_subcommand("cluster", "Run a cluster on this machine, and try its failures");
+  auto& all = *app.add_subcommand(
+      "cluster", "Check or upgrade a cluster, or run a local one to test failures");
   all.require_subcommand(1);
   all.footer("Example: waybill cluster up, and from another terminal: waybill cluster kill 2");
   add_up(all, c);
@@ -121,18 +122,19 @@ void add_cluster_commands(CLI::App& app, context& c) {
   cluster::add_finalize_command(all, c);
 
   auto t = std::make_shared<target>();
-  auto* every = all.add_subcommand("list", "The processes of the cluster: their state, pid, ports");
+  auto* every = all.add_subcommand(
+      "list", "List the local cluster's processes with their state, pid and ports");
   add_directory(*every, t->directory);
   every->footer("Example: waybill cluster list --json");
   every->callback([t, &c] { c.run = [t, &c] { return list(c, *t); }; });
 
   for (const action& a : {
-           action{"kill", "Kill a process (SIGKILL); it is started again",
-                  "was killed, and is started again", "Example: waybill cluster kill 2"},
-           action{"pause", "Let a process stand still (SIGSTOP), as if it hung",
-                  "stands still until `waybill cluster resume`",
+           action{"kill", "Kill a process (SIGKILL); it is restarted",
+                  "was killed and is restarting", "Example: waybill cluster kill 2"},
+           action{"pause", "Suspend a process (SIGSTOP) to simulate a hang",
+                  "is paused until `waybill cluster resume`",
                   "Example: waybill cluster pause zookeeper"},
-           action{"resume", "Let a paused process go on (SIGCONT)", "goes on",
+           action{"resume", "Resume a paused process (SIGCONT)", "has resumed",
                   "Example: waybill cluster resume zookeeper"},
            action{"stop", "Stop a process cleanly; it stays down until `start`",
                   "is stopped until `waybill cluster start`", "Example: waybill cluster stop 3"},
@@ -140,7 +142,7 @@ void add_cluster_commands(CLI::App& app, context& c) {
                   "Example: waybill cluster start 3"},
        }) {
     auto* one = all.add_subcommand(a.name, a.about);
-    one->add_option("N", t->name, "The number of a node, or zookeeper")
+    one->add_option("N", t->name, "A node number, or zookeeper")
         ->required()
         ->check(name_of_process());
     add_directory(*one, t->directory);

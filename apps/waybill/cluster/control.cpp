@@ -64,8 +64,9 @@ bool send(const descriptor& to, const json& what) {
 }
 
 failure nobody(const path& directory) {
-  return {ec::not_found, "No cluster runs in `" + directory.string() +
-                             "`: `waybill cluster up` starts one, and --dir names another place."};
+  return {ec::not_found,
+          "No cluster runs in `" + directory.string() +
+              "`: start one with `waybill cluster up`, or select another directory with --dir."};
 }
 
 } // namespace
@@ -82,11 +83,11 @@ result<json> ask(const path& directory, const request& what, milliseconds patien
   if (::poll(&answered, 1, static_cast<int>(patience.count())) <= 0)
     return failure{ec::timed_out, "The cluster in `" + directory.string() +
                                       "` has not answered for " + to_string(patience) +
-                                      ": what was asked for may still be done."};
+                                      ": the request may still be carried out."};
   const auto answer = receive(connection);
   if (!answer)
     return failure{ec::timed_out,
-                   "The cluster in `" + directory.string() + "` has ended before it answered."};
+                   "The cluster in `" + directory.string() + "` exited before it answered."};
   if (answer->contains("error"))
     return failure{static_cast<ec>((*answer)["code"].get<int>()),
                    (*answer)["error"].get<std::string>()};
@@ -100,7 +101,7 @@ result<control_server> control_server::open(const path& directory) {
   ::unlink(at.sun_path); // left by a run that was killed
   if (::bind(listening.get(), reinterpret_cast<const sockaddr*>(&at), sizeof at) != 0 ||
       ::listen(listening.get(), callers_max) != 0)
-    return failure{ec::not_allowed, "No socket can be made in `" + directory.string() +
+    return failure{ec::not_allowed, "Cannot create a socket in `" + directory.string() +
                                         "`: " + std::strerror(errno) + "."};
   return control_server{std::move(listening)};
 }

@@ -53,10 +53,9 @@ result<directory_lock> directory_lock::take(const path& directory) {
   const auto until = std::chrono::steady_clock::now() + patience;
   while (::flock(held.get(), LOCK_EX | LOCK_NB) != 0) {
     if (std::chrono::steady_clock::now() > until)
-      return failure{ec::directory_held,
-                     "A cluster runs in `" + directory.string() +
-                         "` already: `waybill cluster list` shows it, and another one needs "
-                         "another --dir."};
+      return failure{ec::directory_held, "A cluster runs in `" + directory.string() +
+                                             "` already: `waybill cluster list` shows it. Use "
+                                             "another --dir for a second cluster."};
     std::this_thread::sleep_for(look_again);
   }
   return directory_lock{std::move(held)};
@@ -77,7 +76,7 @@ result<std::optional<plan>> remembered_plan(const path& directory) {
   if (number("version") != 1 || nodes == 0 || nodes > nodes_max || base_port == 0 ||
       base_port + ports_per_cluster > 65'536 || amqp_base_port > 65'536u - amqp_ports_per_cluster)
     return failure{ec::damaged, "`" + file.string() +
-                                    "` does not describe a cluster that this program can take up."};
+                                    "` does not describe a cluster that this program can resume."};
   return std::optional{plan{directory, static_cast<std::uint16_t>(nodes),
                             static_cast<std::uint16_t>(base_port),
                             static_cast<std::uint16_t>(amqp_base_port)}};

@@ -12,11 +12,12 @@ namespace waybill::cli::cluster {
 namespace {
 
 constexpr const char* finalize_explanation =
-    R"(The last step of a rolling upgrade; see docs/upgrading.md. Until then, each node can go back to the
-previous release, and the features that need the new version are refused.
-It checks that every node runs this release, audits every replica, has each node change its data directory to
-the new format, and raises the cluster's version. Clients go on meanwhile. This cannot be undone. If it is
-interrupted, run it again.
+    R"(The last step of a rolling upgrade; see docs/upgrading.md. Until then, each node can be downgraded
+to the previous release, and features that need the new version are refused.
+
+The command checks that every node runs this release, audits every replica, converts each data
+directory to the new format, and raises the cluster's version. Clients keep working meanwhile. This
+cannot be undone. If it is interrupted, run it again.
 Example: waybill cluster finalize --dry-run && waybill cluster finalize)";
 
 std::string finalize_text(const json& outcome) {
@@ -49,7 +50,7 @@ status finalize(context& c, const admin::finalize_options& options) {
 void add_finalize_command(CLI::App& group, context& c) {
   auto options = std::make_shared<admin::finalize_options>();
   auto* command = group.add_subcommand(
-      "finalize", "End a rolling upgrade: turn the new features on, with no way back");
+      "finalize", "Complete a rolling upgrade and enable the new features; irreversible");
   command->add_flag("--dry-run", options->dry_run, "Run the checks and the audit; change nothing");
   command->footer(finalize_explanation);
   command->callback([options, &c] { c.run = [options, &c] { return finalize(c, *options); }; });

@@ -122,7 +122,7 @@ void member::fell(const std::string& how, instant now) {
   }
   if (never_listened) {
     ++failed_starts_;
-    last_end_ += "; its last words: " + last_line(how_.log);
+    last_end_ += "; its last log line: " + last_line(how_.log);
   }
   if (now - started_ > steady_after)
     falls_ = 0;
@@ -130,8 +130,8 @@ void member::fell(const std::string& how, instant now) {
   falls_ += killed_by_us_ ? 0 : 1;
   state_ = member_state::restarting;
   due_ = now + pause;
-  news_ = title(how_.name) + " has ended (" + last_end_ + "); it is started again in " +
-          to_string(pause);
+  news_ =
+      title(how_.name) + " has exited (" + last_end_ + "); restarting it in " + to_string(pause);
 }
 
 std::optional<instant> member::next_look(instant now) const {

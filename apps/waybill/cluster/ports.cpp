@@ -78,10 +78,9 @@ bool listens(std::uint16_t port) {
 result<port_claim> port_claim::take(const plan& p) {
   auto held = claim(p.base_port);
   if (!held)
-    return failure{ec::not_allowed, "Another cluster has the ports from " +
+    return failure{ec::not_allowed, "Another cluster uses the ports starting at " +
                                         std::to_string(p.base_port) +
-                                        " on: choose others with "
-                                        "--base-port."};
+                                        ": choose others with --base-port."};
   for (const auto port : ports_of(p))
     if (!is_free(port))
       return failure{ec::not_allowed, "Port " + std::to_string(port) +

@@ -45,7 +45,7 @@ std::optional<path> beside_us(const std::string& name) {
 result<programs> find_programs(const path& waybilld) {
   programs found;
   if (!waybilld.empty() && !can_run(waybilld))
-    return failure{ec::not_found, "`" + waybilld.string() + "` is no program that can be run."};
+    return failure{ec::not_found, "`" + waybilld.string() + "` is not an executable program."};
   if (!waybilld.empty())
     found.waybilld = std::filesystem::absolute(waybilld);
   else if (const auto ours = beside_us("waybilld"))
@@ -53,8 +53,8 @@ result<programs> find_programs(const path& waybilld) {
   else if (const auto known = on_the_path("waybilld"))
     found.waybilld = *known;
   else
-    return failure{ec::not_found, "There is no `waybilld` beside this program, and none in $PATH: "
-                                  "build it, or name it with --waybilld."};
+    return failure{ec::not_found, "There is no `waybilld` next to this program or in $PATH: build "
+                                  "it, or give its path with --waybilld."};
   const auto java = on_the_path("java");
   if (!java)
     return failure{ec::not_found, "There is no `java` in $PATH, which ZooKeeper needs: install the "

@@ -124,7 +124,7 @@ std::string findings_text(const findings& found) {
                {"LEADERS", align::right},
                {"REPLICAS", align::right},
                {"CLIENTS"},
-               {"AGE", align::right}}};
+               {"UPTIME", align::right}}};
   for (const auto& each : found.nodes)
     nodes.add({each.node.name, each.state(), grouped(each.leaders), grouped(each.replicas),
                each.node.clients.empty() ? "-" : each.node.clients, age_text(each.node.started)});
@@ -142,11 +142,12 @@ std::string findings_text(const findings& found) {
     alarms.push_back("node " + node + ", " + alarm.level + ": " + alarm.name + " (" +
                      printable(subject_text(alarm.subject), 80) + ") " +
                      printable(alarm.detail, 200));
-  return (found.is_well() ? "All is well: " : "Something is wrong: ") +
-         counted(found.nodes.size(), "node") + ", " + counted(found.partitions, "partition") +
-         ".\n" + section("Partitions that wait for replicas", waiting) + "\n" + nodes.text() +
+  return (found.is_well() ? "Healthy: " : "Unhealthy: ") + counted(found.nodes.size(), "node") +
+         ", " + counted(found.partitions, "partition") + ".\n" +
+         section("Partitions waiting for replicas", waiting) + "\n" + nodes.text() +
          section("Offline partitions", offline) + section("Under-replicated partitions", small) +
-         section("Alarms", alarms) + section("Nodes that did not tell their alarms", found.unheard);
+         section("Alarms", alarms) +
+         section("Nodes that did not report their alarms", found.unheard);
 }
 
 status show(context& c) {
@@ -160,13 +161,12 @@ status show(context& c) {
 } // namespace
 
 void add_status_command(CLI::App& group, context& c) {
-  auto* command = group.add_subcommand("status", "Whether a cluster is well, on one screen");
-  command->footer(
-      "Partitions that wait for replicas, nodes and what they lead, partitions that are "
-      "offline or lack\nreplicas, and the alarms of all nodes that can be reached; of "
-      "the cluster that --server names.\n"
-      "Exit status: 0 all is well; 1 something is wrong, or no node answers.\n"
-      "Example: waybill cluster status");
+  auto* command = group.add_subcommand("status", "Show the health of a cluster");
+  command->footer("Shows partitions waiting for replicas, the nodes and what they lead, offline "
+                  "and under-replicated partitions, and the alarms of all reachable nodes. "
+                  "--server selects the cluster.\n"
+                  "Exit status: 0 healthy; 1 unhealthy, or no node answers.\n"
+                  "Example: waybill cluster status");
   command->callback([&c] { c.run = [&c] { return show(c); }; });
 }
 

@@ -52,7 +52,7 @@ progress progress_of(const std::string& action, member_state s) {
 std::string standing(const member& m) {
   auto text = title(m.plan().name) + " is " + name_of(m.state());
   if (m.state() == member_state::restarting)
-    text += ", since it has ended: " + m.last_end();
+    text += ", because it has exited: " + m.last_end();
   return sentence(std::move(text));
 }
 
@@ -120,7 +120,7 @@ std::optional<result<json>> supervisor::answer(control_server::caller& to) {
                                       std::to_string(members_.size() - 1) + "."};
   if (ending_ || !nodes_begun_)
     return failure{ec::not_allowed,
-                   ending_ ? "The cluster is about to end." : "The cluster has not started yet."};
+                   ending_ ? "The cluster is shutting down." : "The cluster has not started yet."};
   const bool needs_process = what.action != "stop" && what.action != "start";
   if (!to.begun && needs_process && !who->has_process())
     return failure{ec::not_allowed, standing(*who)};
@@ -132,9 +132,8 @@ std::optional<result<json>> supervisor::answer(control_server::caller& to) {
   if (now_so == progress::failed)
     return failure{ec::not_allowed, standing(*who)};
   if (what.action == "stop" && !who->ended_cleanly())
-    return failure{
-        ec::not_allowed,
-        sentence(title(what.name) + " has ended, but not as it should: " + who->last_end())};
+    return failure{ec::not_allowed,
+                   sentence(title(what.name) + " has exited abnormally: " + who->last_end())};
   return json::array({row(*who)});
 }
 

@@ -20,10 +20,9 @@ plan plan_for(const std::filesystem::path& directory, const up_options& o) {
   // A node that is left out may hold messages that the others lack.
   if (before && o.nodes && *o.nodes < before->nodes)
     throw client_error{
-        {ec::not_allowed, "The cluster in `" + directory.string() + "` has " +
-                              std::to_string(before->nodes) +
-                              " nodes, and none can be left out: ask for as many, or "
-                              "for more, or name another --dir."}};
+        {ec::not_allowed,
+         "The cluster in `" + directory.string() + "` has " + std::to_string(before->nodes) +
+             " nodes and cannot shrink: ask for at least as many, or use another --dir."}};
   p.nodes = o.nodes.value_or(p.nodes);
   return p;
 }
@@ -39,8 +38,8 @@ port_claim claim_ports(context& c, plan& p, const up_options& o) {
   if (auto same = port_claim::take(p))
     return *std::move(same);
   auto others = value_of(port_claim::find(p));
-  c.err.note("The ports that this cluster had are taken: it has those from " +
-             std::to_string(p.base_port) + " on now.");
+  c.err.note("The cluster's previous ports are in use: its ports now start at " +
+             std::to_string(p.base_port) + ".");
   return others;
 }
 
@@ -49,15 +48,15 @@ port_claim claim_amqp_ports(context& c, plan& p) {
   const auto before = p.amqp_base_port;
   auto claimed = value_of(port_claim::for_amqp(p));
   if (before != 0 && before != p.amqp_base_port)
-    c.err.note("The AMQP ports that this cluster had are taken: it has those from " +
-               std::to_string(p.amqp_base_port + 1) + " on now.");
+    c.err.note("The cluster's previous AMQP ports are in use: they now start at " +
+               std::to_string(p.amqp_base_port + 1) + ".");
   return claimed;
 }
 
 failure does_not_start(const member& m) {
   return {ec::unreachable, "The cluster does not start: " + title(m.plan().name) +
-                               " has ended again and again (" + m.last_end() +
-                               "). All that it said: " + m.plan().log.string()};
+                               " keeps exiting (" + m.last_end() +
+                               "). Its log: " + m.plan().log.string()};
 }
 
 /// Returns when the cluster answers, or a stop was asked for. @errors why it does not
@@ -105,8 +104,9 @@ void tell(context& c, const plan& p, const programs& with) {
              "console:" + consoles + "\n");
   if (!c.err.shows_progress())
     return;
-  c.err.note("The cluster answers, until Ctrl-C. For other commands: export WAYBILL_SERVERS=" +
-             servers);
+  c.err.note(
+      "The cluster is running; Ctrl-C stops it. For other commands: export WAYBILL_SERVERS=" +
+      servers);
   c.err.note("Health and metrics of node 1: http://" + loopback(http_port_of(p, 1)) + "/metrics");
 }
 
@@ -131,17 +131,16 @@ status up(context& c, const up_options& o) {
   while (answers && !stop_signal::requested())
     all.turn({stop_signal::descriptor()});
   if (c.err.shows_progress())
-    c.err.show("Ending: the nodes first, then ZooKeeper");
+    c.err.show("Stopping the nodes, then ZooKeeper");
   const bool clean = all.stop();
   c.err.clear();
   if (!whole)
     throw client_error{whole.error()};
   if (!answers)
-    throw client_error{{ec::stopping, "Ended before the cluster answered."}};
+    throw client_error{{ec::stopping, "Interrupted before the cluster was ready."}};
   if (!clean)
-    throw client_error{
-        {ec::not_allowed,
-         "Not every process ended as it should: their logs are in `" + directory.string() + "`."}};
+    throw client_error{{ec::not_allowed, "Some processes exited abnormally: their logs are in `" +
+                                             directory.string() + "`."}};
   return status::done;
 }
 

@@ -16,35 +16,34 @@ constexpr const char* copy_explanation =
     R"(Example:
   waybill topic create orders-8 --partitions 8
   waybill copy orders orders-8
-To another cluster, for as long as it runs:
+Continuously, to another cluster:
   waybill copy orders orders --follow --to-server site-b:7411 \
     --to-secret-file site-b.token --to-ca site-b.crt
 
-TO must exist. Keys, headers, bodies and times stay as they are, and so does the
-order of each key. If both topics have as many partitions, a message keeps its
-partition. Otherwise its key chooses one. The messages get new ids.
+TO must exist. Keys, headers, bodies, timestamps and the order per key are preserved. If both topics
+have the same number of partitions, each message keeps its partition; otherwise its key selects one.
+The messages get new ids.
 
-The copy is a group of FROM. It gets what a new group gets: messages that some
-group has not settled, and those that the topic keeps (--keep). A message is
-acknowledged only when the target has confirmed it. FROM keeps its messages for
-that group, so delete the group when you need the copy no more.
+The copy consumes FROM as a group. Like any new group, it gets the messages that some group has not
+yet settled, and those that the topic retains (--keep). A message is acknowledged only after the
+target has confirmed it. FROM retains messages for that group, so delete the group when you no
+longer need the copy.
 
-After a crash of either cluster or of this command, the same command goes on
-where it was, and doubles nothing. That holds while the target remembers its
-producers (7 days without use, by default). The target skips what it has had
-from this group, also after a seek: to copy again, name another --group.
+After a crash of either cluster or of this command, run the same command again: it resumes without
+duplicates, as long as the target remembers its producers (by default, 7 days after their last use).
+The target skips messages that it already got from this group, even after a seek. To copy them
+again, use another --group.
 
-Without --follow it ends when the messages that were there at its start are
-copied, or after --timeout without progress. With --follow it waits out every
-outage, until Ctrl-C.
+Without --follow, the command exits once the messages that existed at its start are copied, or after
+--timeout without progress. With --follow, it retries through every outage until Ctrl-C.
 
---server, --user, --secret-file and --ca are the source's. Without any --to-
-option the target is reached in the same way. With --to-server or WAYBILL_TO_URL
-(a URL as `waybill user add --url` prints it), nothing of the source's login is
-used for the target. Grants: `consume FROM/GROUP`, and `publish TO`.
+--server, --user, --secret-file and --ca apply to the source, and also to the target if no --to-
+option is given. With --to-server or WAYBILL_TO_URL (a URL as printed by `waybill user add --url`),
+the source's credentials are never used for the target. The required grants are `consume FROM/GROUP`
+and `publish TO`.
 
-Exit status: 0 all is copied, or --follow was stopped; 3 the group has dead
-letters, or retention took messages before they were copied; 1 a failure.)";
+Exit status: 0 everything was copied, or --follow was stopped; 3 the group has dead letters, or
+retention deleted messages before they were copied; 1 failure.)";
 
 /// Calls are repeated, and a shorter timeout lets a signal end the command sooner.
 constexpr milliseconds copy_call_timeout{10'000};
@@ -89,7 +88,8 @@ public:
                    .delivery_timeout = stall_timeout(),
                    .stop = stop.get_token()};
     if (j.from.id == j.to.id)
-      throw usage_error{"FROM and TO are the same topic; --to-server names another cluster."};
+      throw usage_error{
+          "FROM and TO are the same topic; use --to-server to copy to another cluster."};
     if (j.group.empty())
       j.group = default_group(j.to);
     begin(j);
@@ -147,7 +147,7 @@ private:
     }
     if (!c_.json_wanted)
       c_.err.note("Group " + j.group + " of topic " + j.from.name +
-                  " is new, and holds the messages until they are copied." +
+                  " is new, and retains the messages until they are copied." +
                   missed_by_new_group(j.source, j.from.name, j.group));
   }
 
@@ -181,15 +181,15 @@ private:
     if (trouble)
       report_error(c_, to_string(trouble->code),
                    sentence(trouble->detail) +
-                       (may_pass ? " The same command goes on from here." : ""),
+                       (may_pass ? " Run the same command again to resume." : ""),
                    may_pass);
     if (left.dead > 0)
       c_.err.note("Group " + j.group + " has " + counted(left.dead, "dead letter") +
-                  ", which may not be copied: `waybill dlq list " + j.from.name + " --group " +
-                  j.group + "` says why, and a redrive copies them.");
+                  ", which may not have been copied: `waybill dlq list " + j.from.name +
+                  " --group " + j.group + "` shows why, and a redrive copies them.");
     if (left.dropped_unread > 0)
-      c_.err.note("The retention of topic " + j.from.name + " took " +
-                  counted(left.dropped_unread, "message") + " that may not be copied.");
+      c_.err.note("The retention of topic " + j.from.name + " deleted " +
+                  counted(left.dropped_unread, "message") + " that may not have been copied.");
     if (c_.json_wanted)
       print(json_line({{"from", j.from.name},
                        {"to", j.to.name},
@@ -210,10 +210,11 @@ private:
 
   void tell_counts(const copying::copy_counts& counts) {
     if (counts.delayed > 0 && !s_.follow)
-      c_.err.note(counted(counts.delayed, "delayed message") +
-                  " copied: the source keeps each until a run after its time acknowledges it.");
+      c_.err.note(
+          counted(counts.delayed, "delayed message") +
+          " copied: the source keeps each one until a later run acknowledges it after it is due.");
     c_.err.note(counted(counts.copied, "message") + " copied" +
-                (counts.earlier > 0 ? ", " + grouped(counts.earlier) + " were there already" : "") +
+                (counts.earlier > 0 ? ", " + grouped(counts.earlier) + " already copied" : "") +
                 "; " + fixed(seconds(), 1) + " s.");
   }
 
@@ -224,25 +225,29 @@ private:
 
 void add_target_options(CLI::App& command, copy_settings& s) {
   auto& to = s.to_access.given;
-  command.add_option("--to-server", s.to_servers, "The target's nodes, as --server")
+  command.add_option("--to-server", s.to_servers, "The target's nodes, as for --server")
       ->type_name("HOST");
-  command.add_option("--to-user", to.user, "Who you are at the target")->type_name("NAME");
-  command.add_option("--to-secret-file", to.secret_file, "Has your token or password there")
+  command.add_option("--to-user", to.user, "User name at the target")->type_name("NAME");
+  command
+      .add_option("--to-secret-file", to.secret_file,
+                  "File that contains your token or password for the target")
       ->type_name("FILE");
-  command.add_option("--to-ca", to.ca_file, "The CA of the target's nodes")->type_name("FILE");
+  command.add_option("--to-ca", to.ca_file, "CA certificate for verifying the target's nodes")
+      ->type_name("FILE");
   auto* own = command
                   .add_option("--to-tls-certificate", to.certificate_file,
-                              "Log in at the target by this certificate")
+                              "Log in to the target with this client certificate")
                   ->type_name("FILE");
-  command.add_option("--to-tls-key", to.key_file, "Its key, if that is in another file")
+  command
+      .add_option("--to-tls-key", to.key_file,
+                  "The certificate's private key, if it is in a separate file")
       ->type_name("FILE")
       ->needs(own);
   auto* always = command.add_flag_callback(
-      "--to-tls", [&to] { to.tls = tls_use::always; },
-      "Use TLS to the target, also on this machine");
+      "--to-tls", [&to] { to.tls = tls_use::always; }, "Use TLS even for a target on this machine");
   command
       .add_flag_callback(
-          "--to-plain", [&to] { to.tls = tls_use::never; }, "No TLS to the target")
+          "--to-plain", [&to] { to.tls = tls_use::never; }, "Do not use TLS for the target")
       ->excludes(always);
 }
 
@@ -250,12 +255,12 @@ void add_target_options(CLI::App& command, copy_settings& s) {
 
 void add_copy_command(CLI::App& app, context& c) {
   auto* command =
-      app.add_subcommand("copy", "Copy a topic's messages to another topic or cluster, each once");
+      app.add_subcommand("copy", "Copy messages to another topic or cluster, without duplicates");
   auto s = std::make_shared<copy_settings>();
   command->add_option("FROM", s->from, "The source topic")->required()->check(name_of_something());
   command->add_option("TO", s->to, "The target topic")->required()->check(name_of_something());
-  command->add_flag("-f,--follow", s->follow, "Go on with new messages, until Ctrl-C");
-  command->add_option("-g,--group", s->group, "The group of FROM that is consumed (copy-TO-ID)")
+  command->add_flag("-f,--follow", s->follow, "Keep copying new messages until Ctrl-C");
+  command->add_option("-g,--group", s->group, "The consumer group to use in FROM (copy-TO-ID)")
       ->type_name("NAME")
       ->check(name_of_something());
   add_target_options(*command, *s);

@@ -48,7 +48,7 @@ std::optional<failure> copy_run::watch() {
     if (is_done || (options_.follow && options_.is_interrupted()))
       return std::nullopt;
     if (options_.is_interrupted())
-      return failure{ec::stopping, "Stopped by a signal."};
+      return failure{ec::stopping, "Interrupted."};
     if (auto why = stalled())
       return why;
     std::this_thread::sleep_for(survey_interval);
@@ -61,7 +61,7 @@ std::optional<failure> copy_run::stalled() const {
   if (fatal_ || options_.follow || clock::now() - progressed_at_ < options_.stall_timeout)
     return fatal_;
   return failure{passing_ ? passing_->code : ec::timed_out,
-                 (has_all ? "The target has all messages, but the source has taken no ack for "
+                 (has_all ? "The target has all messages, but the source has accepted no ack for "
                           : "Nothing could be copied for ") +
                      to_string(options_.stall_timeout) +
                      (passing_ ? ": " + passing_->detail : ".")};
@@ -97,7 +97,7 @@ void copy_run::survey() {
   const auto topic = job_.source.describe_topic(job_.from.name);
   if (topic.id != job_.from.id || topic.partitions.size() != slots_.size())
     throw client_error{{ec::unknown_topic, "The source topic " + topic.name +
-                                               " was deleted and made again during the copy."}};
+                                               " was deleted and recreated during the copy."}};
   // Only this thread sets `copier`.
   if (std::ranges::any_of(slots_, [](const slot& each) { return !each.copier; }))
     start_copiers(topic);

@@ -44,9 +44,10 @@ struct copied_mark {
   return client_error{
       {ec::number_reused,
        partition_text(j.from.name, partition) +
-           " has lost messages that were copied, as after a restore or a forced leader, so its "
-           "offsets no longer tell what " +
-           j.to.name + " has. Nothing more is acknowledged. Go on with a new --group, which may " +
+           " has lost messages that were already copied, for example after a restore or a forced "
+           "leader, so its offsets no longer show what " +
+           j.to.name +
+           " has. Nothing more is acknowledged. Continue with a new --group, which may " +
            "copy some messages twice, and then delete group " + j.group + "."}};
 }
 

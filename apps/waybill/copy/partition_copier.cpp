@@ -79,7 +79,7 @@ void partition_copier::open() {
   producer_ = job_.target.producer(job_.to.name, options);
   if (const auto id = producer_->topic_id(); id != 0 && id != job_.to.id)
     throw client_error{{ec::unknown_topic, "The target topic " + job_.to.name +
-                                               " was deleted and made again during the copy."}};
+                                               " was deleted and recreated during the copy."}};
   lanes_.clear();
   last_messages_.clear();
   for (const auto& last : producer_->last_batches()) {
@@ -154,7 +154,7 @@ partition_copier::routed partition_copier::route(std::vector<browsed_message> me
     if (!last.is_known)
       throw client_error{{ec::partition_offline, "the target's " +
                                                      partition_text(job_.to.name, to) +
-                                                     " has no leader, or confirms nothing now"}};
+                                                     " has no leader, or is not confirming"}};
     unmarked_.delayed += wait_of(each.deliver_at, std::nullopt) > milliseconds{0} ? 1 : 0;
     ++(is_in_target ? unmarked_.earlier : unmarked_.copied);
     if (is_in_target)

@@ -15,11 +15,11 @@ constexpr milliseconds default_statement_timeout{60'000};
 
 void add_database_options(CLI::App& command, database_options& to, CLI::Option* needs) {
   auto* timeout = add_duration(command, "--db-timeout", to.timeout,
-                               "PostgreSQL has so long for each routine call (10s)");
+                               "Timeout of each routine PostgreSQL call (10s)");
   auto* home = command
                    .add_option("--outbox-home", to.home,
-                               "An SQLite outbox belongs to this name, not to this machine. Else "
-                               "WAYBILL_OUTBOX_HOME")
+                               "Bind an SQLite outbox to this name instead of this machine "
+                               "(default: WAYBILL_OUTBOX_HOME)")
                    ->type_name("NAME")
                    ->check(name_of_something());
   if (needs) {
@@ -30,7 +30,7 @@ void add_database_options(CLI::App& command, database_options& to, CLI::Option* 
 
 database database_from(const std::string& typed, missing_file missing, database_options options) {
   if (options.timeout == milliseconds{0})
-    throw usage_error{"--db-timeout wants more than 0"};
+    throw usage_error{"--db-timeout must be greater than 0"};
   if (!options.work_timeout)
     options.work_timeout =
         std::max(default_statement_timeout, options.timeout.value_or(milliseconds{0}));

@@ -19,26 +19,29 @@ constexpr const char* inbox_explanation =
     R"(Example:
   waybill inbox status billing.db
 
-Work takes effect once if its transaction begins with the message's record:
+Processing takes effect exactly once if its transaction first records the message:
   INSERT INTO waybill_inbox (grp, log, first) VALUES (GROUP, LOG, PLACE)
-The three values come with each message of `waybill consume --exec`, --worker and --post. If the insert fails
-as a violated constraint, the work is done already: roll back, and report success.
-`waybill outbox create` makes the table.)";
+`waybill consume` passes the three values with each message to --exec, --worker and --post. If the
+insert violates a constraint, the message was already processed: roll back, and report success.
+`waybill outbox create` creates the table.)";
 
 constexpr const char* replay_explanation =
     R"(Example:
   waybill inbox replay billing.db
 
-Sends each group of the inbox back to the oldest message that its topic has. What the database lacks is done
-again, and the rest is recognised. Messages that people had skipped or purged come again, too. The topic needs
-a --keep that is as long as the backup is old.
+Seeks each group of the inbox back to the oldest message in its topic. Messages that the database
+has no record of are processed again, and the rest are recognised as duplicates. Messages that were
+skipped or purged manually are also redelivered. The topic's --keep must be at least the age of the
+backup.
 
---since shortens the way. It goes by the time of publishing, so take the backup's time less the longest wait of a
-message then. A group is never moved past a message that it has not read.
+--since limits how far back the groups go. It refers to the publish time, so use the time of the
+backup minus the longest time that a message had been waiting then. A group is never moved past an
+unread message.
 
-A group that had done nothing when the backup was taken is not in the inbox: name it by --topic and --group.
+A group that had processed nothing when the backup was taken is not in the inbox: specify it with
+--topic and --group.
 
-Exit status: 1 also if a topic has dropped messages behind the last one that the inbox knows.)";
+Exit status: 1 also if a topic has deleted messages that are newer than the last one in the inbox.)";
 
 struct wishes {
   database_argument db;
@@ -70,21 +73,21 @@ status tell_status(context& c, const wishes& w) {
              age_text(each.newest)});
   }
   if (!c.json_wanted)
-    print(t.empty() ? "Nothing is done yet.\n" : t.text());
+    print(t.empty() ? "No messages were processed yet.\n" : t.text());
   return status::done;
 }
 
 status forget(context& c, const wishes& w) {
   const auto db = open_with_tables(w.db);
-  if (!w.yes && !confirmed_by_user("Messages that come again to group " + w.group +
+  if (!w.yes && !confirmed_by_user("Messages that are redelivered to group " + w.group +
                                    " will take effect a second time."))
     throw client_error{{ec::not_allowed, "Nothing was forgotten."}};
   const auto count = forget_done(*db, w.group, w.log);
   if (count == 0)
     throw client_error{{ec::not_found, "The inbox has no such record of group " + w.group +
-                                           ": `waybill inbox status` shows what it has."}};
+                                           ": `waybill inbox status` lists its records."}};
   answer(c, {{"group", w.group}, {"forgotten", count}},
-         counted(count, "message") + " forgotten. `waybill group seek` brings them again.\n");
+         counted(count, "message") + " forgotten. `waybill group seek` redelivers them.\n");
   return status::done;
 }
 
@@ -164,7 +167,7 @@ void name_unrecorded(context& c, client& depot, const std::vector<replayed>& all
     }
   if (!names.empty())
     c.err.note("The inbox has no record of " + names +
-               ". If it serves one of them, replay that too, with --topic and --group.");
+               ". If it is used for one of them, replay that too, with --topic and --group.");
 }
 
 status tell_replayed(context& c, const wishes& w, const std::vector<replayed>& all) {
@@ -172,8 +175,8 @@ status tell_replayed(context& c, const wishes& w, const std::vector<replayed>& a
            {"GROUP"},
            {"PARTITION", align::right},
            {"OFFSET", align::right},
-           {"AGAIN", align::right},
-           {"GONE", align::right}}};
+           {"REPLAYED", align::right},
+           {"DELETED", align::right}}};
   std::uint64_t again = 0, gone = 0;
   for (const auto& each : all) {
     again += each.back.reopened;
@@ -197,7 +200,7 @@ status tell_replayed(context& c, const wishes& w, const std::vector<replayed>& a
     return status::done;
   report_error(c, "not_found",
                "The inbox lacks " + counted(gone, "message") +
-                   " that the broker has dropped, and their work cannot be done again: give the "
+                   " that the broker has deleted, so they cannot be processed again: give the "
                    "topic a longer --keep.",
                false);
   return status::failed;
@@ -216,8 +219,8 @@ status replay(context& c, const wishes& w) {
         replay_partition(depot, w, end_of_done(logs, group, beginning), all.back());
       }
   if (all.empty())
-    throw client_error{{ec::not_found, "The inbox has no record of a group that the broker knows: "
-                                       "name one by --topic and --group."}};
+    throw client_error{{ec::not_found, "The inbox has no record of any group that the broker "
+                                       "knows: specify one with --topic and --group."}};
   if (w.topic.empty())
     name_unrecorded(c, depot, all);
   return tell_replayed(c, w, all);
@@ -235,36 +238,42 @@ CLI::Option* add_group(CLI::App& command, wishes& w, const char* about) {
 
 void add_inbox_commands(CLI::App& app, context& c) {
   namespace own = inbox_commands;
-  auto* parent = app.add_subcommand("inbox", "What a consumer's own database has done");
+  auto* parent = app.add_subcommand(
+      "inbox", "Manage the record of processed messages in a consumer's database");
   parent->require_subcommand(1);
   parent->footer(own::inbox_explanation);
   auto w = std::make_shared<own::wishes>();
 
-  auto* all = parent->add_subcommand("status", "How much each group has done of each log");
+  auto* all =
+      parent->add_subcommand("status", "Show how many messages each group has processed, per log");
   add_database(*all, w->db);
-  all->footer("LOG: a topic's id, a partition, and the epoch of its leader. GAPS: messages in\n"
-              "between that were not done here. AGE: since the last work.\n"
+  all->footer("LOG is a topic id, a partition and a leader epoch. GAPS counts messages in between "
+              "that were not processed here. AGE is the time since the last processed message.\n"
               "Example: waybill inbox status billing.db");
   all->callback([w, &c] { c.run = [w, &c] { return own::tell_status(c, *w); }; });
 
-  auto* gone = parent->add_subcommand("forget", "Forget what is done, to do it again; asks");
+  auto* gone = parent->add_subcommand(
+      "forget", "Delete records so that messages are processed again, after confirmation");
   add_database(*gone, w->db);
-  own::add_group(*gone, *w, "Whose work")->required();
-  gone->add_option("--log", w->log, "Only this log, or those that begin so up to a slash")
+  own::add_group(*gone, *w, "The group whose records are deleted")->required();
+  gone->add_option("--log", w->log, "Only this log, or the logs with this prefix up to a slash")
       ->type_name("LOG");
-  gone->add_flag("-y,--yes", w->yes, "Do not ask");
+  gone->add_flag("-y,--yes", w->yes, "Do not ask for confirmation");
   gone->footer("Example: waybill inbox forget billing.db --group billing --yes");
   gone->callback([w, &c] { c.run = [w, &c] { return own::forget(c, *w); }; });
 
-  auto* again = parent->add_subcommand("replay", "After a restore: bring back what is missing");
+  auto* again = parent->add_subcommand(
+      "replay", "Redeliver the messages that a restored database is missing");
   add_database(*again, w->db);
   auto* group = own::add_group(*again, *w, "Only this group");
-  again->add_option("--topic", w->topic, "Only this topic, even if the inbox has none of it")
+  again->add_option("--topic", w->topic, "Only this topic, even if the inbox has no record of it")
       ->type_name("TOPIC")
       ->check(name_of_something())
       ->needs(group);
-  add_when(*again, "--since", w->since, "All that was published before was done in the backup");
-  again->add_flag("--dry-run", w->dry_run, "Only tell what would come again");
+  add_when(*again, "--since", w->since,
+           "Assume that the backup covers all messages published before this");
+  again->add_flag("--dry-run", w->dry_run,
+                  "Show what would be redelivered, without changing anything");
   again->footer(own::replay_explanation);
   again->callback([w, &c] { c.run = [w, &c] { return own::replay(c, *w); }; });
 }

@@ -67,7 +67,7 @@ std::vector<std::string> troubles_of(const std::string& name, const outbox_statu
   if (s.is_full)
     all.emplace_back("The outbox is full, and `send` and `put` are refused.");
   if (s.held > 0)
-    all.emplace_back("Rows are held: `waybill outbox list --held` says why.");
+    all.emplace_back("Rows are held: `waybill outbox list --held` shows why.");
   return all;
 }
 
@@ -80,7 +80,7 @@ status tell_status(context& c, const wishes& w) {
   std::string text = "Waiting " + grouped(s.waiting) + "\nOldest  " + age + "\nHeld    " +
                      grouped(s.held) + "\nBytes   " + human_bytes(static_cast<double>(s.bytes)) +
                      "\nSent    " + grouped(s.sent) + "\nRelay   " +
-                     (s.relay.empty() ? "none at work" : printable(s.relay, 200)) + "\nName    " +
+                     (s.relay.empty() ? "none active" : printable(s.relay, 200)) + "\nName    " +
                      printable(s.name, 200) + "\n";
   for (const auto& each : troubles)
     text += "\n" + wrapped(printable(each, 2'000), 0, 0) + "\n";
@@ -153,7 +153,7 @@ status list_rows(context& c, const wishes& w) {
   if (!c.json_wanted)
     print(count > 0 ? t.text() : w.only_held ? "No row is held.\n" : "The outbox is empty.\n");
   if (count > most)
-    c.err.note("There are more; --max " + std::to_string(most) + " ends the list here.");
+    c.err.note("There are more; the list is limited by --max " + std::to_string(most) + ".");
   return stop_signal::requested() ? status::failed : status::done;
 }
 
@@ -168,7 +168,7 @@ void show_row(context& c, const shown_outbox_row& shown) {
   if (!shown.message) {
     object["fault"] = shown.message.error().detail;
     return answer(c, object,
-                  text + "Fault     " + printable(shown.message.error().detail, 1'000) + "\n");
+                  text + "Error     " + printable(shown.message.error().detail, 1'000) + "\n");
   }
   const auto& m = *shown.message;
   const auto put_field = [&](const char* title, const char* name, const json& value) {
@@ -184,7 +184,7 @@ void show_row(context& c, const shown_outbox_row& shown) {
   if (m.expires)
     put_field("Expires   ", "expires", iso_time(*m.expires));
   if (m.time_to_live)
-    put_field("Lives ms  ", "ttl_ms", m.time_to_live->count());
+    put_field("TTL ms    ", "ttl_ms", m.time_to_live->count());
   object["headers"] = headers_json(m.headers);
   put_bytes(object, "body", m.body);
   for (const auto& [name, value] : m.headers)
@@ -205,7 +205,7 @@ status show_rows(context& c, const wishes& w) {
 
 std::vector<std::int64_t> chosen_rows(session& db, const wishes& w) {
   if (w.all == !w.ids.empty())
-    throw usage_error{"Name the rows by their ids, or say --held for all that are held."};
+    throw usage_error{"Give the ids of the rows, or use --held for all held rows."};
   auto ids = w.ids;
   if (w.all)
     for_each_row(db, {.only_held = true}, [&ids](const outbox_row& row) {
@@ -230,7 +230,7 @@ status drop(context& c, const wishes& w) {
   const auto ids = chosen_rows(*db, w);
   if (!w.yes && !ids.empty() &&
       !confirmed_by_user(counted(ids.size(), "row") + " of " + printable(db->name(), 200) +
-                         " will be gone for good, and never be sent."))
+                         " will be permanently deleted and never sent."))
     throw client_error{{ec::not_allowed, "Nothing was dropped."}};
   drop_outbox_rows(*db, ids);
   answer(c, {{"dropped", ids}}, counted(ids.size(), "row") + " dropped.\n");
@@ -282,7 +282,7 @@ status seen(context& c, const wishes& w) {
   const auto text = saw_outbox_unproved(*open_with_tables(w.db));
   answer(c, {{"ended", text.empty() ? json() : json(text)}},
          text.empty() ? "outbox-unproved was not raised.\n"
-                      : wrapped("Ended: " + printable(text, 2'000), 0, 0) + "\n");
+                      : wrapped("Cleared: " + printable(text, 2'000), 0, 0) + "\n");
   return status::done;
 }
 
@@ -300,58 +300,61 @@ struct adder {
     return *command;
   }
   CLI::Option* ids(CLI::App& command) const {
-    return command.add_option("ID", w->ids, "A row's id, as `list` shows it")
+    return command.add_option("ID", w->ids, "A row id, as shown by `list`")
         ->check(whole_number(1, std::numeric_limits<std::int64_t>::max()));
   }
 };
 
 void add_looking(const adder& add) {
-  auto& make = add("create", create, "Make the tables of outbox and inbox, and a missing file");
-  make.add_flag("--print", add.w->only_print, "Only print the statements, for your migrations");
-  make.footer("Also completes tables that were emptied or made from a dump of the schema, and\n"
+  auto& make =
+      add("create", create, "Create the outbox and inbox tables, and the file if it is missing");
+  make.add_flag("--print", add.w->only_print,
+                "Only print the SQL statements, for use in migrations");
+  make.footer("Also initialises tables that were emptied or created from a schema dump, and "
               "updates the functions of an earlier release.\n"
               "Examples: waybill outbox create shop.db\n"
               "          waybill outbox create postgresql: --print");
-  add("status", tell_status, "How much waits, how long, and who relays")
-      .footer("Exit status: 0 all is well; 4 the outbox is full, or needs a person.\n"
+  add("status", tell_status, "Show the backlog, its age, and the active relay")
+      .footer("Exit status: 0 healthy; 4 the outbox is full or needs attention.\n"
               "Example: waybill outbox status shop.db");
-  auto& all = add("list", list_rows, "The rows, oldest first, without their bodies");
-  all.add_flag("--held", add.w->only_held, "Only those that need a person");
-  all.add_option("-n,--max", add.w->max, "At most so many (1,000; with --json all)")
+  auto& all = add("list", list_rows, "List rows, oldest first, without their bodies");
+  all.add_flag("--held", add.w->only_held, "Only held rows, which need a manual decision");
+  all.add_option("-n,--max", add.w->max, "List at most N (1,000; all with --json)")
       ->type_name("N")
       ->check(whole_number(0, std::numeric_limits<std::uint64_t>::max()));
   all.footer("Example: waybill outbox list shop.db --held");
-  auto& one = add("show", show_rows, "Rows with everything that is known of them");
+  auto& one = add("show", show_rows, "Show rows in full");
   add.ids(one)->required();
   one.footer("Example: waybill outbox show shop.db 17");
-  auto& send = add("flush", flush, "Send until nothing waits");
-  add_duration(send, "--within", add.w->within, "Give up after so long");
+  auto& send = add("flush", flush, "Send all pending rows");
+  add_duration(send, "--within", add.w->within, "Maximum time to wait");
   send.footer("Exit status: 0 the outbox is empty; 1 rows are left.\n"
               "Example: waybill outbox flush till.outbox --within 1m");
 }
 
 void add_deciding(const adder& add) {
-  auto& again = add("resend", resend, "Let held rows go after all");
+  auto& again = add("resend", resend, "Release held rows for sending");
   add.ids(again);
-  again.add_flag("--held", add.w->all, "All that are held");
-  again.footer(
-      "A row that was held in doubt may then be in the log twice. Look for its uid in the\n"
-      "header waybill-uid first, with `waybill browse`.\n"
-      "Example: waybill outbox resend shop.db 17");
-  auto& gone = add("drop", drop, "Delete rows, so that they are never sent; asks");
+  again.add_flag("--held", add.w->all, "All held rows");
+  again.footer("A row that was held in doubt may then be published twice. First use `waybill "
+               "browse` to search for its uid in the header waybill-uid.\n"
+               "Example: waybill outbox resend shop.db 17");
+  auto& gone = add("drop", drop, "Delete rows without sending them, after confirmation");
   add.ids(gone);
-  gone.add_flag("--held", add.w->all, "All that are held");
-  gone.add_flag("-y,--yes", add.w->yes, "Do not ask");
+  gone.add_flag("--held", add.w->all, "All held rows");
+  gone.add_flag("-y,--yes", add.w->yes, "Do not ask for confirmation");
   gone.footer("Example: waybill outbox drop shop.db 17 --yes");
-  auto& back = add("restored", restored, "Say that the database was put back from a backup");
-  add_when(back, "--at", add.w->at, "When that was, or how long ago: later rows are not held");
-  back.footer("The outbox gets a new name. Rows that wait may have been sent since the backup, so\n"
-              "they are held. Also for a copy that shall send beside its original.\n"
-              "Example: waybill outbox restored shop.db");
-  add("moved", moved, "Say that the database has moved here, and the original sends no more")
-      .footer("Ends the alarm outbox-copied, also after pg_upgrade. Nothing is held.\n"
+  auto& back = add("restored", restored, "Declare that the database was restored from a backup");
+  add_when(back, "--at", add.w->at,
+           "Time of the restore, or how long ago; later rows are not held");
+  back.footer(
+      "The outbox gets a new name. Pending rows are held, because they may have been sent since "
+      "the backup. Also use this for a cloned database that should send alongside the original.\n"
+      "Example: waybill outbox restored shop.db");
+  add("moved", moved, "Declare that the database has moved here, and the original no longer sends")
+      .footer("Clears the alarm outbox-copied, for example after pg_upgrade. No rows are held.\n"
               "Example: waybill outbox moved /srv/new/shop.db");
-  add("seen", seen, "Say that a person has seen the alarm outbox-unproved")
+  add("seen", seen, "Clear the alarm outbox-unproved")
       .footer("Example: waybill outbox seen shop.db");
 }
 
@@ -360,9 +363,10 @@ void add_deciding(const adder& add) {
 } // namespace outbox_commands
 
 void add_outbox_commands(CLI::App& app, context& c) {
-  auto* parent = app.add_subcommand("outbox", "Messages that wait in a program's own database");
+  auto* parent =
+      app.add_subcommand("outbox", "Manage the outbox table in an application's database");
   parent->require_subcommand(1);
-  parent->footer("Only `flush` needs a node. All may run while a relay works.\n"
+  parent->footer("Only `flush` needs a node. All commands can be used while a relay is running.\n"
                  "Example: waybill outbox status shop.db");
   const outbox_commands::adder add{*parent, c};
   outbox_commands::add_looking(add);

@@ -28,7 +28,8 @@ std::string as_shell_word(const std::string& typed) {
 } // namespace
 
 void add_database(CLI::App& command, database_argument& to) {
-  command.add_option("DB", to.typed, "An SQLite file, or `postgresql:` and what libpq takes")
+  command
+      .add_option("DB", to.typed, "An SQLite file, or `postgresql:` and a libpq connection string")
       ->required();
   add_database_options(command, to.options);
 }
@@ -68,7 +69,7 @@ std::string left_text(const outbox_state& left, const std::string& typed) {
   auto text = counted(left.sent, "message") + " sent, " + grouped(left.waiting) + " waiting, " +
               grouped(left.held) + " held.";
   if (left.held > 0)
-    return text + " `waybill outbox list --held " + as_shell_word(typed) + "` says why.";
+    return text + " `waybill outbox list --held " + as_shell_word(typed) + "` shows why.";
   if (left.waiting > 0 && !sends_nothing(left))
     return text + " `waybill outbox flush " + as_shell_word(typed) + "` sends the rest.";
   return text;

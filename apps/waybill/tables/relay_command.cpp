@@ -18,21 +18,24 @@ constexpr const char* relay_explanation =
     R"(Example:
   waybill relay shop.db postgresql:service=shop
 
-A program sends a message by inserting a row into the table waybill_outbox, in the transaction of its own
-change. The relay sends each committed row once, in order per key, and deletes it when it is confirmed.
-It makes missing tables, but no missing file: `waybill outbox create` does that.
+An application sends a message by inserting a row into the table waybill_outbox, in the same
+transaction as its own change. The relay publishes each committed row exactly once, in order per
+key, and deletes it when it is confirmed. It creates missing tables, but not a missing file: use
+`waybill outbox create` for that.
 
-Of several relays on one database one works, and the others stand by. A relay may be killed at any time. It
-waits for a node or a database that is away, and goes on until SIGINT or SIGTERM.
+If several relays run on one database, one is active and the others are on standby. A relay can be
+killed safely at any time. It waits for an unavailable node or database, and runs until SIGINT or
+SIGTERM.
 
-A call that PostgreSQL has not answered after --db-timeout is given up, and a new connection is made.
+If PostgreSQL does not answer a call within --db-timeout, the relay abandons the call and
+reconnects.
 
-A password is never an argument: libpq reads ~/.pgpass, PGPASSFILE or a service file.
+A password cannot be an argument: libpq reads it from ~/.pgpass, PGPASSFILE or a service file.
 
-Alarms go to standard error and to the broker, where `waybill alarms` shows them. With --json each is also a
-line on standard output, with database, alarm, raised and detail.
+Alarms are written to standard error and sent to the broker, where `waybill alarms` shows them. With
+--json, each is also a line on standard output, with database, alarm, raised and detail.
 
-Exit status: 0 ended by a signal; 1 a database cannot be used, or has failed to sync.)";
+Exit status: 0 stopped by a signal; 1 a database is unusable, or has failed to sync.)";
 
 constexpr int tending_every_ms = 100;
 constexpr std::chrono::seconds opening_interval{1}, alarm_interval{15}, alarm_expires_after{60};
@@ -67,9 +70,9 @@ outbox_options relay_options(context& c, const relay_settings& s, const std::str
 
 void check_relay_settings(const relay_settings& s) {
   if (s.lease && *s.lease < milliseconds{100})
-    throw usage_error{"--lease wants 100ms at least"};
+    throw usage_error{"--lease must be at least 100ms"};
   if (s.look_every == milliseconds{0} || s.late_after == milliseconds{0} || s.bytes_max == 0u)
-    throw usage_error{"--look-every, --late-after and --bytes-max want more than 0"};
+    throw usage_error{"--poll-interval, --late-after and --bytes-max must be greater than 0"};
 }
 
 /// A relay tries again after every failure but that of a sync. Then this process has to end, so
@@ -125,7 +128,7 @@ private:
       if (e.why != sql_error::kind::again)
         throw;
       if (std::exchange(failure_, e.what()).empty())
-        c_.err.note(sentence(e.what()) + " It is tried again every second.");
+        c_.err.note(sentence(e.what()) + " Retrying every second.");
       return;
     }
     if (std::exchange(is_open_, true))
@@ -143,7 +146,7 @@ private:
     depot_.tell_alarms(source_, {{alarm, detail, !is_open_}}, alarm_expires_after);
     if (std::exchange(is_late_, !is_open_) == !is_open_)
       return;
-    c_.err.note(is_late_ ? alarm + ": " + detail : alarm + " is over in " + name_);
+    c_.err.note(is_late_ ? alarm + ": " + detail : alarm + " has cleared in " + name_);
     if (options_.alarm)
       options_.alarm({alarm, detail, is_late_});
   }
@@ -186,17 +189,20 @@ status relay_all(context& c, const relay_settings& s) {
 } // namespace
 
 void add_relay_command(CLI::App& app, context& c) {
-  auto* command = app.add_subcommand("relay", "Send what programs write into their outboxes");
+  auto* command = app.add_subcommand(
+      "relay", "Publish the rows that applications write to their outbox tables");
   auto s = std::make_shared<relay_settings>();
-  command->add_option("DB", s->databases, "An SQLite file, or `postgresql:` and what libpq takes")
+  command
+      ->add_option("DB", s->databases,
+                   "An SQLite file, or `postgresql:` and a libpq connection string")
       ->required();
-  add_size(*command, "--bytes-max", s->bytes_max, "An outbox is full with so much in it (1GiB)");
+  add_size(*command, "--bytes-max", s->bytes_max, "Maximum size of an outbox (1GiB)");
   add_duration(*command, "--late-after", s->late_after,
-               "A row that has waited so long raises outbox-late (30s)");
-  add_duration(*command, "--look-every", s->look_every,
-               "Between two looks for new rows (50ms); ten times that while idle");
+               "Raise outbox-late when a row has waited this long (30s)");
+  add_duration(*command, "--poll-interval,--look-every", s->look_every,
+               "How often to poll for new rows (50ms; ten times longer while idle)");
   add_duration(*command, "--lease", s->lease,
-               "Another relay takes over when this one is silent for so long (5s)");
+               "Another relay takes over if this one is unresponsive for this long (5s)");
   add_database_options(*command, s->db_options);
   command->footer(relay_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return relay_all(c, *s); }; });

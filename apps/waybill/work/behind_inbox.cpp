@@ -58,9 +58,10 @@ private:
     }
     // If the work has written the record itself, this call makes sure that it is on the disk.
     if (run_once(db, record) && !was_told_.exchange(true))
-      c_.err.note(m.id() + " was done without its record in waybill_inbox, which is written "
-                           "behind it: a crash in between does the work twice. See `waybill help "
-                           "inbox`.");
+      c_.err.note(
+          m.id() +
+          " was processed without a record in waybill_inbox, so the record is written afterwards: "
+          "a crash in between would process it twice. See `waybill help inbox`.");
     const std::lock_guard lock{mutex_};
     unrecorded_.erase(record.id());
     return std::nullopt;

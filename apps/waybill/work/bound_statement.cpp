@@ -72,8 +72,9 @@ std::size_t token_length(std::string_view text, sql_dialect dialect) {
 
 sql_value text_value(const std::string& name, const std::string& bytes) {
   if (!is_utf8(bytes) || bytes.find('\0') != bytes.npos)
-    throw sql_error{sql_error::kind::other, "the " + name + " is not UTF-8, or has a NUL: write :" +
-                                                name + "_bytes instead of :" + name};
+    throw sql_error{sql_error::kind::other, "the " + name +
+                                                " is not UTF-8, or contains a NUL: use :" + name +
+                                                "_bytes instead of :" + name};
   return bytes;
 }
 
@@ -91,7 +92,7 @@ bound_statement::bound_statement(std::string_view typed, sql_dialect dialect) {
       continue;
     }
     if (has_ended)
-      throw usage_error{"--sql takes one statement: give it again for each further one"};
+      throw usage_error{"--sql accepts one statement: repeat the option for more"};
     if (verb_.empty())
       for (const char each : token)
         verb_ += static_cast<char>(std::toupper(static_cast<unsigned char>(each)));
@@ -100,15 +101,15 @@ bound_statement::bound_statement(std::string_view typed, sql_dialect dialect) {
     const bool is_name = token.size() > 1 && token.starts_with(':') && token != "::" &&
                          std::isdigit(static_cast<unsigned char>(token[1])) == 0;
     if (is_placeholder || (is_name && !contains(value_names, std::string{token.substr(1)})))
-      throw usage_error{"--sql knows no value `" + printable(token, 80) +
-                        "`; these are: :" + joined(value_names, ", :")};
+      throw usage_error{"--sql has no parameter `" + printable(token, 80) +
+                        "`; the parameters are: :" + joined(value_names, ", :")};
     if (is_name)
       add_name(token.substr(1), dialect);
     else
       text_ += token;
   }
   if (!contains(statement_verbs, verb_))
-    throw usage_error{"--sql wants a statement that begins with one of " +
+    throw usage_error{"--sql must be a statement that begins with one of " +
                       joined(statement_verbs, ", ")};
 }
 

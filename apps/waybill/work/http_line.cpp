@@ -41,11 +41,11 @@ std::string objection_to_url(const std::string& url) {
   const bool is_url = ::curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0) == CURLUE_OK;
   const auto scheme = is_url ? part_of_url(parts.get(), CURLUPART_SCHEME) : "";
   if (scheme != "http" && scheme != "https")
-    return "wants a URL of http or https, such as http://127.0.0.1:8080/orders";
+    return "must be an http or https URL, such as http://127.0.0.1:8080/orders";
   if (!part_of_url(parts.get(), CURLUPART_USER).empty() ||
       !part_of_url(parts.get(), CURLUPART_PASSWORD).empty())
-    return "takes no user or password, for `ps` shows arguments to everybody: write an "
-           "Authorization header into the file of --post-headers";
+    return "must not contain a user or password, because `ps` shows arguments to every user: put "
+           "an Authorization header in the --post-headers file";
   return {};
 }
 
@@ -123,7 +123,7 @@ http_reply http_line::perform(const std::vector<std::string>& fields, resending 
   if (outcome == CURLE_OK)
     reply.status = static_cast<int>(status);
   else if (requests_left < 0)
-    reply.trouble = "the connection ended before an answer came";
+    reply.trouble = "the connection closed before a response arrived";
   else
     reply.trouble = words[0] != '\0' ? words.data() : ::curl_easy_strerror(outcome);
   return reply;

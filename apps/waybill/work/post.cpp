@@ -46,7 +46,7 @@ std::vector<std::string> fields_in(const std::string& path) {
     throw client_error{{ec::not_found, "`" + path + "` cannot be read: " + std::strerror(errno)}};
   text.resize(static_cast<std::size_t>(file.gcount()));
   if (text.size() > field_bytes_max)
-    throw usage_error{"`" + path + "` is longer than the 64 KiB that --post-headers takes"};
+    throw usage_error{"`" + path + "` exceeds the 64 KiB limit of --post-headers"};
   std::vector<std::string> fields;
   std::istringstream lines{text.starts_with("\xEF\xBB\xBF") ? text.substr(3) : text};
   std::uint64_t number = 1;
@@ -102,8 +102,8 @@ public:
     add_trace_context(m, fields);
     if (!is_json_ && !add_envelope(m, fields))
       return work_failure{"key and headers do not fit into a request", "too long",
-                          "say --format json",
-                          "key and headers are too long for HTTP headers: say --format json"};
+                          "use --format json",
+                          "key and headers are too long for HTTP headers: use --format json"};
     auto line = idle_.take();
     if (!line)
       line = std::make_unique<http_line>(s_.post, s_.exec_timeout.value_or(request_at_most));

@@ -114,7 +114,7 @@ work_failure failure_of_process(const std::string& who, const command_failure& h
 
 void expect_place(const message& m) {
   if (m.log().empty())
-    throw cannot_work{"the node is too old to say where a message first stood: upgrade it"};
+    throw cannot_work{"the node is too old to report a message's original position: upgrade it"};
 }
 
 std::string work_line(const message& m, const std::string& group) {

@@ -57,7 +57,7 @@ public:
       return false;
     const auto failed = judge(std::move(worker), reply);
     if (failed && !has_told_of_parting_.exchange(true))
-      c_.err.note(counted(all.size(), "message") + " are given again one by one, for " +
+      c_.err.note(counted(all.size(), "message") + " are retried one by one, because " +
                   failed->told + ".");
     return !failed;
   }

@@ -34,7 +34,7 @@ struct pipe_ends {
 pipe_ends new_pipe() {
   int ends[2] = {-1, -1};
   if (::pipe2(ends, O_CLOEXEC) != 0)
-    throw not_started{"there is no pipe for it: " + std::string{std::strerror(errno)}};
+    throw not_started{"cannot create a pipe for it: " + std::string{std::strerror(errno)}};
   return {cluster::descriptor{ends[0]}, cluster::descriptor{ends[1]}};
 }
 
@@ -107,7 +107,7 @@ void worker_process::start() {
   worker_ = spawn_shell(what_.text, {in.read.get(), out.write.get(), err.write.get()}, guard_);
   handle_ = cluster::descriptor{::pidfd_open(worker_, 0)};
   if (!handle_)
-    throw not_started{"its end cannot be watched: " + std::string{std::strerror(errno)}};
+    throw not_started{"cannot watch for its exit: " + std::string{std::strerror(errno)}};
   lifeline_ = std::move(life.write);
   input_ = std::move(in.write);
   output_ = std::move(out.read);

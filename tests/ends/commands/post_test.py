@@ -143,7 +143,7 @@ def a_server_that_is_down_or_busy_costs_no_attempt(desk: Desk) -> None:
     desk.topic("down", b"a", b"b", b"c", attempts=1)
     port = free_port()
     words = f"consume down --group g --post http://127.0.0.1:{port}/orders"
-    desk.says(1, "is given back, for the server gave no answer", *words.split(), "--max", "3", "--timeout", "200ms")
+    desk.says(1, "was requeued, because the server gave no answer", *words.split(), "--max", "3", "--timeout", "200ms")
     consume = desk.begin(f"waybill {words}")
     until("messages wait", lambda: "no attempt is counted" in consume.text())
     must("a signal ends the wait", desk.stop(consume) == 0)
@@ -174,7 +174,7 @@ def json_has_room_for_what_headers_have_not(desk: Desk) -> None:
     desk.add("wide", {"headers": [{"name": "long", "value": "%" * 30_000}], "body": "wide"})
     desk.write("fields", "\ufeffAuthorization: Bearer sesame\r\n\r\n")
     with a_server() as server:
-        desk.says(3, "say --format json", "consume", "wide", "--group", "g", "--max", "1", "--post", server.url)
+        desk.says(3, "use --format json", "consume", "wide", "--group", "g", "--max", "1", "--post", server.url)
         desk.call("consume", "wide", "--group", "other", "--max", "1", "--post", server.url, "--format", "json",
                   "--post-headers", "fields")
     request, = server.requests
@@ -189,8 +189,8 @@ def wrong_usage_is_refused_and_no_secret_is_repeated(desk: Desk) -> None:
     with a_server() as server:
         cases: list[tuple[Any, ...]] = [
             (2, "http or https", f"file://{desk.folder}/fields"), (2, "http or https", "orders"),
-            (2, "http or https", server.url + "\r\nA: b"), (2, "not empty", ""),
-            (2, "no user or password", server.url.replace("//", "//me:sesame@")),
+            (2, "http or https", server.url + "\r\nA: b"), (2, "must not be empty", ""),
+            (2, "must not contain a user or password", server.url.replace("//", "//me:sesame@")),
             (2, "300 to 599", server.url, "--never-again", "65"),
             (2, "Line 2", server.url, "--post-headers", "bad-fields"),
             (2, "Line 1", server.url, "--post-headers", "own-fields"),

@@ -97,7 +97,7 @@ def a_statement_that_waits_for_a_lock_is_cancelled(desk: Desk, server: Postgresq
         left = ("SELECT 1 FROM pg_stat_activity WHERE datname = 'locked' AND wait_event_type = 'Lock' "
                 "AND query_start < now() - interval '1500 ms'")
         until("and leaves none behind in the server", lambda: not db.rows(left))
-    until("the alarm ends", lambda: "outbox-late is over" in relay.text())
+    until("the alarm ends", lambda: "outbox-late has cleared" in relay.text())
     must("it was raised once", relay.text().count("outbox-late: ") == 1, relay.text())
     desk.stop(relay)
 

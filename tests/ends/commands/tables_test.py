@@ -68,7 +68,7 @@ def a_person_decides_about_held_rows(desk: Desk) -> None:
     until("two rows are held", lambda: [each["id"] for each in desk.objects("outbox", "list", "held.db", "--held")] == [1, 3])
     until("the alarm is a line of JSON", lambda: '"alarm":"outbox-held","raised":true' in relay.text())
     desk.says(4, "Rows are held", "outbox", "status", "held.db")
-    shown = desk.says(0, "Fault", "outbox", "show", "held.db", "1", "2") + desk.call("outbox", "list", "held.db")
+    shown = desk.says(0, "Error", "outbox", "show", "held.db", "1", "2") + desk.call("outbox", "list", "held.db")
     must("a key cannot steer the terminal", "\x1b" not in shown and "behind" in shown, shown)
     desk.says(2, "--yes", "outbox", "drop", "held.db", "3")
     desk.call("outbox", "drop", "held.db", "3", "99", "--yes", status=1)
@@ -78,7 +78,7 @@ def a_person_decides_about_held_rows(desk: Desk) -> None:
     desk.call("outbox", "flush", "held.db")
     must("the key's order is kept", desk.bodies("held") == ["free", "broken", "behind"], desk.bodies("held"))
     must("a relay ends well at a signal", desk.stop(relay) == 0)
-    desk.says(0, "none at work", "outbox", "status", "held.db")
+    desk.says(0, "none active", "outbox", "status", "held.db")
 
 
 def a_copy_and_a_restored_outbox_send_only_after_a_word(desk: Desk) -> None:
@@ -133,7 +133,7 @@ def a_statement_takes_effect_once(desk: Desk) -> None:
     desk.says(2, "--yes", "inbox", "forget", "sql.db", "--group", "g")
     desk.says(1, "no such record", "inbox", "forget", "sql.db", "--group", "g", "--log", "7", "--yes")
     desk.says(0, "2 messages forgotten", "inbox", "forget", "sql.db", "--group", "g", "--yes")
-    desk.says(0, "Nothing is done", "inbox", "status", "sql.db")
+    desk.says(0, "No messages were processed", "inbox", "status", "sql.db")
 
 
 def a_statement_obeys_foreign_keys(desk: Desk) -> None:
@@ -161,8 +161,8 @@ def an_outbox_without_its_relay_row_holds_what_was_under_way(desk: Desk) -> None
 def a_wrong_statement_costs_no_attempt(desk: Desk) -> None:
     desk.topic("typo", b'{"no": 2}', attempts=1)
     consume = ("consume", "typo", "--group", "g", "--max", "1", "--inbox", "sql.db", "--sql")
-    for part, statement in (("no such table", "INSERT INTO chargs VALUES (1)"), ("knows no value `:bdy`", "SELECT :bdy"),
-                            ("knows no value `?`", "SELECT ?"), ("knows no value `$1`", "SELECT $1"),
+    for part, statement in (("no such table", "INSERT INTO chargs VALUES (1)"), ("has no parameter `:bdy`", "SELECT :bdy"),
+                            ("has no parameter `?`", "SELECT ?"), ("has no parameter `$1`", "SELECT $1"),
                             ("one statement", "SELECT 1; COMMIT"), ("begins with", "COMMIT"), ("begins with", " "),
                             ("unrecognized token", "SELECT 'open")):
         desk.says(2, part, *consume, statement)
@@ -178,7 +178,7 @@ def a_command_is_not_run_for_what_is_done(desk: Desk) -> None:
     desk.call("publish", "exec", "--body", "2")
     must("one that records is not warned", "twice" not in desk.call(*consume, "python3 recording.py", "--max", "1"))
     desk.call("publish", "exec", "--body", "3")
-    desk.says(0, "does the work twice", *consume, "true", "--max", "1")
+    desk.says(0, "would process it twice", *consume, "true", "--max", "1")
     desk.call("group", "seek", "exec", "g", "earliest")
     desk.says(0, "(3 done before), 0 failed", *consume, "false", "--max", "3")
     must("the work is there once", desk.sqlite("exec.db", "SELECT * FROM charges") == [("1",), ("2",)])
@@ -222,8 +222,8 @@ def bad_input_is_refused_in_words(desk: Desk) -> None:
         (1, "cannot parse", "relay", "postgresql:dbname=postgresql://me:sesame@localhost/shop"),
         (1, "postgresql:dbname=shop", "outbox", "create", "postgres:dbname=shop"),
         (1, "99", "outbox", "show", "held.db", "99"), (2, "whole number", "outbox", "show", "held.db", "x"),
-        (2, "Name the rows", "outbox", "resend", "held.db"), (2, "100ms", "relay", "held.db", "--lease", "0"),
-        (2, "no name", "publish", "a b", "--outbox", "missing.db", "--body", "x"),
+        (2, "Give the ids of the rows", "outbox", "resend", "held.db"), (2, "100ms", "relay", "held.db", "--lease", "0"),
+        (2, "not a valid name", "publish", "a b", "--outbox", "missing.db", "--body", "x"),
         (2, "excludes", "publish", "till", "--outbox", "missing.db", "--producer", "p"),
         (2, "requires", "publish", "till", "--flush", "1s")]
     for status, part, *words in cases:

@@ -123,7 +123,7 @@ def no_worker_outlives_its_waybill(desk: Desk) -> None:
 def wrong_usage_is_refused_before_a_message_is_taken(desk: Desk) -> None:
     desk.topic("usage", b"one")
     consume = ("consume", "usage", "--group", "g", "--max", "1")
-    for part, *words in (("not empty", "--worker", ""), ("excludes", "--worker", "a", "--exec", "b"),
+    for part, *words in (("must not be empty", "--worker", ""), ("excludes", "--worker", "a", "--exec", "b"),
                          ("excludes", "--worker", "a", "--no-ack"), ("requires", "--jobs", "2"),
                          ("requires", "--inbox", "a.db"), ("requires", "--together", "2", "--exec", "a"),
                          ("1 to 255", "--worker", "a", "--never-again", "422")):

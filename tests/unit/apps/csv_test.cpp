@@ -59,7 +59,8 @@ TEST_CASE("what stands behind a closing quote is a mistake with its place", "[cs
   csv_record record{","};
   const auto read = record.add(R"(1,"say \"hello\"",x)");
   REQUIRE_FALSE(read);
-  CHECK(read.error().detail.find("closing quote of field 2 stands `hello") != std::string::npos);
+  CHECK(read.error().detail.find("closing quote of field 2 is followed by `hello") !=
+        std::string::npos);
 }
 
 TEST_CASE("the separator is what makes most fields, or shows the column", "[csv]") {

@@ -75,9 +75,8 @@ TEST_CASE("what programs put around the lines of a text belongs to no message",
   CHECK(all.bodies() == texts{"one", "two", "", "three", "fo\rur"});
   CHECK(all.items[0].as_it_stood() == "\xef\xbb\xbfone\r");
   CHECK(all.items[1].as_it_stood() == "two");
-  CHECK(all.told ==
-        "The input has a byte-order mark and line ends of Windows (CR LF), which belong "
-        "to no message; --raw sends lines as they are.");
+  CHECK(all.told == "The input has a byte-order mark and Windows line endings (CR LF), which are "
+                    "removed from the messages; --raw sends lines unchanged.");
   CHECK(read("one\n").told.empty());
 }
 
@@ -143,10 +142,10 @@ TEST_CASE("what is no record ends the reading, with its line", "[message_reader]
   CHECK(failure_of("a,b\n1,\"x\n2,y\n", csv(1u)).find("line 2 is never closed") !=
         std::string::npos);
   CHECK(failure_of("a,b\n1,2\n", csv("shop")) ==
-        "the first line has no column `shop`, but `a`, `b`");
+        "the first line has no column `shop`; its columns are `a`, `b`");
   CHECK(failure_of("a,a\n1,2\n", csv("a")).find("two columns") != std::string::npos);
   CHECK(failure_of("a;b,c\n", csv(1u)).find("--separator") != std::string::npos);
-  CHECK(failure_of("PK\x03\x04\x14\0\x06\0"s, csv(1u)).find("no CSV file") != std::string::npos);
+  CHECK(failure_of("PK\x03\x04\x14\0\x06\0"s, csv(1u)).find("not a CSV file") != std::string::npos);
   CHECK(failure_of("shop\nM\xfcller\n", csv("shop")).find("line 2, `M\\xfcller`, is not UTF-8") !=
         std::string::npos);
 }

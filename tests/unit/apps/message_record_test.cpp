@@ -79,17 +79,18 @@ TEST_CASE("a line that somebody wrote by hand needs a body alone") {
 
 TEST_CASE("what is wrong with a line is said") {
   using Catch::Contains;
-  CHECK_THAT(what_is_wrong_with("hello"), Contains("no JSON"));
+  CHECK_THAT(what_is_wrong_with("hello"), Contains("not valid JSON"));
   CHECK_THAT(what_is_wrong_with("{\"body\":\"M\xfcller\"}"), Contains("it is not UTF-8"));
   CHECK_THAT(what_is_wrong_with("{"), Contains("one line"));
   CHECK_THAT(what_is_wrong_with("[1]"), Contains("array"));
   CHECK_THAT(what_is_wrong_with("{}"), Contains("no `body`"));
-  CHECK_THAT(what_is_wrong_with(R"({"body":"x","kye":"k"})"), Contains("`kye` is no field"));
+  CHECK_THAT(what_is_wrong_with(R"({"body":"x","kye":"k"})"),
+             Contains("`kye` is not a message field"));
   CHECK_THAT(what_is_wrong_with(R"({"body":{"a":1}})"), Contains("`body` is object"));
   CHECK_THAT(what_is_wrong_with(R"({"body_base64":"a"})"), Contains("base64"));
   CHECK_THAT(what_is_wrong_with(R"({"body_base64":"a*bc"})"), Contains("`*`"));
   CHECK_THAT(what_is_wrong_with(R"({"body":"x","expires":"soon"})"),
-             Contains("`expires` is no time"));
+             Contains("`expires` is not a time"));
   CHECK_THAT(what_is_wrong_with(R"({"body":"x","headers":[{"value":"1"}]})"),
              Contains("no `name`"));
 }
@@ -128,14 +129,14 @@ TEST_CASE("messages that are gone are named, and why they are") {
     return browse_gap{2, {message_offset{from}, message_offset{end}}, maybe_unread};
   };
   CHECK(gap_text("orders", gap(0, 12'005)) ==
-        "orders/2: 0 to 12,004 are gone: every group had settled them.");
-  CHECK(gap_text("orders", gap(7, 8)) == "orders/2: 7 is gone: every group had settled it.");
-  CHECK(gap_text("orders", gap(7, 9, true)) ==
-        "orders/2: 7 to 8 are gone: settled by every group, or taken by the topic's retention.");
+        "orders/2: 0 to 12,004 were deleted: every group had settled them.");
+  CHECK(gap_text("orders", gap(7, 8)) == "orders/2: 7 was deleted: every group had settled it.");
+  CHECK(gap_text("orders", gap(7, 9, true)) == "orders/2: 7 to 8 were deleted: settled by every "
+                                               "group, or removed by the topic's retention.");
   gap_list many;
   for (std::uint64_t i = 0; i < 8; ++i)
     many.add(gap(100 * i, 100 * i + 10));
   const auto told = many.sentences("orders");
   REQUIRE(told.size() == gap_list::told_max + 1);
-  CHECK(told.back() == "Gone are 30 messages more, in 3 other places.");
+  CHECK(told.back() == "Also deleted: 30 messages, in 3 other ranges.");
 }

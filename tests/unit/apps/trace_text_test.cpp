@@ -56,14 +56,14 @@ TEST_CASE("a trace tells a message's life in words, and fits a terminal") {
         R"(orders/0/17: 312 bytes, key order\x0a17, in batch 4 of producer till (1 of 3),
   entry 9 of epoch 2
   2026-01-01T00:00:00.000Z      +0 ms           received from producer till
-  2026-01-01T00:00:00.001Z      +1 ms           on the disk of node 1
+  2026-01-01T00:00:00.001Z      +1 ms           stored on node 1
   2026-01-01T00:00:00.002Z      +2 ms           committed
   2026-01-01T00:00:00.003Z      +3 ms  billing  delivered to ann, attempt 1
-  2026-01-01T00:00:01.030Z   +1.030 s  billing  attempt 1 failed: ann gave it
-                                                up: card refused; it waits for 1
-                                                m 30 s
-  2026-01-01T02:00:00.000Z  +2 h 00 m  billing  acknowledged by somebody who is
-                                                not recorded
+  2026-01-01T00:00:01.030Z   +1.030 s  billing  attempt 1 failed: ann rejected
+                                                it: card refused; retry in 1 m
+                                                30 s
+  2026-01-01T02:00:00.000Z  +2 h 00 m  billing  acknowledged by an unrecorded
+                                                client
 For group billing it is settled.
 )");
 }
@@ -74,13 +74,14 @@ TEST_CASE("a trace says what it cannot tell") {
   life.told_until = start + 5s;
   const auto text = trace_text("orders", 0, life);
   CHECK(text.find("Not recorded: when it was committed.\n") != std::string::npos);
-  CHECK(text.find("no time to read what came after 2026-01-01T00:00:05.000Z") != std::string::npos);
+  CHECK(text.find("timed out before reading the history after 2026-01-01T00:00:05.000Z") !=
+        std::string::npos);
   message_trace gone;
   gone.told_from = start;
   CHECK(trace_text("orders", 0, gone) ==
-        "orders/0/0: no longer in the log: every group had settled it, or retention took\n"
-        "  it\n"
-        "The log tells nothing from before 2026-01-01T00:00:00.000Z.\n");
+        "orders/0/0: no longer in the log: every group had settled it, or retention\n"
+        "  deleted it\n"
+        "The log has no history from before 2026-01-01T00:00:00.000Z.\n");
 }
 
 TEST_CASE("a trace does not say settled of a group that never had the message") {
@@ -90,7 +91,7 @@ TEST_CASE("a trace does not say settled of a group that never had the message") 
   created.group = "billing";
   t.steps = {step(0ms, "received", "till"), step(1ms, "committed"), created};
   t.groups = {{"billing", "settled"}};
-  const std::string began_behind = "Group billing began behind it, and does not get it.\n";
+  const std::string began_behind = "Group billing started after it, and does not receive it.\n";
   CHECK(trace_text("orders", 0, t).find(began_behind) != std::string::npos);
   t.groups = {{"billing", "ready"}};
   CHECK(trace_text("orders", 0, t).find(began_behind) == std::string::npos);

@@ -58,8 +58,8 @@ TEST_CASE("a date without its dashes is no number of seconds, and what to write 
   CHECK_FALSE(parse_when("20270131"));
   CHECK(parse_when("20270131s") == when{20'270'131'000ms});
   CHECK(when_wanted("20270131") ==
-        "takes a number alone for seconds, and `20270131` looks like a time: write 2027-01-31, or "
-        "20270131s for so many seconds");
+        "reads a plain number as seconds, but `20270131` looks like a time: write 2027-01-31, or "
+        "20270131s for that many seconds");
   CHECK(when_wanted("1769860800").ends_with("write 2026-01-31T12:00:00.000Z"));
   CHECK(when_wanted("soon").find("2026-01-31 08:00") != std::string::npos);
 }
@@ -75,8 +75,8 @@ TEST_CASE("what was understood is told with its zone", "[when]") {
   const wall_time now{1'769'860'800'000ms};
   ::setenv("TZ", "UTC-2", 1);
   ::tzset();
-  CHECK(told_when(when{90min}, now) ==
-        "90m after the node has taken them (taken now: 2026-01-31T13:30:00.000Z = 15:30 +02:00)");
+  CHECK(told_when(when{90min}, now) == "90m after the node receives them (if received now: "
+                                       "2026-01-31T13:30:00.000Z = 15:30 +02:00)");
   CHECK(told_when(when{now}, now) == "2026-01-31T12:00:00.000Z = 14:00 +02:00");
   ::unsetenv("TZ");
   ::tzset();

@@ -35,7 +35,7 @@ TEST_CASE("what has the same cause and the same way out is told once, of where m
                 "  waybill trace orders/3/1\n"
                 "\n"
                 "orders/2\n"
-                "  9 messages wait. The same in 1 other partition, 12 messages in all.\n"
+                "  9 messages wait. The same in 1 other partition, 12 messages in total.\n"
                 "\n"
                 "  waybill consume orders\n"
                 "\n"
