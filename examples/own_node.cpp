@@ -37,7 +37,7 @@ alarm_sink_actor::behavior_type pager(alarm_sink_actor::pointer, const std::stri
   return {
       [to = std::make_shared<std::ofstream>(path, std::ios::app)](atom::alarm,
                                                                   const alarm_report& alarm) {
-        *to << (alarm.raised ? "raised " : "over ") << alarm.name << " (" << alarm.subject
+        *to << (alarm.raised ? "raised " : "cleared ") << alarm.name << " (" << alarm.subject
             << "): " << alarm.detail << ' ' << alarm.advice << std::endl;
         return done{};
       },

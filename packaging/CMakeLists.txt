@@ -7,7 +7,7 @@ install(CODE "
   foreach(file \"$<TARGET_FILE:waybill>\" \"$<TARGET_FILE:waybilld>\"
                \"${WAYBILL_WRITTEN_DIRECTORY}/waybilld.ini\")
     if(NOT EXISTS \"\${file}\")
-      message(FATAL_ERROR \"Waybill is not built yet, or not wholly. This builds it:\\n\"
+      message(FATAL_ERROR \"Waybill is not built yet, or only in part. This builds it:\\n\"
                           \"  cmake --build ${PROJECT_BINARY_DIR} --target installable\")
     endif()
   endforeach()"

@@ -20,13 +20,13 @@ set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME waybill)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SECTION net)
 set(CPACK_COMPONENT_RUNTIME_DESCRIPTION "message broker that never loses a confirmed message
-A producer gets a receipt for a message only when it is on disk. A consumer
-that dies before it acknowledges gets the message again. What nobody can
-process ends as a dead letter, with the reason. And the broker keeps books,
-which `waybill audit` proves to balance.
+A producer gets a receipt for a message only once it is on disk. If a
+consumer fails before it acknowledges, the message is redelivered. A message
+that cannot be processed becomes a dead letter, with the reason. `waybill audit`
+checks that every confirmed message is accounted for.
 
-This package has the command line (waybill), a node (waybilld) with its
-console, and a systemd unit for it, which is not started by itself.")
+This package contains the command line tool (waybill), the node (waybilld) with
+its web console, and a systemd unit, which is not started automatically.")
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 # For systemd-sysusers, which makes the node's user.
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_DEPENDS "systemd | systemd-standalone-sysusers")
@@ -37,10 +37,10 @@ set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA
 
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME waybill-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-set(CPACK_COMPONENT_DEV_DESCRIPTION "client library of the message broker Waybill, and its node as a library
-For CMake's find_package(waybill): waybill::client, and waybill::node for a
-node in a program of one's own; waybill::sqlite and waybill::postgresql for
-outbox and inbox. With the Cap'n Proto schemas, for clients in other languages.")
+set(CPACK_COMPONENT_DEV_DESCRIPTION "client and node libraries of the Waybill message broker
+For CMake's find_package(waybill): waybill::client, and waybill::node for
+embedding a node; waybill::sqlite and waybill::postgresql for outbox and inbox.
+Includes the Cap'n Proto schemas, for clients in other languages.")
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
     "libcapnp-dev (>= ${CapnProto_VERSION}), libcapnp-dev (<< ${CapnProto_VERSION}.1~), libssl-dev, libxxhash-dev, libzstd-dev")
 set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "libcaf-dev, libleveldb-dev, libsnappy-dev, libzookeeper-mt-dev")

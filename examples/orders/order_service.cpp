@@ -55,7 +55,7 @@ void mark_shipped(const waybill::message& m, waybill::any_step& step) {
 int main(int argc, char** argv) {
   if (argc != 3) {
     std::cerr << "Usage: order_service SERVERS DATABASE\n"
-                 "Takes a line for each order, NUMBER CARD CENTS, with ascending numbers.\n"
+                 "Reads one order per line, as NUMBER CARD CENTS, with ascending numbers.\n"
                  "Example: echo 17 4711 1999 | order_service 127.0.0.1:7411 shop.db\n";
     return 2;
   }

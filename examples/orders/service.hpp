@@ -30,7 +30,8 @@ struct order {
     order read;
     std::istringstream words{text};
     if (!(words >> read.number >> read.card >> read.cents) || !(words >> std::ws).eof())
-      throw waybill::never_again{"`" + text.substr(0, 80) + "` is no order: NUMBER CARD CENTS."};
+      throw waybill::never_again{"`" + text.substr(0, 80) +
+                                 "` is not an order: expected NUMBER CARD CENTS."};
     return read;
   }
   [[nodiscard]] waybill::outgoing_message as_message() const {

@@ -5,7 +5,7 @@
 `waybill relay` sends what it writes into the outbox. Any number of each may run.
 
 Example: waybill relay shipping.db &
-         waybill consume payments --group shipping --together 64 --worker './shipping.py shipping.db'
+         waybill consume payments --group shipping --batch 64 --worker './shipping.py shipping.db'
 """
 
 import json

@@ -71,37 +71,37 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: waybill, instance: depot-3}
             exp_annotations:
-              summary: "depot-3 does not answer. Look: waybill cluster status"
+              summary: "depot-3 is down or unreachable. Run: waybill cluster status"
       - eval_time: 7m
         alertname: WaybillPartitionsWait
         exp_alerts:
           - exp_labels: {severity: critical, instance: depot-1}
             exp_annotations:
-              summary: "2 partitions led by depot-1 confirm nothing: too few replicas answer. Look: waybill cluster status"
+              summary: "2 partitions led by depot-1 cannot confirm messages: too few replicas are available. Run: waybill cluster status"
       - eval_time: 7m
         alertname: WaybillMessagesLost
         exp_alerts:
           - exp_labels: {severity: critical, instance: depot-1}
             exp_annotations:
-              summary: "depot-1 has a list of lost messages. Look: waybill alarms"
+              summary: "depot-1 has a list of lost messages. Run: waybill alarms"
       - eval_time: 7m
         alertname: WaybillCriticalAlarm
         exp_alerts:
           - exp_labels: {severity: critical, instance: depot-1, name: messages-lost}
             exp_annotations:
-              summary: "messages-lost stands on depot-1. Look: waybill alarms"
+              summary: "messages-lost is active on depot-1. Run: waybill alarms"
       - eval_time: 7m
         alertname: WaybillBooksDiffer
         exp_alerts:
           - exp_labels: {severity: critical, instance: depot-1}
             exp_annotations:
-              summary: "An audit on depot-1 found a difference. Keep its data as they are. Look: waybill audit"
+              summary: "An audit on depot-1 found a mismatch. Leave its data unchanged. Run: waybill audit"
       - eval_time: 15m
         alertname: WaybillProducersRefused
         exp_alerts:
           - exp_labels: {severity: critical, code: disk_full}
             exp_annotations:
-              summary: "Producers are refused again and again: disk_full. Look: waybill alarms"
+              summary: "Publishes keep being refused: disk_full. Run: waybill alarms"
 
   - name: What needs somebody today is told when it lasts.
     interval: 1m
@@ -135,41 +135,41 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: "One batch in a hundred waits longer than half a second for its receipts. Is it a disk, or a follower? Compare waybill_commit_duration_seconds"
+              summary: "The 99th percentile of the confirm latency exceeds 0.5 s. To tell a slow disk from a slow follower, see waybill_commit_duration_seconds"
       - {eval_time: 15m, alertname: WaybillGroupLate}
       - eval_time: 30m
         alertname: WaybillGroupLate
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: billing}
             exp_annotations:
-              summary: "Group billing of orders is 30m 0s late. Look: waybill group why orders billing"
+              summary: "Group billing of orders is 30m 0s behind. Run: waybill group why orders billing"
       - eval_time: 30m
         alertname: WaybillDeadLetters
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: billing}
             exp_annotations:
-              summary: "Messages of orders become dead letters. Look: waybill dlq list orders --group billing"
+              summary: "Messages of orders are becoming dead letters. Run: waybill dlq list orders --group billing"
       - eval_time: 15m
         alertname: WaybillAtMinimum
         exp_alerts:
           - exp_labels: {severity: warning, instance: depot-1}
             exp_annotations:
-              summary: "One more failure stops 3 partitions led by depot-1. Look: waybill cluster status"
+              summary: "One more failure would stop 3 partitions led by depot-1. Run: waybill cluster status"
       - eval_time: 2h
         alertname: WaybillDiskFullSoon
         exp_alerts:
           - exp_labels: {severity: warning, instance: depot-1}
             exp_annotations:
-              summary: "The disk of depot-1 is full within a day, and then it refuses messages. Look: waybill topic list"
+              summary: "The disk of depot-1 will be full within a day, and publishes will then be refused. Run: waybill topic list"
       - eval_time: 20m
         alertname: WaybillLimitNear
         exp_alerts:
           - exp_labels: {severity: warning, instance: depot-1, limit: net.connections-max}
             exp_annotations:
-              summary: "net.connections-max of depot-1 is used to 90%. Look: waybill alarms"
+              summary: "net.connections-max of depot-1 is at 90%. Run: waybill alarms"
       - eval_time: 3h
         alertname: WaybillBooksUnchecked
         exp_alerts:
           - exp_labels: {severity: warning, instance: depot-1}
             exp_annotations:
-              summary: "The books of a partition led by depot-1 were not checked for 3h 0m 0s. Look: waybill alarms"
+              summary: "A partition led by depot-1 has not been audited for 3h 0m 0s. Run: waybill alarms"

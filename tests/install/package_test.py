@@ -181,7 +181,7 @@ def dpkg_installs_and_removes(runtime, development, work):
     said = run(*words, "--purge", "waybill", env=environment)
     must("a purge takes the configuration", not configuration.exists())
     must("and no messages, and says so",
-         (root / "var/lib/waybill/FORMAT").exists() and f"are kept: {root}/var/lib/waybill" in said, said)
+         (root / "var/lib/waybill/FORMAT").exists() and f"are kept in {root}/var/lib/waybill" in said, said)
     say("dpkg installs, upgrades, removes and purges; configuration and messages stay as long as they must")
 
 

@@ -43,7 +43,7 @@ class Broker:
 
     def has_started(self) -> bool:
         if not self.cluster.runs():
-            raise Trouble(f"The cluster did not start; its last words: {self.cluster.last_words()}")
+            raise Trouble(f"The cluster did not start; its last output: {self.cluster.last_words()}")
         said = re.search(r"^servers: (.*)\n", self.cluster.log.read_text(errors="replace"), re.MULTILINE)
         self.servers = said[1] if said else ""
         return bool(said)
@@ -53,7 +53,7 @@ class Broker:
             return subprocess.run([self.waybill, *words], env=self.environment, stdin=subprocess.DEVNULL,
                                   capture_output=True, text=True, timeout=PATIENCE_SECONDS)
         except subprocess.TimeoutExpired:
-            raise Trouble(f"`waybill {' '.join(words)}` did not end within {PATIENCE_SECONDS:.0f} s.") from None
+            raise Trouble(f"`waybill {' '.join(words)}` did not finish within {PATIENCE_SECONDS:.0f} s.") from None
 
     def must(self, *words: str) -> str:
         done = self.call(*words)

@@ -100,7 +100,7 @@ class Postgresql(Databases):
         words = [str(self.initdb), "-D", "data", "-U", "orders", "--auth=trust", "--no-sync", "--no-locale", "-E", "UTF8"]
         made = subprocess.run(words, capture_output=True, text=True, **self.how)
         if made.returncode != 0:
-            raise Trouble(f"PostgreSQL cannot make its files in {self.home}: {made.stderr.strip()}")
+            raise Trouble(f"PostgreSQL cannot create its files in {self.home}: {made.stderr.strip()}")
         self.start_server()
         for name in NAMES:
             self.execute("postgres", f"CREATE DATABASE {name}")
@@ -112,7 +112,7 @@ class Postgresql(Databases):
 
     def answers(self) -> bool:
         if not self.server.runs():
-            raise Trouble(f"PostgreSQL has ended; its last words: {self.server.last_words()}")
+            raise Trouble(f"PostgreSQL has exited; its last output: {self.server.last_words()}")
         with contextlib.suppress(self.driver.OperationalError):
             return bool(self.cursor("postgres"))
         return False

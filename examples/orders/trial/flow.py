@@ -126,7 +126,7 @@ class Flow:
                 return
             self.look_at_progress()
             if time.monotonic() - self.moved > PATIENCE_SECONDS:
-                raise Trouble(f"Nothing has moved for {PATIENCE_SECONDS:.0f} s, while the trial waited for {what}.")
+                raise Trouble(f"No progress for {PATIENCE_SECONDS:.0f} s, while the trial waited for {what}.")
             time.sleep(pause)
 
     def look_at_progress(self) -> None:

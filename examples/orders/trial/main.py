@@ -31,10 +31,10 @@ SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 ORDERS_MAX = 5_000_000
 EPILOG = """\
 With 9 kills every kind of process and every node is killed at least once; with PostgreSQL it takes 10. The seed
-decides the orders and the faults, but not the very moment of a kill. Data and logs lie in a temporary folder,
-which stays if the run fails.
+decides the orders and the faults, but not the exact time of a kill. Data and logs go to a temporary directory,
+which is kept if the run fails.
 
-Exit status: 0 every order was charged once and shipped once, and the books balance; 1 not so; 2 wrong usage.
+Exit status: 0 every order was charged once and shipped once, and the books balance; 1 otherwise; 2 usage error.
 Examples: examples/orders/run --orders 2000 --kills 6
           examples/orders/run --orders 2000 --kills 0 --without inbox
 """
@@ -43,7 +43,7 @@ Examples: examples/orders/run --orders 2000 --kills 6
 def number_within(least: int, most: int) -> Callable[[str], int]:
     def read(text: str) -> int:
         if not (text.isdecimal() and len(text) < 20 and least <= int(text) <= most):
-            raise argparse.ArgumentTypeError(f"wants a number from {least} to {most}, not `{text[:40]}`")
+            raise argparse.ArgumentTypeError(f"must be a number from {least} to {most}, not `{text[:40]}`")
         return int(text)
     return read
 
@@ -52,14 +52,14 @@ def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="examples/orders/run", description=__doc__, epilog=EPILOG,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("--orders", metavar="N", type=number_within(1, ORDERS_MAX), default=100_000, help="so many orders (100000)")
-    add("--kills", metavar="N", type=number_within(0, 10_000), default=50, help="so many SIGKILLs (50)")
-    add("--hangs", metavar="N", type=number_within(0, 10_000), help="so many hangs (a fifth of the kills)")
-    add("--seed", metavar="N", type=number_within(0, 2**53), default=random.randrange(1_000_000), help="(a random one)")
-    add("--database", choices=("sqlite", "postgresql"), default="sqlite", help="files, or a server of the run's own (sqlite)")
-    add("--without", choices=("inbox",), help="make the inboxes forget what is done: the run must fail")
-    add("--bin", metavar="DIR", type=Path, help="build nothing, and take the programs of this build: build/release")
-    add("--json", action="store_true", help="print one object, with every fault in it")
+    add("--orders", metavar="N", type=number_within(1, ORDERS_MAX), default=100_000, help="number of orders (100000)")
+    add("--kills", metavar="N", type=number_within(0, 10_000), default=50, help="number of SIGKILLs (50)")
+    add("--hangs", metavar="N", type=number_within(0, 10_000), help="number of hangs (a fifth of the kills)")
+    add("--seed", metavar="N", type=number_within(0, 2**53), default=random.randrange(1_000_000), help="seed (random)")
+    add("--database", choices=("sqlite", "postgresql"), default="sqlite", help="files, or a temporary server (sqlite)")
+    add("--without", choices=("inbox",), help="disable deduplication, which must make the run fail")
+    add("--bin", metavar="DIR", type=Path, help="use the programs of this build, such as build/release, instead of building")
+    add("--json", action="store_true", help="print the result as one JSON object, including every fault")
     options = parser.parse_args()
     if options.hangs is None:
         options.hangs = math.ceil(options.kills / 5)
@@ -74,7 +74,7 @@ def find_programs(options: argparse.Namespace) -> dict[str, str]:
     if options.bin is None:
         purposes = ["build", "postgresql"] if options.database == "postgresql" else ["build"]
         if subprocess.run([EXAMPLE / "trial/build", *purposes], stdout=sys.stderr).returncode != 0:
-            raise Trouble("The programs could not be built; the reason stands above.")
+            raise Trouble("The programs could not be built; see the output above.")
     folder = (options.bin or EXAMPLE / "../../build/release").resolve()
     build = folder.parent if folder.name == "apps" else folder
     found = {}
@@ -82,7 +82,7 @@ def find_programs(options: argparse.Namespace) -> dict[str, str]:
         places = [folder / name, build / "apps" / name / name, build / "examples/orders" / name]
         found[name] = next((str(each) for each in places if each.is_file() and os.access(each, os.X_OK)), "")
         if not found[name]:
-            raise Trouble(f"`{name}` is not in {folder}: build it, or leave out --bin.")
+            raise Trouble(f"`{name}` is not in {folder}: build it, or omit --bin.")
     return found
 
 
@@ -162,7 +162,7 @@ def main() -> int:
     except KeyboardInterrupt:
         if folder:
             shutil.rmtree(folder, ignore_errors=True)
-        print("orders: broken off; every process is ended.", file=sys.stderr)
+        print("orders: interrupted; all processes were stopped.", file=sys.stderr)
         return 130
     if result["passed"]:
         shutil.rmtree(folder)

@@ -23,7 +23,7 @@ def wait_for(what: str, is_there: Callable[[], object], pause: float = 0.05) -> 
     end = time.monotonic() + PATIENCE_SECONDS
     while not is_there():
         if time.monotonic() > end:
-            raise Trouble(f"Waited {PATIENCE_SECONDS:.0f} s in vain for {what}.")
+            raise Trouble(f"Timed out after {PATIENCE_SECONDS:.0f} s waiting for {what}.")
         time.sleep(pause)
 
 

@@ -34,7 +34,7 @@ class Services:
             "order service": [self.shop],
             "payment": two("payment", programs["payment"], broker.servers, databases.address("billing")),
             "shipping": two("shipping", broker.waybill, "consume", "payments", "--group", "shipping", "--worker", worker,
-                            "--together", "64"),
+                            "--batch", "64"),
             "relay": two("relay", broker.waybill, "relay", shipping, "--lease", f"{LEASE_SECONDS}s"),
         }
         self.all = [each for kind in self.of_kind.values() for each in kind]
@@ -62,7 +62,7 @@ class Services:
     def note_own_end(self, process: Process) -> None:
         self.own_ends.append(process.name)
         if self.own_ends.count(process.name) > OWN_ENDS_MAX:
-            raise Trouble(f"{process.name} ends again and again; its last words: {process.last_words()}")
+            raise Trouble(f"{process.name} keeps exiting; its last output: {process.last_words()}")
         self.starts_at[process] = time.monotonic() + RESTART_SECONDS
 
     def are_well(self) -> bool:

@@ -58,7 +58,7 @@ def fault_lines(faults: list[dict[str, Any]]) -> list[str]:
         lines.append(wrapped(label, f"{kinds.total()}: {each_kind}" if kinds else "0"))
     if faults:
         under_way = [each["under_way"] for each in faults]
-        lines.append(wrapped("", f"each time with {min(under_way):,} to {max(under_way):,} orders under way"))
+        lines.append(wrapped("", f"each time with {min(under_way):,} to {max(under_way):,} orders in flight"))
     return lines
 
 
