@@ -20,3 +20,6 @@ waybill_label(ratchet_self_test LABELS architecture)
 # What g++ 12 compiles wrongly in a coroutine.
 add_test(NAME awaits COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/awaits.py ${PROJECT_SOURCE_DIR})
 waybill_label(awaits LABELS architecture)
+
+waybill_program_test(lint_self_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py LABELS architecture)
