@@ -151,7 +151,7 @@ class Zsh:
     """A zsh on a terminal of its own."""
 
     def __init__(self, directory):
-        must("zsh is installed (scripts/install-packages check)", shutil.which("zsh"))
+        must("zsh is installed (scripts/install-packages check-all)", shutil.which("zsh"))
         self.process, self.terminal = pty.fork()
         if self.process == 0:
             os.execvpe("zsh", ["zsh", "-f", "-i"], dict(os.environ, TERM="dumb", PS1="> "))

@@ -20,7 +20,7 @@ USER = "me"
 class Postgresql:
     def __init__(self, home: Path) -> None:
         servers = sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))
-        must("PostgreSQL is installed (scripts/install-packages check)", servers)
+        must("PostgreSQL is installed (scripts/install-packages check-all)", servers)
         self.program, self.home, self.port, self.password = servers[-1], home, free_port(), secrets.token_hex(16)
         self.how: dict[str, Any] = {"cwd": home, "stdout": subprocess.DEVNULL}
         if os.geteuid() == 0:  # the server refuses root
