@@ -207,6 +207,19 @@ std::optional<std::uint64_t> call::size(std::string_view name) const {
   return read.value;
 }
 
+std::string_view call::either(std::string_view name, std::string_view older_name) const {
+  const auto is_given = [this](std::string_view each) {
+    return field(each) != nullptr ||
+           std::ranges::count(query_, each, &parameters::value_type::first) > 0;
+  };
+  if (!is_given(older_name))
+    return name;
+  if (is_given(name) && texts(name) != texts(older_name))
+    throw bad_argument("`" + std::string{older_name} + "` is the older name of `" +
+                       std::string{name} + "`, and their values differ: give only one of them");
+  return older_name;
+}
+
 std::size_t call::limit() const { return number("limit", {1, page_max}).value_or(page_usual); }
 
 std::string call::link_with(const parameters& changed) const {

@@ -45,6 +45,10 @@ public:
   /// The body's field as it is; null: there is none.
   [[nodiscard]] const json* field(std::string_view name) const;
 
+  /// For an argument that has two names: the one to read it by. The views must outlive the result.
+  /// @throws problem: both are given, with different values
+  [[nodiscard]] std::string_view either(std::string_view name, std::string_view older_name) const;
+
   /// `limit`: items on a page, 100 unless it is given, 1,000 at the most.
   [[nodiscard]] std::size_t limit() const;
   /// This request's path and query with these parameters replaced: a list's `next`.

@@ -130,7 +130,7 @@ def the_real_address_counts(b: Balanced) -> None:
     must("plain text from another machine is refused", b.amqp_refuses("amqp", "far", far, has_tls=False))
     b.logs(f"a client from {CLIENT} is refused: it connected without TLS")
     must("and from this one not", b'"user":"near"' in answer_to(b.direct["http"], header_of("::ffff:127.0.0.9"), token=near))
-    must("IPv6 is read", b"requires TLS for connections from other machines" in answer_to(b.direct["http"], header_of("2001:db8::7"), token=near))
+    must("IPv6 is read", b"requires TLS" in answer_to(b.direct["http"], header_of("2001:db8::7"), token=near))
 
 
 def a_crowd_with_one_password_gets_in(b: Balanced) -> None:

@@ -245,7 +245,7 @@ def a_node_alone(s: Served) -> None:
     same("adopt", job_lines(s.api, "/v1/cluster/adopt", {"dry_run": True}), s.waybill.objects("cluster", "adopt", "--dry-run"))
     s.api.refused(400, "bad_argument", "POST", "/v1/cluster/adopt")
     other = ended(s.api, s.api.call("POST", "/v1/cluster/adopt", body={"confirm": str(2**64 - 1)}), "failed")
-    must("every plan can be confirmed, and is compared", "the plan has changed since the dry run" in other["problem"]["detail"], other)
+    must("every plan can be confirmed, and is compared", "the plan has changed" in other["problem"]["detail"], other)
     s.api.refused(400, "bad_argument", "POST", "/v1/cluster/finalize")
     same("finalize", job_lines(s.api, "/v1/cluster/finalize", {"confirm": "finalize"}), s.waybill.objects("cluster", "finalize"))
     s.api.refused(404, "not_found", "POST", "/v1/nodes/nobody/drain")

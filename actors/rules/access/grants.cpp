@@ -90,7 +90,10 @@ std::string deed_of(const need& what) {
 
 result<grant> parse_grant(std::string_view text) {
   const auto space = std::min(text.find(' '), text.size());
-  const auto* const known = std::ranges::find(verb_names, text.substr(0, space));
+  const auto word = text.substr(0, space);
+  // Stored and listed as `look`, the only name that 0.1.0 can read.
+  const auto* const known =
+      std::ranges::find(verb_names, word == "monitor" ? std::string_view{"look"} : word);
   if (known == verb_names.end())
     return failure{ec::bad_argument,
                    "a grant must begin with publish, consume, monitor, manage or administer"};
@@ -110,7 +113,7 @@ result<grant> parse_grant(std::string_view text) {
   if (!is_name_pattern(made.topic))
     return failure{
         ec::bad_argument,
-        std::string{*known} +
+        std::string{word} +
             " needs one topic, such as orders or orders*, where * matches any characters"};
   return made;
 }
@@ -149,9 +152,11 @@ grant least_grant(const need& what) {
 }
 
 failure not_granted(const std::string& user, const need& what) {
+  const auto least = least_grant(what);
+  const auto option = least.what == verb::look ? "monitor " + least.topic : to_string(least);
   return {ec::not_allowed, user + " may not " + deed_of(what) +
                                "; an administrator can change that: waybill user set " + user +
-                               " --" + to_string(least_grant(what))};
+                               " --" + option};
 }
 
 } // namespace waybill

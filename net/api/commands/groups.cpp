@@ -68,7 +68,7 @@ reply set_group(call& c) {
 reply seek_group(call& c) {
   const admin::seek_wish wish{c.name("topic"),  c.name("group"),
                               c.required("to"), small_number(c, "partition"),
-                              is_dry(c),        is_on(c, "for_good")};
+                              is_dry(c),        is_on(c, c.either("permanent", "for_good"))};
   const auto target = admin::target_of(wish);
   if (wish.for_good && !wish.dry_run)
     c.confirm(wish.group);

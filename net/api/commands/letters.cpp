@@ -22,14 +22,15 @@ bool is_given_empty(const call& c, const std::string& name) {
   if (const auto* given = c.field(name); given && !given->is_string())
     return given->empty();
   const auto text = c.text(name);
-  return text && text->empty() && name != "shape";
+  return text && text->empty() && name != "pattern" && name != "shape";
 }
 
 admin::letter_choice choice_of(const call& c) {
-  for (const std::string name : {"why", "reason", "since", "key", "all", "ids", "shape"})
+  for (const std::string name : {"why", "reason", "since", "key", "all", "ids", "pattern", "shape"})
     if (is_given_empty(c, name))
       throw bad_argument("`" + name + "` is empty: omit it, or give it a value");
-  admin::letter_choice choice{c.text("why"), c.text("reason"), {}, c.text("key"), c.texts("shape")};
+  admin::letter_choice choice{
+      c.text("why"), c.text("reason"), {}, c.text("key"), c.texts(c.either("pattern", "shape"))};
   if (choice.why && std::ranges::count(admin::letter_whys, *choice.why) == 0)
     throw bad_argument("`why` must be one of " +
                        admin::joined({admin::letter_whys.begin(), admin::letter_whys.end()}, ", ") +

@@ -49,7 +49,7 @@ reply message_body(call& c) {
 reply trace_key(call& c) {
   expect_contents(c);
   const admin::key_wish wish{c.name("topic"), c.required("key"),
-                             small_number(c, "most", {1, 100}).value_or(10)};
+                             small_number(c, c.either("max", "most"), {1, 100}).value_or(10)};
   const auto until = std::chrono::steady_clock::now() + key_search_within;
   std::vector<admin::message_place> places;
   auto notes = json::array();

@@ -21,8 +21,8 @@ token_wish token_of(const call& c) {
 user_update update_of(const call& c) {
   user_update update{.grant = c.texts("grant"),
                      .withdraw = c.texts("withdraw"),
-                     .certify = c.texts("certify"),
-                     .uncertify = c.texts("uncertify"),
+                     .certify = c.texts(c.either("certificate", "certify")),
+                     .uncertify = c.texts(c.either("no_certificate", "uncertify")),
                      .is_local = c.flag("local"),
                      .password = c.text("password"),
                      .end_connections = is_on(c, "end_connections")};

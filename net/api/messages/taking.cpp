@@ -66,7 +66,7 @@ class one_take {
 public:
   one_take(const message_desk& desk, const call& c, need on)
       : desk_{desk}, call_{c}, on_{std::move(on)}, bounds_{c.node().node->bounds},
-        most_{c.number("most", {1, take_most_max}).value_or(1)}, wait_{wait_of(c)},
+        most_{c.number(c.either("max", "most"), {1, take_most_max}).value_or(1)}, wait_{wait_of(c)},
         lease_{lease_span(c, "lease")}, line_{c.node()} {}
 
   json run() {

@@ -139,7 +139,7 @@ reply overview_from_board(call& c, node_row_cache& cache) {
 // ---- One group ----------------------------------------------------------------------------------
 
 reply series_of_group(call& c) {
-  const auto span = c.span("span").value_or(fine_scale.reach * slot_length);
+  const auto span = c.span(c.either("duration", "span")).value_or(fine_scale.reach * slot_length);
   if (span < slot_length || span > coarse_scale.reach * slot_length)
     throw bad_argument(
         "the duration must be 10s to 48h: use Prometheus for longer series (docs/monitoring.md)");
