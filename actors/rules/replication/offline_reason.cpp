@@ -21,7 +21,8 @@ std::string listed_nodes(const std::set<std::string>& nodes, const std::string& 
 } // namespace
 
 std::string with_awaited_nodes(std::string reason, const offline_replicas& nodes) {
-  constexpr std::string_view repeat = "; repeat";
+  // The usual reasons end in "; repeat", the only ending that nodes of 0.1.0 recognise.
+  const std::string_view repeat = reason.ends_with("; try again") ? "; try again" : "; repeat";
   if (!reason.ends_with(repeat) && !reason.ends_with("no leader yet"))
     return reason;
   const auto is_up = [&nodes](const std::string& each) { return nodes.reachable.contains(each); };

@@ -26,6 +26,8 @@ TEST_CASE("an offline partition names the nodes without which no leader begins",
   CHECK_THAT(with_awaited_nodes(ended, {{"a", "b"}, {"a", "b", "c", "d"}, 2, {"c", "d"}}),
              Catch::Contains("node a or node b,"));
   CHECK(with_awaited_nodes(ended, {{"a", "b", "c"}, {"a", "b", "c"}, 2, {"b", "c"}}) == ended);
+  CHECK(with_awaited_nodes("it is starting; try again", {{"a"}, {"a"}, 1, {}}) ==
+        "it is starting; it waits for node a, which cannot be reached: start that node");
   CHECK(with_awaited_nodes("it is damaged", {{"a"}, {"a"}, 1, {}}) == "it is damaged");
 }
 
