@@ -146,9 +146,8 @@ struct service::impl {
         return watch(c, *as);
       const auto& code = endpoint_of(*where.to);
       if (node.only_looks && where.to->method != "GET" && code.effect == effect::changes)
-        throw problem{
-            {ec::not_allowed,
-             "this node is read-only over HTTP (http.access = look): use the command line"}};
+        throw problem{{ec::not_allowed, "this node allows no changes over HTTP (http.access = "
+                                        "read-only): use the command line"}};
       if (const auto format = where.to->columns.empty() || where.to->method != "GET"
                                   ? list_format::page
                                   : format_of(c);

@@ -23,9 +23,8 @@ bool is_dry(const call& c) {
   if (is_on(c, "dry_run"))
     return true;
   if (c.node().only_looks)
-    throw problem{
-        {ec::not_allowed,
-         "this node allows only a dry run over HTTP (http.access = look): use the command line"}};
+    throw problem{{ec::not_allowed, "this node allows only a dry run over HTTP (http.access = "
+                                    "read-only): use the command line"}};
   return false;
 }
 
