@@ -7,10 +7,6 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-// The manifest of Debian's package names all other classes needed, except those for the log.
-constexpr const char* zookeeper_classes =
-    "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar";
-
 bool has_setting(const programs& with, std::string_view beginning) {
   return std::ranges::any_of(
       with.settings, [beginning](const std::string& each) { return each.starts_with(beginning); });
@@ -32,7 +28,7 @@ process_plan plan_of_zookeeper(const plan& p, const programs& with) {
                 "-XX:TieredStopAtLevel=1",
                 "-Dlog4j.configuration=file:log4j.properties",
                 "-cp",
-                zookeeper_classes,
+                with.zookeeper_classes,
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                 "./zoo.cfg"};
   return made;

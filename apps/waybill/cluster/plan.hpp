@@ -28,6 +28,7 @@ struct plan {
 struct programs {
   std::filesystem::path java, waybilld;
   std::vector<std::string> settings{}; ///< of every node, `KEY=VALUE`
+  std::string zookeeper_classes{};     ///< Java's class path
 };
 
 struct process_plan {

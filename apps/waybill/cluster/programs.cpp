@@ -40,6 +40,22 @@ std::optional<path> beside_us(const std::string& name) {
   return std::nullopt;
 }
 
+/// ZooKeeper's own binary release in $ZOOKEEPER_HOME, or else Debian's package.
+std::optional<std::string> zookeeper_class_path() {
+  std::error_code unknown;
+  if (const auto* value = std::getenv("ZOOKEEPER_HOME")) { // NOLINT(concurrency-mt-unsafe)
+    const auto home = std::filesystem::absolute(value, unknown);
+    for (const auto& each : std::filesystem::directory_iterator{home / "lib", unknown})
+      if (each.path().stem().string().starts_with("zookeeper") && each.path().extension() == ".jar")
+        return (home / "lib/*").string() + ":" + (home / "conf").string();
+  }
+  if (!std::filesystem::exists("/usr/share/java/zookeeper.jar", unknown))
+    return std::nullopt;
+  // The package's manifest names all other classes needed, except those for the log.
+  return "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:"
+         "/usr/share/java/log4j-1.2.jar";
+}
+
 } // namespace
 
 result<programs> find_programs(const path& waybilld) {
@@ -60,9 +76,12 @@ result<programs> find_programs(const path& waybilld) {
     return failure{ec::not_found, "There is no `java` in $PATH, which ZooKeeper needs: install the "
                                   "package `default-jre-headless`."};
   found.java = *java;
-  if (!std::filesystem::exists("/usr/share/java/zookeeper.jar"))
+  const auto classes = zookeeper_class_path();
+  if (!classes)
     return failure{ec::not_found, "ZooKeeper is not installed (/usr/share/java/zookeeper.jar): "
-                                  "install the package `zookeeper`."};
+                                  "install the package `zookeeper`, or set ZOOKEEPER_HOME to "
+                                  "ZooKeeper's unpacked binary release."};
+  found.zookeeper_classes = *classes;
   return found;
 }
 
