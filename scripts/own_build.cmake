@@ -34,6 +34,10 @@ endif()
 target_compile_options(waybill_options INTERFACE
   "$<BUILD_INTERFACE:-Wall;-Wextra;-Wshadow=local;-Woverloaded-virtual;@${werror_file}>"
   $<BUILD_INTERFACE:-fdiagnostics-color=auto>)
+# From version 13 on, g++ suspects every function that takes a temporary and returns a reference.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  target_compile_options(waybill_options INTERFACE $<BUILD_INTERFACE:-Wno-dangling-reference>)
+endif()
 if(WAYBILL_SANITIZE)
   target_compile_options(waybill_options INTERFACE -fsanitize=address,undefined
                          -fno-sanitize-recover=undefined -fno-omit-frame-pointer

@@ -18,3 +18,5 @@ waybill_program_test(manual
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/manual_test.py
           --build ${PROJECT_BINARY_DIR}
   LABELS install)
+add_test(NAME other_linux COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/other_linux_test.py)
+waybill_label(other_linux LABELS install)

@@ -59,7 +59,8 @@ class Project:
 def what_is_missing_is_named(prefix, work):
     client, node = Project(prefix, work, "client"), Project(prefix, work, "node")
     said = client.refusal("-DCMAKE_DISABLE_FIND_PACKAGE_CapnProto=ON")
-    must("Cap'n Proto is named, and its package", "Cap'n Proto 0.9.2 (Debian: libcapnp-dev)" in said, said)
+    version = run("capnp", "--version").split()[-1]
+    must("Cap'n Proto is named, and its package", f"Cap'n Proto {version} (Debian: libcapnp-dev)" in said, said)
     said = node.refusal("-DCMAKE_DISABLE_FIND_PACKAGE_CAF=ON", "-DCMAKE_DISABLE_FIND_PACKAGE_leveldb=ON")
     must("CAF and LevelDB are named, and their packages",
          "waybill::node needs what is not installed: CAF 0.17.6 (Debian: libcaf-dev), LevelDB" in said

@@ -83,8 +83,10 @@ def the_programs(package):
                       "/usr/share/doc/waybill/console-licences.txt",
                       "/usr/share/waybill/prometheus/waybill.rules.yml", "/usr/share/waybill/grafana/waybill.json")
     wanted = re.findall(r"[a-z0-9.+-]+(?= |,|$)", re.sub(r"\([^)]*\)", "", package.fields["Depends"]))
-    for library in ("libc6", "libcapnp-0.9.2", "libcaf-core0.17", "libleveldb1d", "libxxhash0"):
-        must(f"it depends on {library}", library in wanted, package.fields["Depends"])
+    capnp = "libcapnp-" + run("capnp", "--version").split()[-1]
+    for library in ("libc6", capnp, "libcaf-core0.17", "libleveldb1d", "libxxhash0"):
+        # Debian 13 has renamed the libraries whose interface has a time_t.
+        must(f"it depends on {library}", library in wanted or f"{library}t64" in wanted, package.fields["Depends"])
     must("and on nothing that programs are built with", not [each for each in wanted if each.endswith("-dev")])
     conffiles = (package.control / "conffiles").read_text().split()
     must("the configuration is the administrator's", conffiles == ["/etc/waybill/waybilld.ini"], conffiles)

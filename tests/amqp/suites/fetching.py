@@ -55,9 +55,9 @@ def from_npm(pins: tuple[Pin, ...], target: pathlib.Path) -> None:
 def debian_archive() -> str:
     """Where this machine gets Debian's packages from. It need not have apt's lists."""
     targets = step(pathlib.Path("/"), "apt-get", "indextargets", "--no-release-info", "--format", "$(RELEASE) $(REPO_URI)")
-    found = [line.split()[1] for line in targets.splitlines() if line.split()[0] == DEBIAN_RELEASE]
+    found = [line.split()[1] for line in targets.splitlines() if line.split()[0] in (DEBIAN_RELEASE, "trixie")]
     if not found:
-        sys.exit(f"none of apt's sources is Debian's {DEBIAN_RELEASE}, whose source packages have the tests")
+        sys.exit(f"none of apt's sources is Debian 12 or 13; the source packages of {DEBIAN_RELEASE} have the tests")
     return next((each for each in found if each.rstrip("/").endswith("/debian")), found[0])
 
 
