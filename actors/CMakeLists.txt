@@ -53,7 +53,8 @@ target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 add_library(waybill_figures STATIC
   figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/partitions_page.cpp figures/metrics_text.cpp
   figures/partition_figures.cpp figures/publish_times.cpp figures/topic_sums.cpp
-  figures/letter_count.cpp figures/node_trends.cpp figures/own_summary.cpp figures/series.cpp figures/edge_counters.cpp)
+  figures/letter_count.cpp figures/node_trends.cpp figures/own_summary.cpp figures/series.cpp figures/edge_counters.cpp
+  figures/client_lists.cpp figures/connection_registry.cpp figures/node_history.cpp)
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The actors: thin shells around the rules and the store.

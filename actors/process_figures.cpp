@@ -38,16 +38,21 @@ void count_files(process_figures& into) {
 
 } // namespace
 
-process_figures read_process_figures() {
+process_figures read_process_usage() {
   process_figures found;
-  found.process = static_cast<std::uint64_t>(::getpid());
-  std::ifstream{"/proc/sys/kernel/random/boot_id"} >> found.machine;
   rusage used{};
   if (::getrusage(RUSAGE_SELF, &used) == 0) {
     found.cpu_user = span_of(used.ru_utime);
     found.cpu_system = span_of(used.ru_stime);
   }
   read_memory(found);
+  return found;
+}
+
+process_figures read_process_figures() {
+  auto found = read_process_usage();
+  found.process = static_cast<std::uint64_t>(::getpid());
+  std::ifstream{"/proc/sys/kernel/random/boot_id"} >> found.machine;
   count_files(found);
   return found;
 }

@@ -20,6 +20,8 @@ struct process_figures {
 
 /// Any thread; reads a few small files of the system.
 [[nodiscard]] process_figures read_process_figures();
+/// Only CPU and memory, which is cheap however many files are open. Any thread.
+[[nodiscard]] process_figures read_process_usage();
 /// Restarts the count of the peak. Does nothing if the system does not allow it.
 void reset_memory_peak();
 

@@ -6,6 +6,7 @@
 // would look like a restarted node, and spoil the rates made of it.
 #pragma once
 
+#include "actors/figures/connection_registry.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/partition_figures.hpp"
 #include "actors/rules/alarms/alarms.hpp"
@@ -121,6 +122,7 @@ public:
   std::array<std::atomic<std::uint64_t>, 256> refused{}; ///< requests of producers, by `ec`
   const std::shared_ptr<node_memory> memory = std::make_shared<node_memory>();
   edge_counters edges;
+  const std::shared_ptr<connection_registry> clients = std::make_shared<connection_registry>();
 
   /// A batch was confirmed to its producer, `took` after it came. `first`: its first message.
   void confirmed(std::string_view topic, std::uint32_t partition, message_offset first,

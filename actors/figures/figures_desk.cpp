@@ -27,7 +27,7 @@ struct figures_desk_state {
     else if (wish->what == group_wish::kind::reasons)
       letters.tell_reasons(wish, answer);
     else
-      answer(std::make_shared<const group_part>(recorder.series_for(*wish)));
+      answer(std::make_shared<const group_part>(recorder.part_for(*wish)));
   }
 };
 

@@ -56,4 +56,17 @@ group_figures& group_figures::operator+=(const group_figures& other) noexcept {
   return *this;
 }
 
+std::uint64_t partition_figures::bytes_of_newest(std::uint64_t messages) const noexcept {
+  std::uint64_t bytes = 0;
+  for (const auto& each : {marked, unmarked}) {
+    if (messages < each.messages)
+      return bytes + static_cast<std::uint64_t>(static_cast<double>(each.bytes) /
+                                                static_cast<double>(each.messages) *
+                                                static_cast<double>(messages));
+    messages -= each.messages;
+    bytes += each.bytes;
+  }
+  return bytes;
+}
+
 } // namespace waybill

@@ -80,6 +80,19 @@ struct books_check {
 };
 using books_checks = std::vector<books_check>;
 
+/// A consumer that has unacknowledged messages of a partition, or is silent.
+struct lease_holder {
+  std::string group, name;
+  std::uint64_t unacked = 0;
+  wall_time since{}; ///< when it got the message with the lowest offset
+  bool is_silent = false;
+};
+
+/// A stretch of a log.
+struct log_volume {
+  std::uint64_t messages = 0, bytes = 0;
+};
+
 struct partition_figures {
   std::string topic;
   /// Without what only the store knows: `first` is `next`, and `held` counts dropped messages too.
@@ -96,6 +109,13 @@ struct partition_figures {
   std::vector<std::pair<std::string, std::uint64_t>> behind;
   /// For limits of a group: the fullest group.
   std::array<std::uint64_t, leader_limits.size()> fill{};
+  std::vector<lease_holder> holders{};
+  /// All that was ever published, split at the first of retention's marks.
+  log_volume unmarked{}, marked{};
+
+  /// The size of the newest `messages`. The store counts no bytes by partition, so this is exact
+  /// only until some message has been deleted.
+  [[nodiscard]] std::uint64_t bytes_of_newest(std::uint64_t messages) const noexcept;
 };
 
 } // namespace waybill

@@ -71,11 +71,19 @@ void series_store::record(time_slot now, std::span<const report_ptr> led) {
 void series_store::refresh(time_slot now, std::span<const report_ptr> led) { take(now, led, 0); }
 
 void series_store::take(time_slot now, std::span<const report_ptr> led, float share) {
-  for (const auto& report : led)
-    for (const auto& group : report->view.groups)
-      add_point(groups_[{report->partition.topic, group.group}].sum,
-                {now, 1, group.ready, group.dead_held, group.oldest, static_cast<float>(report->in),
-                 static_cast<float>(report->rates_of(group.group).out)});
+  const bool is_by_topic = subject_ == group_wish::subject::topic;
+  for (const auto& report : led) {
+    const series_point partition{now, 1, 0, 0, {}, static_cast<float>(report->in)};
+    if (is_by_topic)
+      add_point(groups_[{report->partition.topic, ""}].sum, partition);
+    for (const auto& group : report->view.groups) {
+      auto& sum = groups_[{report->partition.topic, is_by_topic ? "" : group.group}].sum;
+      if (!is_by_topic)
+        add_point(sum, partition);
+      add_point(sum, {now, 0, group.ready, group.dead_held, group.oldest, 0,
+                      static_cast<float>(report->rates_of(group.group).out)});
+    }
+  }
   bytes_ = 0;
   for (auto at = groups_.begin(); at != groups_.end();) {
     auto& [name, each] = *at;

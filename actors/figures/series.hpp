@@ -19,7 +19,10 @@ inline constexpr series_scale coarse_scale{30, 17'280}; ///< 5 min, for two days
 class series_store {
 public:
   /// @param bytes_max `http.series-bytes`; beyond it the quietest groups lose their history
-  explicit series_store(std::uint64_t bytes_max) : bytes_max_{bytes_max} {}
+  /// @param of `group`, or `topic`: then each topic is kept as one group with an empty name
+  explicit series_store(std::uint64_t bytes_max,
+                        group_wish::subject of = group_wish::subject::group)
+      : bytes_max_{bytes_max}, subject_{of} {}
 
   /// A slot has the levels of its last sample, and the mean rates of all. Later slots are dropped.
   /// @param led all that the node leads
@@ -44,6 +47,7 @@ private:
   [[nodiscard]] static std::uint64_t weight_of(const key& name, const history& each);
 
   const std::uint64_t bytes_max_;
+  const group_wish::subject subject_;
   std::uint64_t bytes_ = 0;
   time_slot last_ = 0;   ///< that was recorded
   bool is_full_ = false; ///< the last call of `record` has left groups out

@@ -2,6 +2,7 @@
 // nodes (actors/crossing.cpp). Source: docs/console.md.
 #pragma once
 
+#include "actors/figures/client_info.hpp"
 #include "actors/figures/partition_figures.hpp"
 #include "actors/rules/alarms/alarm_book.hpp"
 #include "actors/rules/books/ledger.hpp"
@@ -53,6 +54,7 @@ struct partition_report {
   double in = 0;                              ///< messages confirmed a second
   std::map<std::string, group_rates> rates{}; ///< of the groups that have any
   books_checks books{};
+  std::optional<std::uint64_t> held_bytes{}; ///< of one replica; none: not known
 
   [[nodiscard]] group_rates rates_of(const std::string& group) const {
     const auto found = rates.find(group);
@@ -73,11 +75,19 @@ struct disk_outlook {
   std::optional<milliseconds> full_in{}; ///< none: it does not fill, or it is too early to say
 };
 
+/// What a node's process uses.
+struct node_usage {
+  std::uint64_t memory_bytes = 0; ///< resident
+  float cpu_cores = 0;            ///< 1: one core is busy
+  std::uint64_t connections = 0;  ///< as `connection_registry` lists them
+};
+
 struct node_facts {
   std::string version, http_address;
   std::optional<disk_outlook> disk{};
   std::vector<flow_point> flow{};     ///< ascending
   std::optional<edge_counts> edges{}; ///< none: the node runs an older release
+  std::optional<node_usage> usage{};  ///< likewise
 };
 
 /// A type of its own, because CAF leaves an `alarm_report` out when it writes a message.
@@ -99,15 +109,21 @@ struct node_summary {
   alarm_summary alarms{};
 };
 
-// ---- One group ----------------------------------------------------------------------------------
+// ---- Requests to all nodes ----------------------------------------------------------------------
 
 struct group_wish {
   enum class kind : std::uint8_t { fine_series, coarse_series, reasons };
+  enum class subject : std::uint8_t { group, topic, node, connections, consumers };
   kind what = kind::fine_series;
   topic_id topic;
   std::string group;
   /// For reasons: the node that is to count each partition, so that none is counted twice.
   std::vector<std::string> leaders{};
+  /// An older release sees only the members above. Its answer to another subject than a group lacks
+  /// `knows_subject`, and is ignored.
+  subject about = subject::group;
+  std::string topic_name{}; ///< for consumers; empty, like `group`: all
+  std::string pattern{};    ///< for connections and consumers; empty: all
 };
 
 /// A group, summed over some partitions. A point holds until the next one.
@@ -118,6 +134,16 @@ struct series_point {
   wall_time oldest{};    ///< as in `group_view`
   float in = 0, out = 0; ///< messages a second
   friend bool operator==(const series_point&, const series_point&) = default;
+};
+
+/// A node in one step of its history: the last levels, and the mean rates.
+struct node_point {
+  time_slot slot = 0;
+  float in = 0, out = 0;        ///< messages a second, in the partitions that it leads
+  std::uint64_t ready = 0;      ///< of all groups in those partitions
+  float confirm_p99_ms = 0;     ///< the highest in the step; 0: nothing was confirmed
+  std::uint64_t free_bytes = 0; ///< on its disk
+  node_usage usage{};
 };
 
 struct reason_count {
@@ -133,10 +159,15 @@ struct group_part {
   std::vector<series_point> points{}; ///< ascending
   bool is_kept = true;                ///< false: the node has no room for the group's series
   std::vector<reason_count> reasons{};
-  std::uint32_t counted = 0; ///< partitions whose dead letters are in `reasons`
-  wall_time counted_at{};    ///< the oldest of those counts
-  bool is_counting = false;  ///< some count is not current
-  std::uint64_t read = 0;    ///< dead letters that the newest counts have, or have so far
+  std::uint32_t counted = 0;  ///< partitions whose dead letters are in `reasons`
+  wall_time counted_at{};     ///< the oldest of those counts
+  bool is_counting = false;   ///< some count is not current
+  std::uint64_t read = 0;     ///< dead letters that the newest counts have, or have so far
+  bool knows_subject = false; ///< false: the node runs an older release
+  std::vector<node_point> node_points{}; ///< ascending
+  std::vector<connection_info> connections{};
+  std::vector<consumer_info> consumers{};
+  bool is_truncated = false; ///< the node has more connections or consumers
 };
 
 } // namespace waybill
@@ -147,16 +178,20 @@ struct group_part {
   X(summary_cursor, 4)                                                                             \
   X(books_check, 4)                                                                                \
   X(group_rates, 2)                                                                                \
-  X(partition_report, 5)                                                                           \
+  X(partition_report, 6, 5)                                                                        \
   X(flow_point, 4)                                                                                 \
   X(disk_outlook, 4)                                                                               \
   X(gateway_counts, 7)                                                                             \
   X(edge_counts, 3)                                                                                \
-  X(node_facts, 5, 4)                                                                              \
+  X(node_usage, 3)                                                                                 \
+  X(node_facts, 6, 4)                                                                              \
   X(alarm_copy, 10)                                                                                \
   X(alarm_summary, 4)                                                                              \
   X(node_summary, 6)                                                                               \
-  X(group_wish, 4)                                                                                 \
+  X(group_wish, 7, 4)                                                                              \
   X(series_point, 7)                                                                               \
   X(reason_count, 6)                                                                               \
-  X(group_part, 7)
+  X(node_point, 7)                                                                                 \
+  X(connection_info, 9)                                                                            \
+  X(consumer_info, 9)                                                                              \
+  X(group_part, 12, 7)

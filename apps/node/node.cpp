@@ -260,6 +260,7 @@ struct node::impl {
     };
     serving.edges = {context->figures, &context->figures->edges};
     serving.memory = figures->memory;
+    serving.clients = context->figures->clients;
     const auto& asked = settings.amqp;
     amqp::add_gateway(serving, *system, context,
                       {asked.product, asked.nack_counts, asked.keep_expired});

@@ -16,8 +16,8 @@ std::pair<kj::Promise<client_answer>, bridge::reply_to> promised_answer() {
 } // namespace
 
 guest::guest(bridge& over, rpc::gate& at, const tls::stream& line)
-    : bridge_{over}, gate_{at}, line_{line}, address_{line.origin().address}, visitor_{at, *this,
-                                                                                       line},
+    : bridge_{over}, gate_{at}, line_{line}, address_{line.origin().address},
+      visitor_{at, *this, line, edge_protocol::amqp},
       tasks_{kj::heap<kj::TaskSet>(static_cast<kj::TaskSet::ErrorHandler&>(*this))} {}
 
 guest::~guest() {

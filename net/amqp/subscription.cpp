@@ -44,20 +44,18 @@ void subscription::note_news() {
 
 // ---- Opening ------------------------------------------------------------------------------------
 
-subscribe_call subscription::opening_call() {
+std::string subscription::consumer_name() const {
   const auto name = "amqp " + scope_.client.who.address() + " " +
                     (terms_.tag.empty() ? "basic.get" : escaped(terms_.tag));
+  return name.substr(0, consumer_name_bytes);
+}
+
+subscribe_call subscription::opening_call() {
   const auto asked = wanted();
   granted_ = is_paused_ ? credit{} : asked;
-  return {id_,
-          terms_.queue->topic,
-          terms_.queue->group,
-          name.substr(0, consumer_name_bytes),
-          asked.messages,
-          asked.bytes,
-          false,
-          is_paused_,
-          terms_.exclusive};
+  return {
+      id_,   terms_.queue->topic, terms_.queue->group, consumer_name(), asked.messages, asked.bytes,
+      false, is_paused_,          terms_.exclusive};
 }
 
 /// The session is watched before anything else that it says is heard.
@@ -73,6 +71,8 @@ void subscription::opened(const pending<result<void>>& then, const client_answer
         close(leaving::closed);
         ended(why);
       });
+  scope_.client.who.visitor().list_consumer(
+      standing_, {terms_.queue->topic, terms_.queue->group, consumer_name(), prefetch_});
   then.give({});
 }
 

@@ -95,6 +95,7 @@ private:
   void ended(const failure& why) override;
 
   void opened(const pending<result<void>>& then, const client_answer& what);
+  [[nodiscard]] std::string consumer_name() const;
   [[nodiscard]] subscribe_call opening_call();
   [[nodiscard]] call_id counted_call();
   [[nodiscard]] credit wanted() const;

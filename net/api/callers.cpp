@@ -44,6 +44,13 @@ void caller::require(const need& what) const {
     throw problem{not_granted(as_.who.user, what)};
 }
 
+std::shared_ptr<registered_connection> caller::list_as(std::string client) const {
+  return std::make_shared<registered_connection>(
+      node_.node->figures->clients,
+      connection_info{"http", as_.who.user, std::string{to_string(as_.who.by)}, as_.address,
+                      std::move(client), as_.has_tls});
+}
+
 client& caller::depot() {
   std::call_once(connected_, [this] {
     pass_ = node_.logins.passes().issue(as_);

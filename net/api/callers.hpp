@@ -23,6 +23,8 @@ public:
   [[nodiscard]] std::vector<grant> grants() const;
   /// @throws problem `not_allowed`, with the command that grants it
   void require(const need& what) const;
+  /// Lists a long request among the node's connections, for as long as the result lives.
+  [[nodiscard]] std::shared_ptr<registered_connection> list_as(std::string client) const;
   /// The node checks each call of this client against the user's grants and limits, and writes its
   /// access log. A call waits 10 s at the most for a leader.
   [[nodiscard]] client& depot();

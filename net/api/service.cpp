@@ -226,7 +226,8 @@ struct service::impl {
       throw bad_argument("name what to watch: /v1/live?watch=alarms");
     for (const auto& each : watched)
       read(live_news::link_of(each), as, lane::board);
-    const auto more = feed_of(lane::board, [news, as](impl& i) {
+    const auto listed = c.by()->list_as(c.request().is_websocket() ? "WebSocket" : "event stream");
+    const auto more = feed_of(lane::board, [news, as, listed](impl& i) {
       (void)i.known.find(as); // a login that holds no more ends the news
       return news->next([&](const std::string& link) { return i.read(link, as, lane::board); },
                         std::chrono::steady_clock::now());

@@ -106,10 +106,12 @@ private:
 class subscription_service final : public wire::Subscription::Server {
 public:
   subscription_service(std::shared_ptr<connection> over, consumer_session_actor session,
-                       subscription_id id, const need& on)
+                       subscription_id id, const need& on, consumer_info consumer)
       : over_{std::move(over)}, session_{std::move(session)}, id_{id}, standing_{stand_on(
                                                                            *over_, on,
-                                                                           session_.address())} {}
+                                                                           session_.address())} {
+    over_->guest().list_consumer(standing_, std::move(consumer));
+  }
   ~subscription_service() {
     over_->guest().let_go(standing_);
     over_->remove_receiver(id_);
@@ -227,8 +229,9 @@ wire::Producer::Client serve_producer(std::shared_ptr<connection> over,
 
 wire::Subscription::Client serve_subscription(std::shared_ptr<connection> over,
                                               consumer_session_actor session, subscription_id id,
-                                              const need& on) {
-  return kj::heap<subscription_service>(std::move(over), std::move(session), id, on);
+                                              const need& on, consumer_info consumer) {
+  return kj::heap<subscription_service>(std::move(over), std::move(session), id, on,
+                                        std::move(consumer));
 }
 
 } // namespace waybill::rpc

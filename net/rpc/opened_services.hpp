@@ -10,7 +10,8 @@ namespace waybill::rpc {
                                                     producer_session_actor session, const need& on);
 [[nodiscard]] wire::Subscription::Client serve_subscription(std::shared_ptr<connection> over,
                                                             consumer_session_actor session,
-                                                            subscription_id id, const need& on);
+                                                            subscription_id id, const need& on,
+                                                            consumer_info consumer);
 
 [[nodiscard]] inline failure too_many(const char* what, std::size_t most) {
   return {ec::bad_argument, "more than " + std::to_string(most) + " " + what + " in one call"};

@@ -2,6 +2,7 @@
 // actors. Source: docs/internals/architecture.md, docs/cpp.md.
 #pragma once
 
+#include "actors/figures/connection_registry.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/messages.hpp"
 #include "config/limits.hpp"
@@ -68,6 +69,7 @@ struct server_options {
   std::vector<gateway_door> gateway_doors{};
   std::shared_ptr<node_memory> memory = std::make_shared<node_memory>();
   std::shared_ptr<edge_counters> edges = std::make_shared<edge_counters>(); ///< the node's
+  std::shared_ptr<connection_registry> clients = std::make_shared<connection_registry>();
 };
 
 /// One loop serves all connections. Bounds: `net.*`; beyond `connection_bytes_max` of unanswered

@@ -120,7 +120,9 @@ public:
                                   read(params.getConsumer()), params.getCreditMessages(),
                                   params.getCreditBytes(), params.getAcceptsCompressed(),
                                   params.getOnRequest(), params.getExclusive()});
-    return call.answer.then([this, context, id, on](client_answer what) mutable {
+    const consumer_info consumer{on.topic, on.group, read(params.getConsumer()),
+                                 params.getCreditMessages()};
+    return call.answer.then([this, context, id, on, consumer](client_answer what) mutable {
       auto outcome = context.getResults().initOutcome();
       const auto* found = std::get_if<subscribed>(&what);
       if (!found) {
@@ -131,7 +133,7 @@ public:
       over_->opened(caf::actor_cast<caf::actor>(found->session));
       over_->bind_receiver(id, found->session.address());
       auto ok = outcome.initOk();
-      ok.setSubscription(serve_subscription(over_, found->session, id, on));
+      ok.setSubscription(serve_subscription(over_, found->session, id, on, consumer));
       ok.setLeaseMs(static_cast<std::uint64_t>(found->lease.count()));
       ok.setPartitions(found->partitions);
       ok.setTopicId(found->topic.value);

@@ -24,9 +24,9 @@ std::uint64_t partitions_managed(const client_answer& listed, std::span<const gr
 
 } // namespace
 
-visitor::visitor(gate& at, caller& over, const tls::stream& line)
-    : gate_{at}, over_{over}, line_{line}, peer_{line.origin()}, has_tls_{line.secured() !=
-                                                                          nullptr} {}
+visitor::visitor(gate& at, caller& over, const tls::stream& line, edge_protocol protocol)
+    : gate_{at}, over_{over}, line_{line}, peer_{line.origin()},
+      has_tls_{line.secured() != nullptr}, protocol_{protocol} {}
 
 // ---- Logging in
 
@@ -65,6 +65,7 @@ kj::Promise<result<void>> visitor::log_in(std::string user, const secret& given,
   if (const auto shown = gate_.options().access.logins->passes().find(given)) {
     peer_.address = shown->address;
     has_tls_ = shown->has_tls;
+    protocol_ = edge_protocol::http;
     return enter(shown->who, client);
   }
   const auto guess_ends = gate_.timer().now() + login_desk::guess_takes.count() * kj::MILLISECONDS;
@@ -116,6 +117,11 @@ result<void> visitor::enter(const identity& as, const std::string& client) {
   account_ = &account;
   traffic_ = &gate_.options().access.logins->traffic().of(as.user);
   visit_ = &gate_.visit_of({as.user, peer_.address, client, by, has_tls_});
+  registered_ = std::make_unique<registered_connection>(
+      gate_.options().clients,
+      connection_info{std::string{edge_protocol_names[static_cast<std::size_t>(protocol_)]},
+                      as.user, by, peer_.address,
+                      protocol_ == edge_protocol::http ? "API requests" : client, has_tls_});
   ++account.connections;
   ++visit_->open;
   visit_->last = now;
@@ -127,6 +133,7 @@ result<void> visitor::enter(const identity& as, const std::string& client) {
 
 void visitor::leave() {
   standing_.clear();
+  registered_.reset();
   if (auto* const left = std::exchange(visit_, nullptr)) {
     --left->open;
     --account_->connections;
@@ -244,6 +251,17 @@ std::uint64_t visitor::stand_on(const need& what, std::function<void(const failu
   return last_standing_;
 }
 
+void visitor::list_consumer(std::uint64_t number, consumer_info consumer) {
+  if (registered_)
+    registered_->subscribe(number, std::move(consumer));
+}
+
+void visitor::let_go(std::uint64_t number) {
+  standing_.erase(number);
+  if (registered_)
+    registered_->unsubscribe(number);
+}
+
 bool visitor::review(const user_table& table, wall_time now) {
   if (!visit_)
     return true;
@@ -261,6 +279,7 @@ bool visitor::review(const user_table& table, wall_time now) {
     if (allows(record->grants, looked_at->second.on))
       continue;
     const auto gone = standing_.extract(looked_at);
+    let_go(gone.key());
     gone.mapped().end(not_granted(who_->user, gone.mapped().on));
   }
   return true;

@@ -42,7 +42,8 @@ class visitor {
 public:
   /// `line` lives until `leave`, and has finished any handshake. `at` and `over` outlive the
   /// visitor.
-  visitor(gate& at, caller& over, const tls::stream& line);
+  visitor(gate& at, caller& over, const tls::stream& line,
+          edge_protocol protocol = edge_protocol::native);
 
   /// True if the connection has TLS or needs none. Otherwise its login is not looked at.
   [[nodiscard]] bool is_private_enough() const;
@@ -77,7 +78,9 @@ public:
   /// A producer or a subscription was opened; `end` is called once, if its grant goes.
   /// @returns its number, for `let_go`
   [[nodiscard]] std::uint64_t stand_on(const need& what, std::function<void(const failure&)> end);
-  void let_go(std::uint64_t number) { standing_.erase(number); }
+  /// Lists the subscription with this number until `let_go`.
+  void list_consumer(std::uint64_t number, consumer_info consumer);
+  void let_go(std::uint64_t number);
   /// Ends the sessions that have lost their grant. @returns false: the connection has to end
   [[nodiscard]] bool review(const user_table& users, wall_time now);
 
@@ -112,6 +115,8 @@ private:
   const tls::stream& line_;
   tls::client_origin peer_; ///< with a pass, its address is that of the client over HTTP
   bool has_tls_;            ///< likewise
+  edge_protocol protocol_;  ///< with a pass, HTTP
+  std::unique_ptr<registered_connection> registered_; ///< null: not logged in
   milliseconds awaits_check_until_{0};
   std::optional<identity> who_;
   user_account* account_ = nullptr;

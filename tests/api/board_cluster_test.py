@@ -42,12 +42,33 @@ def every_node_tells_of_all(three: Three, api: Api) -> None:
     until("the books of all nodes are there", lambda: api.get("/v1/books")["sum"]["balance"] == 6)
 
 
+def series_and_clients_come_from_all_nodes(three: Three, api: Api) -> None:
+    for link in ("/v1/series", "/v1/topics/orders/series"):
+        until(f"{link} sums up all nodes",
+              lambda: [(each["ready"], each["whole"]) for each in api.items(link)[-1:]] == [(60, True)])
+    must("another node has its series", api.items("/v1/nodes/3/series")[-1]["memory_bytes"] > 0)
+    must("sizes and usage cross between nodes",
+         all(each["usage"] for each in api.items("/v1/nodes")) and api.items("/v1/topics")[0]["held_bytes"] > 0)
+    frames = three.api("3").frames("topics")
+    next(frames)
+    must("a connection of another node is listed",
+         [each["node"] for each in api.items("/v1/connections", match="event stream")] == ["3"])
+    leases: list[str] = []
+    while len(leases) < 60:
+        taken = three.api("2").call("POST", BILLING + "/take", {"most": 60, "consumer": "web", "wait": "10s"})
+        leases += [each["lease"] for each in taken["messages"]]
+    until("a consumer has the messages of all leaders",
+          lambda: [(each["consumer"], each["unacked"]) for each in api.items("/v1/consumers")] == [("web", 60)])
+    api.call("POST", BILLING + "/give-back", None, leases)
+    until("they are back", lambda: is_whole(api, 60))
+
+
 def a_paused_node_holds_nothing_up(three: Three, api: Api) -> None:
     led = [each["partition"] for each in api.items("/v1/partitions") if each["leader"] == "3"]
     three.do("pause", "3")
     slowest = 0.0
     while True:
-        for link in (*LISTS, BILLING + "/series", BILLING + "/dead-letters/reasons"):
+        for link in (*LISTS, BILLING + "/series", BILLING + "/dead-letters/reasons", "/v1/series", "/v1/connections"):
             began = time.monotonic()
             status = api.unchecked("GET", link).status
             slowest = max(slowest, time.monotonic() - began)
@@ -94,8 +115,8 @@ def a_node_is_listed_when_it_is_gone_and_without_http(three: Three, api: Api) ->
 def main(binaries: pathlib.Path) -> None:
     with a_cluster(binaries) as three:
         api = three.api("1")
-        for case in (every_node_tells_of_all, a_paused_node_holds_nothing_up, a_new_leader_takes_the_place_of_a_killed_one,
-                     a_node_is_listed_when_it_is_gone_and_without_http):
+        for case in (every_node_tells_of_all, series_and_clients_come_from_all_nodes, a_paused_node_holds_nothing_up,
+                     a_new_leader_takes_the_place_of_a_killed_one, a_node_is_listed_when_it_is_gone_and_without_http):
             case(three, api)
             say(case.__name__.replace("_", " "))
 

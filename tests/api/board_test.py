@@ -66,6 +66,29 @@ def a_group_has_a_series(s: Served) -> None:
         must("it is whole", (page["step_s"], page["kept"], page["items"][-1]["whole"]) == (step, True, True), page)
 
 
+def topics_and_nodes_have_series_and_sizes(s: Served) -> None:
+    node, = s.api.items("/v1/nodes")
+    must("a node has its memory", node["usage"]["memory_bytes"] > 1 << 20, node)
+    for link in ("/v1/topics/orders/series", f"/v1/nodes/{node['node']}/series", "/v1/series"):
+        for duration, step in (("10m", 10), ("48h", 300)):
+            until(f"{link} ends with the present",
+                  lambda: [(each["ready"], each["whole"]) for each in s.api.items(link, duration=duration)[-1:]] == [(30, True)])
+            must(f"{link} has its step", s.api.get(link, duration=duration)["step_s"] == step)
+        until(f"{link} has the traffic", lambda: any(each["in_per_s"] > 0 for each in s.api.items(link)))
+        s.api.refused(400, "bad_argument", "GET", link, {"duration": "72h"})
+    until("a node's series has its CPU and memory",
+          lambda: any(each["cpu_percent"] > 0 and each["memory_bytes"] > 1 << 20 for each in s.api.items("/v1/series")))
+    must("a topic without groups has a series", s.api.items("/v1/topics/quiet/series"))
+    s.api.refused(404, "not_found", "GET", "/v1/nodes/none/series")
+    s.api.refused(404, "unknown_topic", "GET", "/v1/topics/none/series")
+
+    s.waybill.call("publish", "quiet", "--body", "x" * 20_000)
+    until("a topic has its bytes", lambda: 20_000 < s.api.items("/v1/topics", match="quiet")[0]["held_bytes"] < 21_000)
+    must("topics are sorted by size", (names(s.api, "/v1/topics", sort="bytes")[0], names(s.api, "/v1/topics", sort="partitions"))
+         == ("quiet", ["orders", "mails", "quiet"]))
+    must("CSV has whole bodies", b"x" * 20_000 in s.api.ask("GET", "/v1/topics/quiet/messages", {"format": "csv"}).body)
+
+
 def dead_letters_are_counted_without_a_look(s: Served) -> None:
     def growing() -> list[Any]:
         return [each for each in s.api.items("/v1/alarms") if each["alarm"] == "dead-letters-growing"]
@@ -131,15 +154,16 @@ def a_user_sees_what_its_grants_allow(s: Served) -> None:
          == [1, 0, None, None, None] and crm.get("/v1/books")["total"] == 0, seen)
     crm.get(BILLING + "/series")
     for link in ("/v1/topics/orders/groups/archive/series", "/v1/topics/mails/groups/mailer/dead-letters/reasons",
-                 "/v1/partitions?topic=mails", "/v1/partitions?topic=none", "/v1/books?topic=orders"):
+                 "/v1/partitions?topic=mails", "/v1/partitions?topic=none", "/v1/books?topic=orders",
+                 "/v1/topics/orders/series", "/v1/series"):
         crm.refused(403, "not_allowed", "GET", link)
 
 
 def main(binaries: pathlib.Path) -> None:
     with a_node(binaries) as s:
         for case in (an_empty_node_has_empty_lists, the_lists_are_those_of_the_command_line, lists_are_sorted_filtered_and_paged,
-                     a_group_has_a_series, dead_letters_are_counted_without_a_look, the_last_audit_is_kept,
-                     the_overview_sums_it_up, a_user_sees_what_its_grants_allow):
+                     a_group_has_a_series, topics_and_nodes_have_series_and_sizes, dead_letters_are_counted_without_a_look,
+                     the_last_audit_is_kept, the_overview_sums_it_up, a_user_sees_what_its_grants_allow):
             case(s)
             say(case.__name__.replace("_", " "))
 

@@ -86,6 +86,9 @@ def listed_letters(s: Served) -> None:
     same("dlq show --all", s.api.items(LETTERS, bodies=True), s.waybill.objects("dlq", "show", *dlq, "--all"))
     same("dlq show", [s.api.get(f"{LETTERS}/1/0")], s.waybill.objects("dlq", "show", *dlq, "1/0"))
     s.api.refused(404, "not_found", "GET", f"{LETTERS}/1/99")
+    same("the filter ids", s.api.items(LETTERS, ids=["1/99", "orders/1/0", "0/0"], bodies=True, limit=1),
+         [s.api.get(f"{LETTERS}/{each}") for each in ("0/0", "1/0")])
+    s.api.refused(400, "bad_argument", "GET", LETTERS, {"ids": "other/0/0"})
     for name, values, count in [("why", ["nack"], 8), ("why", ["expired"], 0), ("reason", ["full"], 2), ("since", ["1h"], 8),
                                 ("key", HOSTILE[:1], 1), ("shape", ["mailbox ‹id› is full", "card declined"], 3)]:
         found = s.api.items(LETTERS, limit=2, **{name: values})

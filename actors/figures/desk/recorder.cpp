@@ -1,6 +1,9 @@
 // Reads the board, the store and the alarm desk for the summary of this node.
 #include "actors/figures/desk/recorder.hpp"
 
+#include "actors/figures/client_lists.hpp"
+#include "actors/process_figures.hpp"
+
 #include <filesystem>
 #include <random>
 
@@ -30,7 +33,8 @@ std::uint64_t draw_summary_source() {
 
 figures_recorder::figures_recorder(desk_scope& scope)
     : scope_{scope}, reports_{draw_summary_source(), scope.now().steady},
-      series_{scope.node->bounds.http.series_bytes} {
+      series_{scope.node->bounds.http.series_bytes / 4 * 3},
+      topic_series_{scope.node->bounds.http.series_bytes / 4, group_wish::subject::topic} {
   sample();
 }
 
@@ -44,21 +48,62 @@ void figures_recorder::sample() {
   const auto slot = slot_at(now.wall);
   const auto led = reports_.all();
   series_.record(slot, led);
+  topic_series_.record(slot, led);
   recorded_ = now.steady;
   trends_.record_rates(slot, led);
   trends_.record_confirms(slot, scope_.node->figures->confirms());
   if (board.disk)
     trends_.record_disk(now.steady, board.disk->free_bytes);
+  sample_node(board, now);
   scope_.after(sample_every - scope_.now().wall.time_since_epoch() % sample_every + sample_late,
                [this] { sample(); });
 }
 
+/// @pre `trends_` has this sample
+void figures_recorder::sample_node(const board_view& board, const moment& now) {
+  const auto process = read_process_usage();
+  const auto cpu_used = process.cpu_user + process.cpu_system;
+  if (cpu_read_ && now.steady > *cpu_read_)
+    usage_.cpu_cores =
+        std::chrono::duration<float>{cpu_used - cpu_used_} / (now.steady - *cpu_read_);
+  cpu_used_ = cpu_used;
+  cpu_read_ = now.steady;
+  usage_.memory_bytes = process.memory_bytes;
+  usage_.connections = scope_.node->figures->clients->size();
+  history_.record(trends_.flow().back(), reports_.all(), usage_,
+                  board.disk ? board.disk->free_bytes : 0);
+}
+
+group_part figures_recorder::part_for(const group_wish& wish) {
+  const auto& board = *scope_.node->figures;
+  group_part part;
+  switch (wish.about) {
+  case group_wish::subject::group:
+  case group_wish::subject::topic:
+    part = series_for(wish);
+    break;
+  case group_wish::subject::node:
+    part.node_points = history_.points(wish.what);
+    break;
+  case group_wish::subject::connections:
+    part = connections_for(wish, board.clients->connections());
+    break;
+  case group_wish::subject::consumers:
+    part = consumers_for(wish, board.clients->consumers(), board.view());
+    break;
+  }
+  part.knows_subject = true;
+  return part;
+}
+
 group_part figures_recorder::series_for(const group_wish& wish) {
   if (const auto now = scope_.now(); now.steady - recorded_ > series_age_max) {
-    series_.refresh(slot_at(now.wall), reports_.all());
+    const auto led = reports_.all();
+    series_.refresh(slot_at(now.wall), led);
+    topic_series_.refresh(slot_at(now.wall), led);
     recorded_ = now.steady;
   }
-  return series_.part_for(wish);
+  return (wish.about == group_wish::subject::topic ? topic_series_ : series_).part_for(wish);
 }
 
 void figures_recorder::tell_changes(const summary_cursor& known, answer_to<summary_ptr> answer) {
@@ -109,6 +154,8 @@ edge_counts figures_recorder::check_edges() {
 node_facts figures_recorder::facts(const board_view& board) const {
   const auto& node = *scope_.node;
   node_facts made{node.label.version, node.label.http_address, {}, trends_.flow()};
+  made.usage = usage_;
+  made.usage->connections = node.figures->clients->size();
   std::error_code unknown;
   const auto space = std::filesystem::space(node.label.data_dir, unknown);
   if (!board.disk || unknown)

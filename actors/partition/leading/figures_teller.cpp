@@ -126,7 +126,14 @@ partition_figures figures_teller::figures() const {
       ++fullest;
     }
     made.groups.emplace_back(view.group, figures_of(view, fill));
+    for (auto& each : leader_.leases().holders_of(view.group))
+      made.holders.push_back(
+          {view.group, std::move(each.name), each.held, each.since, each.is_silent});
   }
+  const auto& first = leader_.state().keeper().first_mark();
+  const auto& end = leader_.state().keeper().end_mark();
+  made.unmarked = {first.offset.value, first.bytes_before};
+  made.marked = {end.offset.value - first.offset.value, end.bytes_before - first.bytes_before};
   return made;
 }
 

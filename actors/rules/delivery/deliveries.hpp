@@ -132,6 +132,8 @@ public:
   [[nodiscard]] std::optional<group_fill> fill_of(std::string_view group) const;
   [[nodiscard]] std::vector<consumer_view> consumers_of(std::string_view group,
                                                         const moment& now) const;
+  /// As `dispatch::holder_views`.
+  [[nodiscard]] std::vector<consumer_view> holders_of(std::string_view group) const;
   /// The message whose time comes next, and when.
   [[nodiscard]] std::optional<std::pair<message_offset, wall_time>>
   next_delayed(std::string_view group, const moment& now) const;

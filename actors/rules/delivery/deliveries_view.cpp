@@ -86,6 +86,11 @@ std::vector<consumer_view> deliveries::consumers_of(std::string_view group,
   return member ? member->leading.consumer_views(now) : std::vector<consumer_view>{};
 }
 
+std::vector<consumer_view> deliveries::holders_of(std::string_view group) const {
+  const auto* const member = impl_->find(group);
+  return member ? member->leading.holder_views() : std::vector<consumer_view>{};
+}
+
 std::optional<std::pair<message_offset, wall_time>>
 deliveries::next_delayed(std::string_view group, const moment& now) const {
   const auto* const member = impl_->find(group);
@@ -113,7 +118,7 @@ std::vector<group_view> deliveries::views() const {
     view.ready = unsettled - view.leased - view.delayed;
     view.counts = state.counts();
     view.dead_held = state.dead_held();
-    view.consumers = leading.consumer_count();
+    view.consumers = leading.shown_consumer_count();
     view.settled_ranges = state.settled_ranges();
     view.behind = leading.behind_count();
     view.held_back = leading.held_back(state);

@@ -143,12 +143,17 @@ public:
   [[nodiscard]] std::uint32_t consumer_count() const noexcept {
     return static_cast<std::uint32_t>(consumers_.size());
   }
+  /// The number of `consumer_views`: takes over HTTP that have one name count once.
+  [[nodiscard]] std::uint32_t shown_consumer_count() const;
   /// Consumers with credit.
   [[nodiscard]] std::uint32_t receiving_count() const;
   [[nodiscard]] bool held_back(const group& g) const;
   /// Those by which it is, by name.
   [[nodiscard]] std::vector<std::string> passed_limits(const group& g) const;
   [[nodiscard]] std::vector<consumer_view> consumer_views(const moment& now) const;
+  /// Those that hold messages or are silent. It walks no leases, so `since` is that of `first`, and
+  /// `until` is not set.
+  [[nodiscard]] std::vector<consumer_view> holder_views() const;
   [[nodiscard]] std::optional<std::pair<message_offset, wall_time>>
   next_delayed(const moment& now) const;
   /// Behind another of their key.

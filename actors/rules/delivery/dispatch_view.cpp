@@ -26,6 +26,15 @@ std::uint32_t dispatch::receiving_count() const {
       consumers_, [](const auto& each) { return each.second.credit_bytes > 0; }));
 }
 
+std::uint32_t dispatch::shown_consumer_count() const {
+  std::set<std::string_view> holders;
+  auto count = consumer_count();
+  for (const auto& [who, c] : consumers_)
+    if (c.credit_bytes == 0 && c.held > 0 && !holders.insert(c.name).second)
+      --count;
+  return count;
+}
+
 void dispatch::worked(consumer_id who, wall_time now) {
   if (const auto found = consumers_.find(who); found != consumers_.end())
     found->second.settled = now;
@@ -66,6 +75,21 @@ std::vector<consumer_view> dispatch::consumer_views(const moment& now) const {
         continue;
       }
     all.push_back(std::move(view));
+  }
+  return all;
+}
+
+std::vector<consumer_view> dispatch::holder_views() const {
+  std::vector<consumer_view> all;
+  for (const auto& [who, c] : consumers_) {
+    const bool is_silent = silent_.contains(who);
+    if (c.leases.empty() && !is_silent)
+      continue;
+    all.push_back({.name = c.name, .held = c.held, .settled = c.settled, .is_silent = is_silent});
+    if (!c.leases.empty()) {
+      all.back().first = c.leases.begin()->second.first;
+      all.back().since = c.leases.begin()->second.delivered;
+    }
   }
   return all;
 }

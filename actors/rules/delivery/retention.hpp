@@ -39,6 +39,11 @@ public:
   [[nodiscard]] milliseconds age_at(wall_time then, message_offset offset) const;
   /// Fills published and marks of a snapshot.
   void snapshot(partition_snapshot& into) const;
+  [[nodiscard]] const retention_mark& end_mark() const noexcept { return published_; }
+  /// `end_mark` if there is no other.
+  [[nodiscard]] const retention_mark& first_mark() const noexcept {
+    return marks_.empty() ? published_ : marks_.front();
+  }
 
   struct outlook {
     /// Earlier messages go at one of the next looks, or are gone. Groups that have not read them

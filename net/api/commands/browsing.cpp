@@ -47,7 +47,8 @@ public:
   }
 
   json read() {
-    const auto limit = c_.limit(), body_max = body_max_of(c_, 4'096);
+    const bool is_csv = c_.text("format") == "csv";
+    const auto limit = c_.limit(), body_max = body_max_of(c_, is_csv ? whole_body_bytes : 4'096);
     auto items = json::array();
     std::size_t looked_at = 0, bytes = 0;
     for (auto& each : partitions_)

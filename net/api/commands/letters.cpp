@@ -6,6 +6,8 @@
 #include "net/admin/text.hpp"
 #include "net/api/commands/jobs.hpp"
 
+#include <set>
+
 namespace waybill::api::commands {
 
 namespace {
@@ -52,7 +54,7 @@ admin::letter_choice choice_of(const call& c) {
 class letter_page {
 public:
   explicit letter_page(const call& c)
-      : c_{c}, s_{c.name("topic"), c.name("group"), {}, choice_of(c)} {}
+      : c_{c}, s_{c.name("topic"), c.name("group"), c.texts("ids"), choice_of(c)} {}
 
   json read() {
     c_.by()->require({need::kind::see_group, s_.topic, s_.group});
@@ -62,9 +64,10 @@ public:
     if (!first)
       throw bad_argument("`after` is not a value from `next`: start the list again");
     const auto group = admin::find_group(c_.depot(), s_.topic, s_.group);
-    for (const auto& p : c_.depot().describe_topic(s_.topic).partitions)
-      if (!next_ && p.number >= first->partition && may_have_letters(group, p))
-        read_from({p.number, p.number == first->partition ? first->offset : message_offset{}});
+    if (s_.ids.empty())
+      read_partitions(group, *first);
+    else
+      read_ids(*first);
     json link;
     if (next_)
       link = c_.link_with({{"after", std::to_string(next_->partition) + "/" +
@@ -79,23 +82,53 @@ private:
     return p.state != "leading" || part == group.partitions.end() || part->dead > 0;
   }
 
-  void read_from(const admin::letter_id& from) {
-    c_.depot().list_dead_letters(
-        s_.topic, s_.group, from.partition, from.offset, with_bodies_,
-        [this](const dead_letter_info& d) {
-          if (items_.size() == limit_ || bytes_ >= page_bytes_max ||
-              (looked_at_ > 0 && std::chrono::steady_clock::now() > until_)) {
-            next_ = {d.partition, d.offset};
-            return false;
-          }
-          ++looked_at_;
-          if (s_.choice.matches(d, now_)) {
-            items_.push_back(without_hidden(
-                c_, (with_bodies_ ? admin::whole_letter_json : admin::letter_json)(s_.topic, d)));
-            bytes_ += d.reason.size() + (with_bodies_ ? d.bytes : d.key.size());
-          }
-          return true;
-        });
+  void read_partitions(const group_info& group, const admin::letter_id& first) {
+    for (const auto& p : c_.depot().describe_topic(s_.topic).partitions)
+      if (!next_ && p.number >= first.partition && may_have_letters(group, p))
+        c_.depot().list_dead_letters(s_.topic, s_.group, p.number,
+                                     p.number == first.partition ? first.offset : message_offset{},
+                                     with_bodies_, [this](const dead_letter_info& d) {
+                                       if (ends_before({d.partition, d.offset}))
+                                         return false;
+                                       add(d);
+                                       return true;
+                                     });
+  }
+
+  /// An id that is no dead letter is left out.
+  void read_ids(const admin::letter_id& first) {
+    if (s_.ids.size() > letter_ids_max)
+      throw bad_argument("`ids` takes at most " + admin::grouped(letter_ids_max) +
+                         " dead letters: send several requests");
+    std::set<admin::letter_id> ids;
+    for (const auto& text : s_.ids) {
+      const auto id = admin::parse_letter_id(text, s_.topic);
+      if (!id)
+        throw bad_argument("`ids` must be " + s_.topic + "/PARTITION/OFFSET, not `" +
+                           http::shown(text) + "`");
+      ids.insert(*id);
+    }
+    const auto how = with_bodies_ ? admin::with_bodies::yes : admin::with_bodies::no;
+    for (auto id = ids.lower_bound(first); id != ids.end() && !ends_before(*id); ++id)
+      if (const auto found = admin::find_letter(c_.depot(), s_, *id, how))
+        add(*found);
+  }
+
+  /// Whether the page is full. If so, the next one begins at `id`.
+  bool ends_before(const admin::letter_id& id) {
+    if (items_.size() == limit_ || bytes_ >= page_bytes_max ||
+        (looked_at_ > 0 && std::chrono::steady_clock::now() > until_))
+      next_ = id;
+    return next_.has_value();
+  }
+
+  void add(const dead_letter_info& d) {
+    ++looked_at_;
+    if (!s_.choice.matches(d, now_))
+      return;
+    items_.push_back(without_hidden(
+        c_, (with_bodies_ ? admin::whole_letter_json : admin::letter_json)(s_.topic, d)));
+    bytes_ += d.reason.size() + (with_bodies_ ? d.bytes : d.key.size());
   }
 
   const call& c_;

@@ -44,7 +44,7 @@ json without_hidden(const call& c, json object) {
 }
 
 std::size_t body_max_of(const call& c, std::size_t usual) {
-  return c.number("body_max", {0, 1u << 20}).value_or(usual);
+  return c.number("body_max", {0, whole_body_bytes}).value_or(usual);
 }
 
 json shown_message(const call& c, const std::string& topic, browsed_message m,

@@ -47,6 +47,8 @@ inline constexpr milliseconds page_within{400};
 void expect_contents(const call& c);
 /// Takes key, headers and body out under `http.bodies = false`.
 [[nodiscard]] json without_hidden(const call& c, json object);
+/// The highest `net.message-bytes-max`.
+inline constexpr std::size_t whole_body_bytes = 16u << 20;
 /// The argument `body_max`.
 [[nodiscard]] std::size_t body_max_of(const call& c, std::size_t usual);
 /// A message with its body cut, and the body's whole size.

@@ -92,19 +92,22 @@ private:
     return !call_.request().from.has_gone();
   }
 
-  void subscribe() {
+  [[nodiscard]] std::string consumer_name() const {
     const auto& by = *call_.by();
-    joined_ = or_problem(line_.subscribe(
-        {.subscription = {},
-         .topic = on_.topic,
-         .group = on_.group,
-         .consumer =
-             call_.text("consumer").value_or(by.who().user + " at " + by.address() + " over HTTP"),
-         .credit_messages = 1,
-         .credit_bytes = 1,
-         .is_paused = true,
-         .first_asked = static_cast<std::uint32_t>(borrower_.value >> 33)},
-        from_now(commit_patience)));
+    return call_.text("consumer").value_or(by.who().user + " at " + by.address() + " over HTTP");
+  }
+
+  void subscribe() {
+    joined_ = or_problem(
+        line_.subscribe({.subscription = {},
+                         .topic = on_.topic,
+                         .group = on_.group,
+                         .consumer = consumer_name(),
+                         .credit_messages = 1,
+                         .credit_bytes = 1,
+                         .is_paused = true,
+                         .first_asked = static_cast<std::uint32_t>(borrower_.value >> 33)},
+                        from_now(commit_patience)));
   }
 
   /// Asks the leaders for what is ready now. @returns why one could not say
@@ -127,6 +130,8 @@ private:
   void await_first(due_time until) {
     if (has_passed(until) || !line_.arrived().empty())
       return;
+    const auto listed = call_.by()->list_as("waiting take");
+    listed->subscribe(0, {on_.topic, on_.group, consumer_name(), most_});
     const auto credit = std::min(std::max<std::uint64_t>(most_, joined_.partitions),
                                  bounds_.delivery.credit_messages_max);
     line_.send(atom::credit_v, static_cast<std::uint32_t>(credit),

@@ -2,10 +2,11 @@
 // Source: docs/console.md.
 #include "actors/figures/letter_count.hpp"
 #include "actors/figures/node_trends.hpp"
-#include "actors/figures/series.hpp"
 #include "net/admin/edges.hpp"
 #include "net/admin/when.hpp"
+#include "net/api/overview/clients.hpp"
 #include "net/api/overview/lists.hpp"
+#include "net/api/overview/time_series.hpp"
 
 #include <mutex>
 
@@ -138,36 +139,6 @@ reply overview_from_board(call& c, node_row_cache& cache) {
 
 // ---- One group ----------------------------------------------------------------------------------
 
-reply series_of_group(call& c) {
-  const auto span = c.span(c.either("duration", "span")).value_or(fine_scale.reach * slot_length);
-  if (span < slot_length || span > coarse_scale.reach * slot_length)
-    throw bad_argument(
-        "the duration must be 10s to 48h: use Prometheus for longer series (docs/monitoring.md)");
-  const auto reach = static_cast<time_slot>(span / slot_length);
-  const bool is_fine = reach <= fine_scale.reach;
-  const series_scale scale{(is_fine ? fine_scale : coarse_scale).step, reach};
-  glance by{c, need::kind::see_group};
-  const auto parts =
-      by.parts(is_fine ? group_wish::kind::fine_series : group_wish::kind::coarse_series);
-  const auto now = admin::this_moment();
-  auto items = json::array();
-  for (const auto& each : series_sum(parts, scale, slot_at(now))) {
-    const auto sampled = std::min(now, time_of_slot(each.slot + scale.step - 1));
-    const auto age = each.oldest == wall_time{} ? milliseconds{0} : sampled - each.oldest;
-    items.push_back({{"at", time_json(time_of_slot(each.slot))},
-                     {"ready", each.ready},
-                     {"oldest_s", std::max(age, milliseconds{0}) / std::chrono::seconds{1}},
-                     {"in_per_s", shown_rate(each.in)},
-                     {"out_per_s", shown_rate(each.out)},
-                     {"dead", each.dead},
-                     {"whole", each.partitions == by.topic().partitions.size()}});
-  }
-  return by.dated({{"items", std::move(items)},
-                   {"next", nullptr},
-                   {"step_s", (scale.step * slot_length).count()},
-                   {"kept", std::ranges::all_of(parts, &group_part::is_kept)}});
-}
-
 reply reasons_of_group(call& c) {
   glance by{c, need::kind::see_group};
   reason_table table{reasons_told_max};
@@ -216,6 +187,11 @@ area overview_area(const node_parts& /*node*/) {
        {"listBacklog", lane::board, groups_from_board},
        {"listPartitions", lane::board, partitions_from_board},
        {"getSeries", lane::board, series_of_group},
+       {"getTopicSeries", lane::board, series_of_topic},
+       {"getNodeSeries", lane::board, series_of_nodes},
+       {"getClusterSeries", lane::board, series_of_nodes},
+       {"listConnections", lane::board, list_connections},
+       {"listConsumers", lane::board, list_consumers},
        {"listGroupsWithLetters", lane::board, groups_with_letters},
        {"listLetterReasons", lane::board, reasons_of_group},
        {"listAlarms", lane::board, alarms_from_board},

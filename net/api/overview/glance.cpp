@@ -107,6 +107,20 @@ std::vector<group_part> glance::parts(group_wish::kind what) {
   return all;
 }
 
+group_parts glance::ask_nodes(group_wish request) {
+  const auto asked = admin::this_moment();
+  group_parts answers;
+  for (const auto& [node, part] : ask_figures_desk<group_parts>(
+           node_, atom::find_v, std::make_shared<const group_wish>(std::move(request))))
+    if (!part)
+      silent_.emplace(node, asked);
+    else if (part->knows_subject)
+      answers.emplace(node, part);
+    else
+      older_.push_back(node);
+  return answers;
+}
+
 json glance::dated(json answer) const {
   lateness late;
   auto missing = json::array();

@@ -18,8 +18,8 @@ std::size_t order_among(const std::string& order, std::span<const std::string_vi
   throw bad_argument("`sort` must be one of " + all + ", not `" + http::shown(order) + "`");
 }
 
-constexpr std::array<std::string_view, 8> topic_orders{"name", "worst", "waiting", "oldest",
-                                                       "in",   "out",   "dead",    "held"};
+constexpr std::array<std::string_view, 10> topic_orders{
+    "name", "worst", "waiting", "oldest", "in", "out", "dead", "held", "bytes", "partitions"};
 std::array<row_rank, topic_orders.size()> ranks_of(const pictured_topic& topic,
                                                    const topic_totals& sum) {
   const std::uint64_t trouble = sum.offline + sum.not_confirming > 0              ? 2
@@ -32,7 +32,9 @@ std::array<row_rank, topic_orders.size()> ranks_of(const pictured_topic& topic,
            {rank_of(topic.in)},
            {rank_of(sum.out)},
            {rank_of(sum.dead)},
-           {rank_of(sum.held)}}};
+           {rank_of(sum.held)},
+           {rank_of(sum.held_bytes.value_or(0))},
+           {rank_of(std::uint64_t{topic.partitions.size()})}}};
 }
 
 constexpr std::array<std::string_view, 6> group_orders{"oldest", "name", "waiting",

@@ -121,6 +121,12 @@ private:
 
 double shown_rate(double each_second) { return std::round(each_second * 100) / 100; }
 
+json usage_json(const node_usage& usage) {
+  return {{"memory_bytes", usage.memory_bytes},
+          {"cpu_percent", shown_rate(100.0 * usage.cpu_cores)},
+          {"connections", usage.connections}};
+}
+
 topic_totals::topic_totals(const glance& by, const pictured_topic& topic) {
   for (const auto& each : topic.groups)
     if (by.sees(topic, each.name)) {
@@ -133,6 +139,10 @@ topic_totals::topic_totals(const glance& by, const pictured_topic& topic) {
   for (const auto& each : topic.partitions) {
     const auto& view = each.report->view;
     held += view.held;
+    if (held_bytes && each.report->held_bytes)
+      *held_bytes += *each.report->held_bytes;
+    else
+      held_bytes.reset();
     offline += view.state == "leading" ? 0 : 1;
     not_confirming += is_not_confirming(view) ? 1 : 0;
     under_replicated += view.in_sync.size() < view.replicas.size() ? 1 : 0;
@@ -192,7 +202,9 @@ json topic_row(const glance& by, const pictured_topic& topic) {
                   {"offline", sum.offline},
                   {"not_confirming", sum.not_confirming},
                   {"under_replicated", sum.under_replicated}});
-  return with_lateness(std::move(row), topic.late);
+  row = with_lateness(std::move(row), topic.late);
+  row["held_bytes"] = sum.held_bytes ? json(*sum.held_bytes) : json();
+  return row;
 }
 
 json group_row(const pictured_topic& topic, const pictured_group& group) {
@@ -226,7 +238,9 @@ json partition_row(const glance& by, const pictured_topic& topic,
                   {"held_messages", report.view.held},
                   {"in_per_s", shown_rate(report.in)},
                   {"backlog", std::move(backlog)}});
-  return with_lateness(std::move(row), partition.late);
+  row = with_lateness(std::move(row), partition.late);
+  row["held_bytes"] = report.held_bytes ? json(*report.held_bytes) : json();
+  return row;
 }
 
 json books_row(const disputes& standing, const pictured_topic& topic,
@@ -282,6 +296,7 @@ json node_rows(const cluster_picture& picture) {
                     {"silent_since", time_json(each.silent_since)}});
     row.update(judge.verdict_on(name));
     rows.push_back(with_lateness(std::move(row), each.late));
+    rows.back()["usage"] = facts.usage ? usage_json(*facts.usage) : json();
   }
   return rows;
 }

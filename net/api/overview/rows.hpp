@@ -11,6 +11,8 @@ using admin::time_json;
 /// To a hundredth.
 [[nodiscard]] double shown_rate(double each_second);
 
+[[nodiscard]] json usage_json(const node_usage& usage);
+
 /// What a caller sees of a topic.
 struct topic_totals {
   topic_totals(const glance& by, const pictured_topic& topic);
@@ -18,6 +20,7 @@ struct topic_totals {
   std::uint64_t groups = 0;
   std::uint64_t ready = 0; ///< of the group that has most
   std::uint64_t dead = 0, held = 0;
+  std::optional<std::uint64_t> held_bytes = 0; ///< none: not known of some partition
   wall_time oldest{};
   double out = 0;
   std::uint64_t offline = 0, not_confirming = 0, under_replicated = 0; ///< partitions

@@ -1,5 +1,7 @@
 // A node's summary, its series and trends, and its dead letters counted by reason.
+#include "actors/figures/client_lists.hpp"
 #include "actors/figures/letter_count.hpp"
+#include "actors/figures/node_history.hpp"
 #include "actors/figures/node_trends.hpp"
 #include "actors/figures/own_summary.hpp"
 #include "actors/figures/series.hpp"
@@ -241,6 +243,56 @@ TEST_CASE("at their limit the series of the quietest groups go, and that is said
   CHECK(series_in(store, "busy").points.size() == 50);
   CHECK(!series_in(store, "quiet-10").is_kept);
   CHECK(series_in(store, "quiet-39").points.size() == 1);
+}
+
+TEST_CASE("a topic's series counts what is published once, and the lag of every group") {
+  auto report = *report_with("billing", 3, 20);
+  report.view.groups.push_back(report_with("archive", 4)->view.groups.front());
+  series_store store{1 << 20, group_wish::subject::topic};
+  store.record(a_slot, std::vector{std::make_shared<const partition_report>(report)});
+  const auto point = series_in(store, "").points.at(0);
+  CHECK(point.partitions == 1);
+  CHECK(point.ready == 7);
+  CHECK(point.in == Approx(20));
+}
+
+TEST_CASE("a node's history reaches an hour and two days back, with the mean of each step") {
+  node_history history;
+  for (auto now = a_slot; now < a_slot + coarse_scale.reach + 300; ++now)
+    history.record({now, now % 2 == 0 ? 20.0 : 0.0}, std::vector{report_with("billing", 5)},
+                   {now, 0.5F, 2}, 100);
+  CHECK(history.points(group_wish::kind::fine_series).size() == 360);
+  const auto& days = history.points(group_wish::kind::coarse_series);
+  REQUIRE(days.size() == 576);
+  CHECK(days.front().in == Approx(10));
+  CHECK(days.front().ready == 5);
+  CHECK(days.front().usage.cpu_cores == Approx(0.5));
+  CHECK(days.front().usage.memory_bytes == days.front().slot + coarse_scale.step - 1);
+}
+
+TEST_CASE("the size of the stored messages follows the sizes of the newest ones") {
+  partition_figures figures;
+  CHECK(figures.bytes_of_newest(0) == 0);
+  figures.unmarked = {100, 1'000};
+  figures.marked = {10, 5'000};
+  CHECK(figures.bytes_of_newest(110) == 6'000);
+  CHECK(figures.bytes_of_newest(60) == 5'500);
+  CHECK(figures.bytes_of_newest(2) == 1'000);
+}
+
+TEST_CASE("a node lists a limited number of consumers, and a filter finds the others") {
+  std::vector<consumer_info> subscriptions;
+  subscriptions.reserve(client_rows_max + 1);
+  for (std::size_t i = 0; i <= client_rows_max; ++i)
+    subscriptions.push_back({"orders", "billing", "worker-" + std::to_string(i), 10, 1});
+  group_wish request;
+  const auto all = consumers_for(request, subscriptions, board_view{});
+  CHECK(all.consumers.size() == client_rows_max);
+  CHECK(all.is_truncated);
+  request.pattern = "*-999";
+  const auto found = consumers_for(request, subscriptions, board_view{});
+  CHECK(found.consumers.size() == 1);
+  CHECK(!found.is_truncated);
 }
 
 TEST_CASE("a disk is full when the line through its samples says so") {

@@ -1,0 +1,52 @@
+// The logged-in connections of a node and their subscriptions, of all protocols. It changes when
+// one opens or closes, and never for a message. The listeners' own limits bound its size.
+#pragma once
+
+#include "actors/figures/client_info.hpp"
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace waybill {
+
+/// Any thread.
+class connection_registry {
+public:
+  [[nodiscard]] std::vector<connection_info> connections() const;
+  /// One for each subscription, without what only the leaders know.
+  [[nodiscard]] std::vector<consumer_info> consumers() const;
+  [[nodiscard]] std::uint64_t size() const;
+
+private:
+  friend class registered_connection;
+  struct entry {
+    connection_info info;
+    std::map<std::uint64_t, consumer_info> subscriptions{};
+  };
+  mutable std::mutex guard_;
+  std::map<std::uint64_t, entry> entries_;
+  std::uint64_t last_id_ = 0;
+};
+
+/// Lists a connection for as long as this object lives. Any thread.
+class registered_connection {
+public:
+  /// Sets `id` and `opened`, and shortens a long `client`.
+  registered_connection(std::shared_ptr<connection_registry> registry, connection_info info);
+  ~registered_connection();
+  registered_connection(const registered_connection&) = delete;
+  registered_connection& operator=(const registered_connection&) = delete;
+
+  /// @param key chosen by the caller @param consumer its topic, group, name and prefetch
+  void subscribe(std::uint64_t key, consumer_info consumer);
+  /// An unknown key is ignored.
+  void unsubscribe(std::uint64_t key);
+
+private:
+  const std::shared_ptr<connection_registry> registry_;
+  std::uint64_t id_ = 0;
+};
+
+} // namespace waybill

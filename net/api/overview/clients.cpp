@@ -1,0 +1,103 @@
+// Merges the nodes' lists of connections and consumers, and writes a page of them.
+#include "net/api/overview/clients.hpp"
+
+#include "actors/figures/client_lists.hpp"
+#include "net/api/overview/listing.hpp"
+#include "net/api/overview/rows.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+struct cluster_consumer {
+  consumer_info info;
+  std::string node{}; ///< of its first subscription; empty: it has none
+};
+
+json connection_row(const std::string& node, const connection_info& each) {
+  return {{"node", node},
+          {"id", each.id},
+          {"protocol", each.protocol},
+          {"user", each.user},
+          {"login", each.login},
+          {"address", each.address},
+          {"client", each.client},
+          {"tls", each.has_tls},
+          {"opened", time_json(each.opened)},
+          {"consumers", each.consumers}};
+}
+
+json consumer_row(const glance& by, const cluster_consumer& consumer) {
+  const auto& each = consumer.info;
+  const bool is_connected = each.subscriptions > 0;
+  const bool shows_user = is_connected && by.may({need::kind::administer});
+  return {{"topic", each.topic},
+          {"group", each.group},
+          {"consumer", each.name},
+          {"subscriptions", each.subscriptions},
+          {"prefetch", each.prefetch > 0 ? json(each.prefetch) : json()},
+          {"unacked", each.unacked},
+          {"unacked_since", time_json(each.unacked_since)},
+          {"silent", each.is_silent},
+          {"node", is_connected ? json(consumer.node) : json()},
+          {"protocol", is_connected ? json(each.connection.protocol) : json()},
+          {"user", shows_user ? json(each.connection.user) : json()},
+          {"address", shows_user ? json(each.connection.address) : json()}};
+}
+
+json client_page(const call& c, const glance& by, listing& rows, const group_parts& parts) {
+  auto page = rows.page(c);
+  page["truncated"] =
+      std::ranges::any_of(parts, [](const auto& each) { return each.second->is_truncated; });
+  page["older_nodes"] = by.older_nodes();
+  return by.dated(std::move(page));
+}
+
+} // namespace
+
+reply list_connections(call& c) {
+  c.by()->require({need::kind::administer});
+  glance by{c};
+  auto parts = by.ask_nodes({.topic = {},
+                             .group = {},
+                             .about = group_wish::subject::connections,
+                             .pattern = by.pattern()});
+  if (const auto only = c.text("node"))
+    std::erase_if(parts, [&only](const auto& each) { return each.first != *only; });
+  listing rows;
+  for (const auto& answer : parts)
+    for (const auto& each : answer.second->connections)
+      rows.add({{}, answer.first, each.id},
+               [&answer, &each] { return connection_row(answer.first, each); });
+  return client_page(c, by, rows, parts);
+}
+
+reply list_consumers(call& c) {
+  const auto group = c.text("group") ? c.name("group") : "";
+  glance by{c};
+  const auto parts = by.ask_nodes({.topic = {},
+                                   .group = group,
+                                   .about = group_wish::subject::consumers,
+                                   .topic_name = c.text("topic").value_or(""),
+                                   .pattern = by.pattern()});
+  // By topic, and `GROUP/NAME`, which is unique because a group's name has no slash.
+  std::map<std::pair<std::string, std::string>, cluster_consumer> merged;
+  for (const auto& [node, part] : parts)
+    for (const auto& each : part->consumers) {
+      if (!by.may({need::kind::see_group, each.topic, each.group}))
+        continue;
+      const auto [at, is_new] =
+          merged.try_emplace({each.topic, each.group + "/" + each.name}, cluster_consumer{each});
+      if (!is_new)
+        merge_consumer(at->second.info, each);
+      if (at->second.node.empty() && each.subscriptions > 0)
+        at->second.node = node;
+    }
+  listing rows;
+  for (const auto& each : merged)
+    rows.add({{}, each.first.first, 0, each.first.second},
+             [&by, &each] { return consumer_row(by, each.second); });
+  return client_page(c, by, rows, parts);
+}
+
+} // namespace waybill::api
