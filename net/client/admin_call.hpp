@@ -21,26 +21,27 @@ struct admin_answer {
   bool retry = false;
 };
 
-template <class T>
-class admin_call final : public link_user, public std::enable_shared_from_this<admin_call<T>> {
+/// An answer whose type only the caller knows, so that `admin_call` is compiled once for all calls.
+using untyped_answer = admin_answer<std::shared_ptr<void>>;
+
+class admin_call final : public link_user, public std::enable_shared_from_this<admin_call> {
 public:
   /// Sends the request and reads its answer. Runs on the loop, perhaps several times. `was_asked`:
   /// an earlier answer was lost, so the call may have taken effect already.
-  using ask = std::function<kj::Promise<admin_answer<T>>(wire::Session::Client, bool was_asked)>;
+  using ask = std::function<kj::Promise<untyped_answer>(wire::Session::Client, bool was_asked)>;
 
   admin_call(std::shared_ptr<core> owner, const char* what, ask how)
       : core_{std::move(owner)}, what_{what}, ask_{std::move(how)} {}
 
   /// Blocks. @throws client_error
-  T run() {
+  std::shared_ptr<void> run() {
     core_->must_not_be_on_loop(what_);
     auto answer = promised_.get_future();
     core_->post([self = this->shared_from_this()] { self->begin(); });
     auto outcome = answer.get();
     if (!outcome)
       throw client_error{outcome.error()};
-    if constexpr (!std::is_void_v<T>)
-      return *std::move(outcome);
+    return *std::move(outcome);
   }
 
   void session_up() override { send(); }
@@ -100,7 +101,7 @@ private:
     const bool before = std::exchange(was_asked_, true);
     net->tasks().add(ask_(net->session(), before)
                          .then([self = this->shared_from_this(),
-                                id](admin_answer<T>&& a) { self->answered(id, kj::mv(a)); },
+                                id](untyped_answer&& a) { self->answered(id, kj::mv(a)); },
                                [self = this->shared_from_this(), id](kj::Exception&& e) {
                                  if (is_disconnect(e))
                                    return; // the next session asks again
@@ -108,7 +109,7 @@ private:
                                }));
   }
 
-  void answered(std::uint64_t id, admin_answer<T>&& a) {
+  void answered(std::uint64_t id, untyped_answer&& a) {
     auto* net = core_->net();
     if (net)
       net->heard();
@@ -127,7 +128,7 @@ private:
         }));
   }
 
-  void settle(result<T> outcome) {
+  void settle(result<std::shared_ptr<void>> outcome) {
     if (std::exchange(is_settled_, true))
       return;
     const auto self = this->shared_from_this(); // the link drops its reference below
@@ -141,7 +142,7 @@ private:
   const std::shared_ptr<core> core_;
   const char* what_;
   ask ask_;
-  std::promise<result<T>> promised_;
+  std::promise<result<std::shared_ptr<void>>> promised_;
   std::uint64_t asking_ = 0;
   bool was_asked_ = false;
   bool is_refused_ = false; ///< the node refused with `last_`, and may be asked again
@@ -171,10 +172,27 @@ kj::Promise<admin_answer<T>> asked(Request&& request, Read read) {
   });
 }
 
+template <class T>
+kj::Promise<untyped_answer> without_type(kj::Promise<admin_answer<T>> typed) {
+  return typed.then([](admin_answer<T>&& a) -> untyped_answer {
+    if (!a.value)
+      return {a.value.error(), a.retry};
+    std::shared_ptr<void> value;
+    if constexpr (!std::is_void_v<T>)
+      value = std::make_shared<T>(*std::move(a.value));
+    return {std::move(value), a.retry};
+  });
+}
+
 /// Makes the call that `how` sends. Blocks. @throws client_error
 template <class T, class Ask>
 T call(const std::shared_ptr<core>& owner, const char* what, Ask how) {
-  return std::make_shared<admin_call<T>>(owner, what, std::move(how))->run();
+  admin_call::ask ask = [how = std::move(how)](wire::Session::Client session, bool was_asked) {
+    return without_type<T>(how(kj::mv(session), was_asked));
+  };
+  const auto value = std::make_shared<admin_call>(owner, what, std::move(ask))->run();
+  if constexpr (!std::is_void_v<T>)
+    return std::move(*static_cast<T*>(value.get()));
 }
 
 } // namespace waybill::client_parts
