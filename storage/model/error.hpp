@@ -3,9 +3,11 @@
 
 #include <cstdint>
 #include <iosfwd>
+#include <new>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -57,27 +59,102 @@ std::ostream& operator<<(std::ostream& to, ec code); ///< likewise
 [[nodiscard]] bool retry_can_help(ec code) noexcept;
 
 /// Programs read `code`; people read `detail`: one sentence of what is wrong, where, what to do.
-struct failure { // NOLINT(clang-analyzer-core.uninitialized.Assign): it misreads a std::variant
+struct failure { // NOLINT(clang-analyzer-core.uninitialized.Assign): it misreads a union
   ec code = ec::internal;
   std::string detail;
 };
 
-/// A value, or why there is none.
+/// For `result`. Not inlined, so that each access stays small.
+[[noreturn, gnu::noinline]] inline void throw_absent_part() { throw std::bad_variant_access{}; }
+
+/// A value, or why there is none. Asking for the part that is absent throws
+/// `std::bad_variant_access`.
+///
+/// A union, because hundreds of `std::variant`s take long to compile.
 template <class T>
 class [[nodiscard]] result {
 public:
-  result(T value) : content_{std::in_place_index<0>, std::move(value)} {}
-  result(failure why) : content_{std::in_place_index<1>, std::move(why)} {}
-  explicit operator bool() const noexcept { return content_.index() == 0; }
-  T& operator*() & { return std::get<0>(content_); }
-  const T& operator*() const& { return std::get<0>(content_); }
-  T&& operator*() && { return std::get<0>(std::move(content_)); }
-  T* operator->() { return &std::get<0>(content_); }
-  const T* operator->() const { return &std::get<0>(content_); }
-  [[nodiscard]] const failure& error() const { return std::get<1>(content_); }
+  result(T value) : value_(std::move(value)), has_value_{true} {}
+  result(failure why) : why_(std::move(why)), has_value_{false} {}
+  result(const result& other) requires std::is_copy_constructible_v<T>
+      : has_value_{other.has_value_} {
+    if (has_value_)
+      ::new (&value_) T(other.value_);
+    else
+      ::new (&why_) failure(other.why_);
+  }
+  result(result&& other) noexcept(std::is_nothrow_move_constructible_v<T>)
+      : has_value_{other.has_value_} {
+    if (has_value_)
+      ::new (&value_) T(std::move(other.value_));
+    else
+      ::new (&why_) failure(std::move(other.why_));
+  }
+  result& operator=(const result& other) requires std::is_copy_constructible_v<T> {
+    if (this != &other)
+      *this = result(other);
+    return *this;
+  }
+  result& operator=(result&& other) noexcept(
+      std::is_nothrow_move_constructible_v<T>&& std::is_nothrow_move_assignable_v<T>) {
+    if (has_value_ && other.has_value_) {
+      value_ = std::move(other.value_);
+    } else if (other.has_value_) {
+      become_value(std::move(other.value_));
+    } else {
+      failure why = std::move(other.why_);
+      destroy();
+      ::new (&why_) failure(std::move(why));
+      has_value_ = false;
+    }
+    return *this;
+  }
+  ~result() noexcept { destroy(); }
+
+  explicit operator bool() const noexcept { return has_value_; }
+  T& operator*() & { return *operator->(); }
+  const T& operator*() const& { return *operator->(); }
+  T&& operator*() && { return std::move(*operator->()); }
+  T* operator->() {
+    if (!has_value_)
+      throw_absent_part();
+    return &value_;
+  }
+  const T* operator->() const {
+    if (!has_value_)
+      throw_absent_part();
+    return &value_;
+  }
+  [[nodiscard]] const failure& error() const {
+    if (has_value_)
+      throw_absent_part();
+    return why_;
+  }
 
 private:
-  std::variant<T, failure> content_;
+  void destroy() noexcept {
+    if (has_value_)
+      value_.~T();
+    else
+      why_.~failure();
+  }
+  /// @pre !has_value_
+  void become_value(T&& value) {
+    why_.~failure();
+    try {
+      ::new (&value_) T(std::move(value));
+    } catch (...) {
+      ::new (&why_) failure{};
+      throw;
+    }
+    has_value_ = true;
+  }
+
+  union {
+    T value_;
+    failure why_;
+  };
+  bool has_value_;
 };
 
 /// Success, or why not.

@@ -9,6 +9,7 @@
 #include <capnp/schema.h>
 
 #include <cctype>
+#include <memory>
 #include <set>
 
 using namespace waybill;
@@ -180,4 +181,29 @@ TEST_CASE("a result is a value or a failure, and success of nothing or a failure
   const result<void> undone{failure{ec::disk_full, "full"}};
   CHECK(done);
   CHECK((!undone && undone.error().code == ec::disk_full));
+}
+
+TEST_CASE("a result owns its value through copies, moves and assignments", "[nouns]") {
+  using shared = result<std::shared_ptr<int>>;
+  static_assert(std::is_nothrow_move_constructible_v<shared>);
+  static_assert(!std::is_copy_constructible_v<result<std::unique_ptr<int>>>);
+  const auto value = std::make_shared<int>(7);
+  const shared good{value};
+  const shared bad{failure{ec::damaged, std::string(100, 'x')}};
+  {
+    shared changing = bad;
+    CHECK_THROWS_AS(*changing, std::bad_variant_access);
+    changing = good;
+    changing = good;
+    CHECK(value.use_count() == 3);
+    CHECK_THROWS_AS(changing.error(), std::bad_variant_access);
+    changing = bad;
+    changing = bad;
+    CHECK(value.use_count() == 2);
+    CHECK(changing.error().detail == bad.error().detail);
+    changing = shared{value};
+    const shared moved = std::move(changing);
+    CHECK((**moved == 7 && value.use_count() == 3));
+  }
+  CHECK(value.use_count() == 2);
 }
