@@ -2,6 +2,8 @@
 // begins here and ends in actors/messages.hpp: that is the header to include.
 #pragma once
 
+#include "actors/messages/contents.hpp"
+
 #include <caf/all.hpp>
 
 CAF_BEGIN_TYPE_ID_BLOCK(waybill, caf::first_custom_type_id)

@@ -25,6 +25,19 @@ TEST_CASE("a failure comes back from CAF's error as it was") {
   CHECK(back.detail == "no room");
 }
 
+TEST_CASE("each element of a message with one of our types can be read, copied and changed") {
+  static_assert(caf::detail::waybill_element<std::vector<message_offset>>);
+  static_assert(!caf::detail::waybill_element<std::string>);
+  const auto first = caf::make_message(std::string{"orders"}, failure{ec::disk_full, "no room"});
+  auto second = first;
+  second.get_mutable_as<failure>(1).detail = "changed";
+  CHECK((first.match_elements<std::string, failure>()));
+  CHECK(first.get_as<failure>(1).detail == "no room");
+  CHECK(second.get_as<failure>(1).detail == "changed");
+  CHECK(first.content().stringify(0) == "\"orders\"");
+  CHECK(first.content().copy(1)->get_as<failure>().code == ec::disk_full);
+}
+
 TEST_CASE("who asks an actor that ends, or is not there, may ask again") {
   test::local_config config;
   caf::actor_system system{config};
