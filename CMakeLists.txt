@@ -21,6 +21,7 @@ target_include_directories(waybill_options INTERFACE $<BUILD_INTERFACE:${PROJECT
 target_link_libraries(waybill_options INTERFACE Threads::Threads)
 
 include(precompiled)
+include(units)
 
 # The two schemas. They import each other from the root of the tree.
 set(CAPNPC_SRC_PREFIX ${PROJECT_SOURCE_DIR})
@@ -49,7 +50,8 @@ find_package(zookeeper REQUIRED)
 find_package(SQLite3 3.35 REQUIRED)
 find_package(pqxx 6.4...<8 REQUIRED)
 
-waybill_precompile(caf HEADERS <caf/all.hpp> LIBRARIES CAF::core)
+waybill_precompile_product(std HEADERS ${WAYBILL_STANDARD_HEADERS})
+waybill_precompile_product(caf HEADERS <caf/all.hpp> OWN <actors/context.hpp> LIBRARIES CAF::core)
 
 set(WAYBILL_WRITTEN_DIRECTORY ${PROJECT_BINARY_DIR}/written) # by apps/manual, to be installed
 

@@ -36,8 +36,6 @@ add_library(waybill_rules STATIC
   rules/replication/upgrade.cpp
   rules/delivery/dispatch_suspects.cpp
   rules/replication/offline_reason.cpp)
-# Most of the time goes into templates that sources share: larger groups make a fifth of it go away.
-set_target_properties(waybill_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
 
 # AMQP 0-9-1 without I/O: its codec, routing, and what becomes of a message.
@@ -46,7 +44,6 @@ add_library(waybill_amqp_rules STATIC
   rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
   rules/amqp/names.cpp rules/amqp/properties.cpp rules/amqp/publish_lane.cpp rules/amqp/records.cpp
   rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
-set_target_properties(waybill_amqp_rules PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
@@ -92,13 +89,35 @@ add_library(waybill_actors STATIC
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp
   partition/leading/drop_counter.cpp session/edge_survey.cpp)
-waybill_use_precompiled(waybill_actors caf)
-set_target_properties(waybill_actors PROPERTIES UNITY_BUILD_BATCH_SIZE 28)
 target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core
                       PRIVATE waybill_tls zookeeper::zookeeper_mt)
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
   access/access_log.cpp access/login_desk.cpp access/passes.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
-waybill_use_precompiled(waybill_access caf)
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)
+
+waybill_units(waybill_rules
+  COLD reports "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|[a-z]+_view)[.]"
+  COLD control "/(adoption|can_stop|claimant|election|lost_record|offline_reason|partition_record)[.]"
+  COLD control "/(close_desk|courier|group_desk|letter_desk|record_recovery|spread|succession|upgrade)[.]"
+  COLD reports "/access/(ip_network|logins|users)"
+  HOT delivery "/delivery/"
+  HOT replication "/(links|replication)/"
+  HOT serving "/(access|books|serving)/")
+waybill_units(waybill_amqp_rules HOT all .)
+waybill_units(waybill_figures
+  HOT counters "/(edge_counters|figures_board|leader_tally|partition_figures|publish_times)[.]")
+waybill_units(waybill_actors PRECOMPILED caf
+  HOT leader "^partition/partition_leader"
+  HOT leading "^(context|extension_board|limit_gauge|partition/delivery_pump)"
+  HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines))[.]"
+  HOT sessions "^session/(consumer|producer)_session"
+  HOT storage "^node/storage_|^partition/replica_follower"
+  HOT links "^crossing|^links/(far_actors|link)|^node/node_link"
+  COLD coordination "^coordination/|^node/version_keeper"
+  COLD topics "^partition/supervising/(adoption|move|topic)_"
+  COLD supervisor "^partition/(partition_supervisor|supervising/)"
+  COLD admin "^(figures|session)/"
+  COLD node "^node/")
+waybill_units(waybill_access PRECOMPILED caf)

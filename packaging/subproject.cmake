@@ -8,14 +8,14 @@ option(WAYBILL_POSTGRESQL "waybill::postgresql, outbox and inbox: needs libpqxx 
 add_compile_options(-w) # a warning in here is nothing that the other project could mend
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON) # half the time
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 28)
 endif()
+waybill_precompile_product(std HEADERS ${WAYBILL_STANDARD_HEADERS})
 
 if(WAYBILL_NODE)
   find_package(CAF 0.17.6 EXACT REQUIRED)
   find_package(leveldb REQUIRED)
   find_package(zookeeper REQUIRED)
-  waybill_precompile(caf HEADERS <caf/all.hpp> LIBRARIES CAF::core)
+  waybill_precompile_product(caf HEADERS <caf/all.hpp> OWN <actors/context.hpp> LIBRARIES CAF::core)
 endif()
 if(WAYBILL_SQLITE)
   find_package(SQLite3 3.35 REQUIRED)

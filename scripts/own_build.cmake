@@ -3,8 +3,15 @@
 option(WAYBILL_SANITIZE "Build with ASan and UBSan" OFF)
 option(WAYBILL_WERROR "Treat warnings as errors, as ./check does" OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1")
+# Backtraces and profiles name functions without debug information. Line tables cost a sixth of the
+# time for actors: -DCMAKE_CXX_FLAGS=-g1 adds them.
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2")
 set(CMAKE_CXX_FLAGS_DEBUG "-Og -g1")
+# For sources off the message path (scripts/units.cmake). -O0 is no faster to compile, because every
+# small inline function is then emitted.
+if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+  set(WAYBILL_COLD_OPTIONS -Og)
+endif()
 
 find_program(WAYBILL_CCACHE ccache)
 if(WAYBILL_CCACHE)

@@ -11,6 +11,7 @@ add_library(waybill_nouns STATIC
   model/bytes.cpp model/origin.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
+waybill_units(waybill_nouns HOT all .)
 
 if(NOT WAYBILL_NODE)
   return()
@@ -24,5 +25,5 @@ add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_director
   segments/frame.cpp segments/machine_disk.cpp segments/segment_files.cpp segments/segment_pool.cpp
   segments/segment_scan.cpp segments/segment_writer.cpp segments/synced_mark.cpp
   letter_index.cpp letters.cpp room.cpp state_garbage.cpp file_system.cpp)
-set_target_properties(waybill_storage PROPERTIES UNITY_BUILD_BATCH_SIZE 36)
 target_link_libraries(waybill_storage PUBLIC waybill_nouns PRIVATE leveldb::leveldb)
+waybill_units(waybill_storage HOT all .)

@@ -11,6 +11,9 @@ add_library(waybill_cli_parts STATIC
   cluster/plan.cpp cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp
   json_array.cpp)
 target_link_libraries(waybill_cli_parts PUBLIC waybill_admin PRIVATE waybill_tls)
+waybill_units(waybill_cli_parts
+  HOT messages "^(batch_|csv|export_file|json_array|line_reader|message_reader|outcomes|output|receipts_file|signals)"
+  HOT messages "^bench/(arrivals|body|histogram)")
 
 find_package(CURL REQUIRED)
 
@@ -37,8 +40,18 @@ target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client C
                       PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
-target_precompile_headers(waybill_commands PRIVATE <CLI/CLI.hpp> <nlohmann/json.hpp>)
+waybill_precompile_product(cli HEADERS <CLI/CLI.hpp> <nlohmann/json.hpp> OWN <apps/waybill/command.hpp>
+                           LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
+# Few units, because each instantiates most of CLI11 again.
+waybill_units(waybill_commands PRECOMPILED cli PRECOMPILED_HOT std
+  HOT messages "^(consume|export|import|line_sender|other_input|publish)[.]"
+  HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing)"
+  COLD workers "^(copy|tables|work)/"
+  COLD cluster "^(bench/|cluster/|certs|login|node|partition|rebalance|user)"
+  COLD topics "^(backlog|browse|dlq|group|letter_|lost|topic|trace|why_)")
 
 add_executable(waybill main.cpp)
 target_link_libraries(waybill PRIVATE waybill_commands)
-target_precompile_headers(waybill REUSE_FROM waybill_commands)
+waybill_cold(waybill cli)
+waybill_link_hot_first(waybill waybill_client waybill_nouns waybill_tls waybill_cli_parts waybill_admin
+                       waybill_commands)

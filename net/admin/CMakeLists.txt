@@ -4,6 +4,6 @@ add_library(waybill_admin STATIC
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
   upgrading.cpp edges.cpp)
-set_target_properties(waybill_admin PROPERTIES UNITY_BUILD_BATCH_SIZE 30)
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+waybill_units(waybill_admin HOT messages "^(invisible|message_json|message_record|text)[.]")

@@ -1,16 +1,15 @@
-# The gateway for AMQP 0-9-1, on the server's loop. Two groups: what connections share, and they.
+# The gateway for AMQP 0-9-1, on the server's loop.
 set(shared_sources bridge.cpp broker.cpp catalog.cpp exchange_desk.cpp letter_forwarder.cpp publisher.cpp
                    queue_desk.cpp queue_keeper.cpp queue_removal.cpp record_relay.cpp catalog_sync.cpp)
 set(connection_sources channel.cpp connection.cpp connection_opening.cpp consuming.cpp declaring_exchanges.cpp
                        declaring_queues.cpp gateway.cpp guest.cpp publishing.cpp served_connection.cpp subscription.cpp
                        admission.cpp)
 add_library(waybill_amqp STATIC ${shared_sources} ${connection_sources})
-set_source_files_properties(${shared_sources} PROPERTIES UNITY_GROUP shared)
-set_source_files_properties(${connection_sources} PROPERTIES UNITY_GROUP connection)
-set_target_properties(waybill_amqp PROPERTIES UNITY_BUILD_MODE GROUP)
-waybill_use_precompiled(waybill_amqp caf)
 target_link_libraries(waybill_amqp PUBLIC waybill_rpc waybill_actors
                       PRIVATE waybill_amqp_rules waybill_access waybill_loop waybill_tls)
 target_compile_definitions(waybill_amqp PRIVATE WAYBILL_VERSION="${PROJECT_VERSION}")
 # As in net/rpc: g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_amqp PRIVATE -Wno-maybe-uninitialized)
+waybill_units(waybill_amqp PRECOMPILED caf
+  HOT shared "^(bridge|broker|catalog|publisher)[.]"
+  HOT connection "^(channel|connection|consuming|gateway|guest|publishing|served_connection|subscription)[.]")

@@ -1,10 +1,8 @@
 # The HTTP API below /v1, and the console's files. Each folder adds its sources, as one unit.
 add_library(waybill_api STATIC)
-set_target_properties(waybill_api PROPERTIES UNITY_BUILD_MODE GROUP)
 target_link_libraries(waybill_api
   PUBLIC waybill_http
   PRIVATE waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
-target_precompile_headers(waybill_api PRIVATE <caf/all.hpp> <nlohmann/json.hpp>)
 
 # waybill_api_sources(UNIT file…)
 function(waybill_api_sources unit)
@@ -19,6 +17,7 @@ waybill_api_sources(pages pages.cpp)
 add_subdirectory(commands)
 add_subdirectory(messages)
 add_subdirectory(overview)
+waybill_units(waybill_api PRECOMPILED caf COLD pages "^pages" HOT core "^[^/]+$" HOT messages "^messages/")
 
 include(embed)
 file(GLOB description CONFIGURE_DEPENDS openapi/*.json)

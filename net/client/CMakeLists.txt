@@ -9,7 +9,9 @@ add_library(waybill_client STATIC
   node_directory.cpp node_search.cpp)
 # The kernel's header for TCP, which knows more, and the library's exclude each other.
 set_source_files_properties(traffic.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-set_target_properties(waybill_client PROPERTIES UNITY_BUILD_BATCH_SIZE 40)
 target_link_libraries(waybill_client
   PUBLIC waybill_options waybill_nouns
   PRIVATE waybill_tls waybill_wire waybill_format CapnProto::capnp-rpc CapnProto::kj-async)
+waybill_units(waybill_client
+  HOT producer "^(batch|local_queue|own_books|producer|wire_values)"
+  HOT consumer "^(consume|core|link[.]|node_links|traffic)")

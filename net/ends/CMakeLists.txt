@@ -2,6 +2,7 @@
 add_library(waybill_relay_rules STATIC relay_rules.cpp relay_rules_alarms.cpp relay_rules_rows.cpp
   relay_rules_topics.cpp relay_rules_unread.cpp)
 target_link_libraries(waybill_relay_rules PUBLIC waybill_nouns)
+waybill_units(waybill_relay_rules HOT all .)
 
 # Outbox and inbox. The library knows no database; each driver is a library of its own.
 add_library(waybill_ends STATIC
@@ -29,3 +30,11 @@ if(PROJECT_IS_TOP_LEVEL)
   add_library(waybill_databases STATIC open_database.cpp)
   target_link_libraries(waybill_databases PUBLIC waybill_sqlite waybill_postgresql)
 endif()
+
+# These wait for a database.
+waybill_units(waybill_ends COLD relay "^(home|relay)")
+foreach(library waybill_sqlite waybill_postgresql waybill_databases)
+  if(TARGET ${library})
+    waybill_units(${library})
+  endif()
+endforeach()

@@ -2,3 +2,4 @@
 add_library(waybill_http STATIC exchange.cpp host_names.cpp http_server.cpp served_peer.cpp request_parser.cpp
   response_writer.cpp)
 target_link_libraries(waybill_http PUBLIC waybill_nouns waybill_limits PRIVATE waybill_loop waybill_tls CapnProto::kj-http)
+waybill_units(waybill_http HOT all .)

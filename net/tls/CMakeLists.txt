@@ -4,3 +4,4 @@ add_library(waybill_tls STATIC
   socket_peer.cpp socket_session.cpp stream.cpp proxy_header.cpp sha1.cpp chain.cpp)
 target_link_libraries(waybill_tls PUBLIC waybill_options waybill_nouns
                       PRIVATE OpenSSL::SSL OpenSSL::Crypto CapnProto::kj-async)
+waybill_units(waybill_tls HOT all .)
