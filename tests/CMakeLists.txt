@@ -174,6 +174,7 @@ add_subdirectory(simulation)
 add_subdirectory(chaos)
 add_subdirectory(peers)
 add_subdirectory(install)
+add_subdirectory(containers)
 add_subdirectory(long)
 
 waybill_check_tiers()

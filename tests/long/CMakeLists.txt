@@ -42,4 +42,10 @@ waybill_long_run(relay HOURS 1 PROGRAMS relay_test ENVIRONMENT WAYBILL_RELAY_HIS
   COMMAND relay_test --rng-seed ${seed})
 waybill_long_run(upgrade HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/finalize_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
+waybill_long_run(upgrade_compose HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/containers/compose_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
+waybill_long_run(images HOURS 1 PROGRAMS installable
+  COMMAND ${tests}/containers/image_run.py --build ${PROJECT_BINARY_DIR})
+waybill_long_run(manifests HOURS 1 PROGRAMS waybill
+  COMMAND ${tests}/containers/manifests_run.py --bin ${apps})
 waybill_long_run(fuzz HOURS 2 COMMAND ${tests}/amqp/fuzz/run 3600)
