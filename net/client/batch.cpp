@@ -6,6 +6,7 @@
 #include "storage/model/assert.hpp"
 
 #include <capnp/serialize.h>
+#include <kj/debug.h>
 #include <kj/exception.h>
 
 #include <algorithm>
