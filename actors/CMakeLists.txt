@@ -115,7 +115,7 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT sessions "^session/(consumer|producer)_session"
   HOT storage "^node/storage_|^partition/replica_follower"
   HOT links "^crossing|^links/(far_actors|link)|^node/node_link"
-  COLD coordination "^coordination/|^node/version_keeper"
+  COLD coordination "^coordination/"
   COLD topics "^partition/supervising/(adoption|move|topic)_"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"
   COLD admin "^(figures|session)/"

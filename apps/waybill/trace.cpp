@@ -37,7 +37,7 @@ struct trace_settings {
   std::uint32_t most = 10;
 };
 
-void show(const context& c, client& depot, const message_place& of) {
+void show(const context& c, client& depot, const admin::message_place& of) {
   const auto story = depot.trace(of.topic, of.id.partition, of.id.offset);
   print(c.json_wanted ? json_line(trace_json(of.topic, of.id.partition, story))
                       : trace_text(of.topic, of.id.partition, story));
@@ -67,7 +67,7 @@ status trace_key(context& c, client& depot, const trace_settings& s) {
 }
 
 status trace(context& c, const trace_settings& s) {
-  const auto place = parse_place(s.what);
+  const auto place = admin::parse_place(s.what);
   if (s.key ? !is_valid_name(s.what) : !place)
     throw usage_error{s.key ? "With --key, specify a topic."
                             : "Specify a message as TOPIC/PARTITION/OFFSET, or a topic and --key."};
