@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import type { Page } from "playwright-core";
-import { follow, open, press, saved, sees } from "./browser";
+import { card, follow, open, press, saved, sees } from "./browser";
 import type { Depot, Schema } from "./depot";
 import { fitsPhone, picture } from "./failure";
 import type { Tests } from "./scene";
@@ -93,13 +93,21 @@ export const awkwardTexts: Tests = {
     for (const link of [place, `${depot.origin}/messages/-odd/0/0`, `${place}/dead-letters`]) {
       await open(page, link);
       const mark = link.includes("/messages/") ? "\\u202e" : "⟨RLO⟩"; // the node escapes the sentences of a trace
-      await sees(page.getByRole("main"), `@ ${markup} ${mark}' \`echo hi\`${link === place ? " holds" : ""}`);
+      await sees(page.getByRole("main"), `@ ${markup} ${mark}' \`echo hi\``);
       assert.equal(await page.locator("code", { hasText: /^echo hi$/ }).count(), 0);
       await staysText(page, link === place ? 0 : 1);
+      if (link !== place) continue;
+      await sees(card(page, "Diagnosis").locator("q"), markup);
+      const unquoted = await card(page, "Diagnosis").evaluate((diagnosis) => {
+        const copy = diagnosis.cloneNode(true) as Element;
+        copy.querySelectorAll("q, blockquote").forEach((each) => each.remove());
+        return copy.textContent;
+      });
+      assert.doesNotMatch(unquoted ?? "", /planted|echo hi/);
     }
     await csvStaysText(page);
     await page.getByRole("checkbox", { name: /SUM/ }).check();
-    await press(page, "Send back …");
+    await press(page, "Redrive …");
     await runSuggested(page, depot);
     const left = await depot.api<{ items: Schema["DeadLetter"][] }>("/topics/-odd/groups/odd/dead-letters");
     assert.deepEqual(

@@ -79,7 +79,9 @@ export const doors: Tests = {
     const page = await newPage(browser, proxied);
     await open(page, depot.origin);
     await logIn(page, "", token ?? "");
-    await sees(card(page, "Needs somebody"), "mailer lacks the grant “look *”");
+    await sees(card(page, "Active alerts"), "mailer lacks the grant “monitor *”");
+    await toScreen(page, "Connections");
+    await sees(page.getByRole("main"), "mailer lacks the grant “administer”");
     await toScreen(page, "Topics");
     await sees(row(page, "mails"), "in sync");
     assert.equal(await page.locator("tbody tr").count(), 1);
@@ -88,12 +90,12 @@ export const doors: Tests = {
     await page.close();
   },
 
-  async "an empty node says what to type, and one for looking only says why its buttons are grey"(scene) {
+  async "an empty node says what to type, and a read-only one says why its buttons are grey"(scene) {
     const { page, programs } = scene;
     const depot = await new Depot(programs).alone("--http.access=look");
     await page.context().grantPermissions(["clipboard-read"]);
     await open(page, depot.origin);
-    await sees(card(page, "Needs somebody"), "Nothing needs you");
+    await sees(card(page, "Active alerts"), "No active alerts");
     await picture(scene, "empty");
     await axeFindsNothing(page);
     const lines = [];
@@ -107,7 +109,7 @@ export const doors: Tests = {
     const button = page.getByRole("button", { name: "Delete topic" });
     await button.focus();
     await page.keyboard.press("Enter");
-    await sees(page.getByRole("tooltip"), "http.access=look");
+    await sees(page.getByRole("tooltip"), "http.access=read-only");
     assert.ok((await button.isDisabled()) && (await page.getByRole("dialog").count()) === 0);
   },
 
@@ -115,7 +117,7 @@ export const doors: Tests = {
     const depot = await new Depot(programs).alone("--node.id=tired");
     await open(page, `${depot.origin}/topics`);
     depot.signal("SIGSTOP");
-    await sees(page.getByRole("alert"), "Node tired does not answer").finally(() => depot.signal("SIGCONT"));
+    await sees(page.getByRole("alert"), "Node tired is not responding").finally(() => depot.signal("SIGCONT"));
     await depot.bash("waybill topic create later");
     await sees(row(page, "later"), "1 in sync");
     assert.equal(await page.getByRole("alert").count(), 0);

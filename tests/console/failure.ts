@@ -37,32 +37,32 @@ export const failure: Tests = {
     await sees(row(page, "orders/0"), `node ${killed}`);
     // `stop` keeps it from being started again, and tells how it has ended.
     assert.match(await depot.bash(`waybill cluster kill ${killed}; ! waybill cluster stop ${killed} 2>&1`), /signal 9/);
-    await sees(page.getByRole("alert"), `Node ${killed} does not answer. What you see is as of`);
+    await sees(page.getByRole("alert"), `Node ${killed} is not responding. The data is from`);
     await sees(row(page, "orders/0"), `node ${killed}`);
     await picture(scene, "node-gone");
     await axeFindsNothing(page);
 
     await follow(page.getByRole("alert"), /^node/);
-    await sees(row(page, "orders/0"), new RegExp(`node (?!${killed})\\d \\d, \\d ${killed} ▲ confirms would wait`));
+    await sees(row(page, "orders/0"), new RegExp(`node (?!${killed})\\d \\d, \\d ${killed} ▲ publishing would block`));
     depot.origin = new URL(page.url()).origin;
   },
 
   async "is anything wrong, and where do I begin; what happened then"({ page, depot }) {
-    await sees(card(page, "Nodes"), new RegExp(`node ${killed} ✕`));
-    await sees(page.getByRole("main"), `Node ${killed} has not answered since`);
-    await sees(card(page, "Needs somebody"), /(warning|critical)/);
+    await sees(card(page, "Nodes"), new RegExp(`node ${killed} [^✓]*✕`));
+    await sees(page.getByRole("main"), `Node ${killed} has not responded since`);
+    await sees(card(page, "Active alerts"), /(warning|critical)/);
     await follow(page, /what to do/);
-    await sees(card(page, "Standing now"), "What to do:");
+    await sees(card(page, "Active alerts"), "What to do:");
     const [change] = (await depot.api<Schema["AlarmChanges"]>("/alarms/changes")).items;
     assert.ok(change);
-    const changes = row(card(page, "What has happened"), change.alarm);
+    const changes = row(card(page, "History"), change.alarm);
     await sees(changes, new Date(change.at).toLocaleTimeString("de", { timeZone: "Europe/Berlin" }));
     await page.getByLabel("Time zone").selectOption("UTC");
     await page.reload();
     await sees(changes, change.at.slice(11, 19));
     await toScreen(page, "Nodes");
-    await sees(card(page, `Node ${killed}`), /as of|figures lacking/);
-    await sees(page.getByRole("main"), /Do not stop it now.*Do not stop it now/);
+    await sees(row(page, `node ${killed}`), /as of|no data/);
+    await sees(page.getByRole("main"), /not safe to restart.*not safe to restart/);
   },
 
   async "each screen has its picture, nothing for axe in either theme, and fits a phone"(scene) {
@@ -76,12 +76,14 @@ export const failure: Tests = {
       partition,
       offset,
       key: "order-17",
+      node: (await depot.api<Schema["Session"]>("/session")).node,
+      user: "anna",
     })) {
       await page.setViewportSize(desk);
       await open(page, depot.origin + link);
       assert.deepEqual(await page.getByRole("alert").allInnerTexts(), [], `${link} tells of no trouble`);
       assert.doesNotMatch(await page.locator("body").innerText(), /NaN|undefined|null|\[object/, link);
-      if (name === "message") await sees(card(page, "Receipt"), "on 2 disks");
+      if (name === "message") await sees(card(page, "Receipt"), "on 2 replicas");
       await page.getByLabel("Theme").selectOption("light");
       await settled(page);
       await picture(scene, name);
@@ -93,7 +95,7 @@ export const failure: Tests = {
       await axeFindsNothing(page);
     }
     await press(page, "Menu");
-    await toScreen(page, "Books");
-    await sees(page.getByRole("heading", { level: 1 }), "Books");
+    await toScreen(page, "Audit");
+    await sees(page.getByRole("heading", { level: 1 }), "Audit");
   },
 };

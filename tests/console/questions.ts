@@ -10,7 +10,7 @@ export const questions: Tests = {
     await toScreen(page, "Topics");
     await sees(page.locator("tbody tr").first(), new RegExp(`^orders .*3 in sync ${orderCount - heldCount} `));
     await sees(row(page, "mails"), /in sync 0 – /);
-    await follow(page, "Dead");
+    await follow(page.getByRole("table"), "Dead letters");
     await sees(page.locator("tbody tr").first(), /^mails /);
     await page.getByLabel("Name contains").pressSequentially("parcels");
     await sees(page.getByRole("main"), "1 topic ");
@@ -26,21 +26,29 @@ export const questions: Tests = {
     const { leader } = JSON.parse(first ?? "") as { leader: string };
     await toScreen(page, "Topics");
     await follow(page, "orders");
-    await sees(row(page, "orders/0"), new RegExp(`node ${leader} .* it goes on`));
+    await sees(row(page, "orders/0"), new RegExp(`node ${leader} .* stays available`));
   },
 
   async "is it my consumer or the broker, and when is it empty"({ page }) {
-    await follow(card(page, "Falling behind"), "orders / billing");
-    await sees(figure(page, "With consumers"), String(heldCount));
-    await sees(figure(page, "Empty in"), "never");
-    await sees(
-      card(page, "Why"),
-      /Partition \d ▲ A consumer crm-7\S* holds \d+ messages since [\d: -]+ and has settled none/,
-    );
-    await sees(page.getByRole("table", { name: "Who holds what" }), /crm-7.* orders\/\d\/\d+/);
-    await page.getByText("The same as a table").click();
-    await sees(page.getByRole("table", { name: "Lag over time" }), ` ${orderCount - heldCount} `);
+    await follow(card(page, "Lagging groups"), "orders / billing");
+    await sees(figure(page, "Unacked"), String(heldCount));
+    await sees(figure(page, "Time to drain"), "never");
+    await sees(figure(page, "Consumers"), /^1$/);
+    const stuck = card(page, "Diagnosis").getByRole("listitem").filter({ hasText: "Stuck consumers" });
+    await sees(stuck, new RegExp(`hold ${heldCount} messages without acking.* crm-7 .*since .* orders/\\d/\\d+`));
+    assert.equal(await stuck.count(), 1);
+    await sees(row(card(page, "Consumers"), "crm-7"), ` ${heldCount} `);
+    await page.getByText("Show as a table").click();
+    await sees(page.getByRole("table", { name: "History" }), ` ${orderCount - heldCount} `);
     assert.equal(await page.locator(".chart canvas").count(), 3);
+  },
+
+  async "a group without consumers has one explanation for all its partitions"({ page, depot }) {
+    await depot.bash("waybill group set orders idle --attempts 5");
+    await page.goto(`${depot.origin}/topics/orders/groups/idle`);
+    await sees(card(page, "Diagnosis"), /No consumer .* \d+ messages.* All 3 partitions/);
+    assert.equal(await card(page, "Diagnosis").getByRole("listitem").count(), 1);
+    await depot.bash("waybill group delete orders idle --yes");
   },
 
   async "did it arrive, and what was in it"({ page, depot, receipts }) {
@@ -50,7 +58,7 @@ export const questions: Tests = {
     await sees(page.getByRole("main"), "50 of ");
     const lookFor = async (label: string, text: string) => {
       await page.getByLabel(label).fill(text);
-      await press(page, "Look");
+      await press(page, "Filter");
     };
     await lookFor("Key", "order-17");
     await sees(page.locator("tbody"), /^orders\S+ [^{]*order-17 {"order":17,[^{]*{[^{]*$/);
@@ -64,7 +72,7 @@ export const questions: Tests = {
     await sees(page.locator("tbody tr").first(), "order-123 ");
 
     await page.goto(`${depot.origin}/topics/shop.parcels.js/messages`);
-    await page.getByLabel("Show new ones").check();
+    await page.getByLabel("Follow new messages").check();
     await depot.publish("shop.parcels.js", [{ body: "left the depot" }]);
     await sees(page.locator("tbody"), "left the depot");
   },
@@ -74,8 +82,8 @@ export const questions: Tests = {
     await search(page, "order-17");
     await follow(page, receipt.split("@")[0] ?? "");
     await sees(card(page, "Receipt"), receipt);
-    await sees(card(page, "Receipt"), /on 3 disks( node \d ✓ exactly as confirmed){3}/);
-    await sees(card(page, "Life"), /archive ✓ settled.*committed.*archive acknowledged by /);
+    await sees(card(page, "Receipt"), /on 3 replicas( node \d ✓ exactly as confirmed){3}/);
+    await sees(card(page, "Trace"), /archive ✓ done.*committed.*archive acknowledged by /);
     await sees(card(page, "Body"), `"id": ${customer} }, "boxes": 3, "total": 19.90 }`);
     await follow(page, "hex");
     await sees(card(page, "Body"), "000000 7b 22 6f 72");
@@ -85,77 +93,79 @@ export const questions: Tests = {
       page,
       receipt.replace(/.$/, (last) => (last === "0" ? "1" : "0")),
     );
-    await sees(card(page, "Your receipt"), "not what was confirmed");
+    await sees(card(page, "Your receipt"), "differs from what was confirmed");
   },
 
   async "what broke, is it still coming, and can I send them back"({ page, depot }) {
     await toScreen(page, "Dead letters");
     await sees(
       page.getByRole("table"),
-      new RegExp(`Still coming mails / mailer ${fullMailboxes + timeouts} (yes|none just now)`),
+      new RegExp(`Still arriving mails / mailer ${fullMailboxes + timeouts} (yes|no)`),
     );
     await follow(page, "mails / mailer");
     await sees(row(page, "timeout calling ‹id›"), ` ${timeouts} `);
     await page.getByLabel("mailbox ‹id› is full").check();
     await page.reload();
-    await sees(page.getByRole("main"), `${fullMailboxes} chosen`);
+    await sees(page.getByRole("main"), `${fullMailboxes} selected`);
     await press(page, "Dry run");
-    await sees(card(page, "Job"), `${fullMailboxes} dead letters would be sent. Nothing was changed.`);
+    await sees(card(page, "Job"), `${fullMailboxes} dead letters would be redriven. Nothing was changed.`);
 
     await press(page, "Try one");
-    await sees(card(page, "The one that was tried"), "sent back to the group");
+    await sees(card(page, "Redriven message"), "redriven to the group");
     await depot.acknowledge("mails", "mailer", 1);
-    await sees(card(page, "The one that was tried"), "mailer ✓ settled");
+    await sees(card(page, "Redriven message"), "mailer ✓ done");
     const rest = fullMailboxes - 1;
-    await sees(page.getByRole("main"), `${rest} chosen`);
-    assert.equal((await saved(card(page, "By reason"), "Save as CSV")).toString().match(/is full/g)?.length, rest);
+    await sees(page.getByRole("main"), `${rest} selected`);
+    assert.equal((await saved(card(page, "Messages"), "Save as CSV")).toString().match(/is full/g)?.length, rest);
 
-    await press(page, "Send back …");
-    await page.getByLabel("Messages a second").fill("1");
+    await press(page, "Redrive …");
+    await page.getByLabel("Messages per second").fill("1");
     await sees(page.getByRole("dialog"), `takes about ${rest} s`);
-    await page.getByLabel("Messages a second").fill("100");
-    await press(page.getByRole("dialog"), "Send back");
-    await sees(card(page, "Job"), `${rest} dead letters sent.`);
+    await page.getByLabel("Messages per second").fill("100");
+    await press(page.getByRole("dialog"), "Redrive");
+    await sees(card(page, "Job"), `${rest} dead letters redriven.`);
     await depot.acknowledge("mails", "mailer", rest);
     await sees(figure(page, "Dead letters"), new RegExp(`^${timeouts} ?$`));
   },
 
   async "dead letters go to another topic, or for good when the group's name is typed"({ page, depot }) {
     await page.goto(`${depot.origin}/topics/mails/groups/mailer/dead-letters?key=customer-9`);
-    await press(page, "To another topic …");
+    await page.getByLabel("Select all").check();
+    await press(page, "Move to topic …");
     await page.getByLabel("Topic, or").fill("shop.parcels.js");
-    await press(page.getByRole("dialog"), "Send");
-    await sees(card(page, "Job"), "1 dead letter sent.");
+    await press(page.getByRole("dialog"), "Move");
+    await sees(card(page, "Job"), "1 dead letter redriven.");
     assert.match(await depot.bash("waybill browse shop.parcels.js --format raw"), /Your order 9 /);
 
     await page.getByLabel("Key", { exact: true }).fill("customer-10");
-    await press(page, "Narrow down");
+    await press(page, "Filter");
+    await page.getByLabel("Select all").check();
     await press(page, "Delete …");
     await sees(page.getByRole("dialog"), "key: customer-10");
     assert.match((await saved(page.getByRole("dialog"), "Save them first")).toString(), /^{.*Your order 10 .*}\n$/);
-    assert.ok(await page.getByRole("button", { name: "Delete for good" }).isDisabled());
+    assert.ok(await page.getByRole("button", { name: "Delete permanently" }).isDisabled());
     await page.getByLabel("Type mailer").fill("mailer");
-    await press(page, "Delete for good");
+    await press(page, "Delete permanently");
     await sees(card(page, "Job"), "1 dead letter deleted.");
     await sees(figure(page, "Dead letters"), new RegExp(`^${timeouts - 2} ?$`));
   },
 
   async "have we lost anything"({ page, receipts }) {
-    await toScreen(page, "Books");
+    await toScreen(page, "Audit");
     await press(page, "Audit now");
-    await sees(card(page, "Job"), "The books balance");
-    await sees(card(page, "Confirmed and stored"), /http .*balances/);
+    await sees(card(page, "Job"), "The audit passed");
+    await sees(card(page, "Confirmed and stored"), /http .*passed/);
     await sees(card(page, "Dropped since the nodes started"), /dead-letters-purged 1 /);
     await sees(
       row(page, "mails/0"),
-      /balances confirmed 21 = live 21 \+ dropped 0 .*mailer: arrived 21 = acked 9 \+ dead 1 \+ redriven 10 \+ purged 1/,
+      /passed confirmed 21 = stored 21 \+ deleted 0 .*mailer: arrived 21 = acked 9 \+ dead 1 \+ redriven 10 \+ purged 1/,
     );
     const buffer = Buffer.from(`\ufeff${["# a remark", ...receipts, "no receipt"].join("\r\n")}`, "utf16le");
     await page
       .getByLabel("A file with a receipt")
       .setInputFiles({ name: "receipts.txt", mimeType: "text/plain", buffer });
-    await sees(card(page, "Prove receipts"), `${orderCount} of ${orderCount + 1} receipts proved`);
-    await sees(card(page, "Prove receipts").locator("tbody tr"), /^no receipt /);
+    await sees(card(page, "Verify receipts"), `${orderCount} of ${orderCount + 1} receipts verified`);
+    await sees(card(page, "Verify receipts").locator("tbody tr"), /^no receipt /);
   },
 
   async "does it work at all"({ page, depot }) {
@@ -169,10 +179,10 @@ export const questions: Tests = {
     // The first answer is lost on its way, and the person presses again.
     await page.route("**/messages?*", (route) => route.fetch().then(() => route.abort()), { times: 1 });
     await press(page, "Publish");
-    await sees(page.getByRole("alert"), "no answer");
+    await sees(page.getByRole("alert"), "did not respond");
     await press(page, "Publish");
     await sees(card(page, "Receipt"), /trial\/0\/0@.*exactly as confirmed/);
-    await sees(card(page, "Life"), "committed");
+    await sees(card(page, "Trace"), "committed");
     assert.equal(await depot.bash("waybill browse trial --format raw"), "two boxes\n");
   },
 
@@ -189,13 +199,13 @@ export const questions: Tests = {
     await answer("Seek", "earliest", "latest", "Dry run");
     await sees(page.getByRole("dialog"), "Dry run: 1 message skipped");
     await press(page.getByRole("dialog"), "Seek");
-    await sees(figure(page, "Waiting"), /^0/);
+    await sees(figure(page, "Lag"), /^0/);
     await answer("Delete group", "Type", "testers", "Delete the group");
     await sees(card(page, "Groups"), "no group yet");
-    await answer("Change", "Keep", "2h", "Change");
+    await answer("Change", "Minimum retention", "2h", "Change");
     await sees(card(page, "Settings"), "2 h old");
     await answer("Purge", "Type", "trial", "Purge the messages");
-    await sees(card(page, "For good"), "purged");
+    await sees(card(page, "Danger zone"), "purged");
     await answer("Delete topic", "Type", "trial", "Delete the topic");
     await page.waitForURL("**/topics");
     await until("the topic is gone", async () => !(await depot.bash("waybill topic list")).includes("trial"));
@@ -203,6 +213,6 @@ export const questions: Tests = {
 
   async "can I restart this one"({ page }) {
     await toScreen(page, "Nodes");
-    await sees(card(page, "Node 2"), /up ✓ It may be stopped .*% used/);
+    await sees(row(page, "node 2"), /up ✓ safe to restart [\d.]+ % [\d.,]+ MiB \d+ \d+ % used/);
   },
 };

@@ -9,11 +9,15 @@ export interface Sample {
   partition: number;
   offset: number;
   key: string;
+  node: string;
+  /** None: the screen of a user is left out. */
+  user?: string;
 }
 
 /** By the screen's name. A new address is in here by itself. */
 export function screensOf(sample: Sample): [string, string][] {
-  return Object.entries(addresses).map(([name, pattern]) => {
+  const screens = Object.entries(addresses).filter(([name]) => name !== "user" || sample.user);
+  return screens.map(([name, pattern]) => {
     const names: Record<string, unknown> = { ...sample, ...(name === "letters" && sample.dead) };
     const link = pattern.replace(/:(\w+)/g, (_, part: string) => String(names[part]));
     return [name, name === "search" ? `${link}?q=${encodeURIComponent(sample.key)}` : link];

@@ -4,6 +4,7 @@ import path from "node:path";
 import { awkwardTexts } from "./awkward_texts";
 import { desk, launch, mishaps, newPage, open } from "./browser";
 import { optionsOf, programsByDefault, root, run } from "./command";
+import { daily, dailyAlone } from "./daily";
 import { Depot } from "./depot";
 import { doors } from "./doors";
 import { failure, picture } from "./failure";
@@ -48,7 +49,10 @@ await run(async () => {
     }
     await page.close();
   };
-  await Promise.all([inTurn({ ...questions, ...ways, ...awkwardTexts }), inTurn(doors)]);
+  await Promise.all([
+    inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts }),
+    inTurn({ ...doors, ...dailyAlone }),
+  ]);
   await inTurn(failure);
   assert.ok(passed > 0 && failed === 0, `${failed} of ${passed + failed} tests have failed`);
   console.log(`${passed} tests have passed; the pictures are in ${options.pictures}`);

@@ -35,10 +35,14 @@ await run(async () => {
   const [, partition = 0, offset = 0] = oldest?.id.split("/").map(Number) ?? [];
   console.error(`${all.topics} topics, ${all.dead_letters} dead letters; the group is ${dead.topic}/${dead.group}`);
 
+  const { node } = await ask<Schema["Session"]>(`${origin}/v1/session`);
+  const [user] = (await ask<{ items: Schema["UserDetails"][] }>(`${origin}/v1/users`)).items;
+  const sample = { ...dead, dead, partition, offset, key: oldest?.key ?? dead.topic, node, user: user?.user };
+
   const page = await newPage(await launch());
   const tools = await page.context().newCDPSession(page);
   const late = [];
-  for (const [screen, link] of screensOf({ ...dead, dead, partition, offset, key: oldest?.key ?? dead.topic })) {
+  for (const [screen, link] of screensOf(sample)) {
     const times = [];
     while (times.length < runs) {
       await page.goto("about:blank");

@@ -43,7 +43,8 @@ export const ways: Tests = {
     await assert.rejects(build("ON"), { stdout: /WAYBILL_CONSOLE=OFF/ });
   },
 
-  async "the pages keep their budget"({ page }) {
+  async "the pages keep their budget"({ page, depot }) {
+    await open(page, `${depot.origin}/groups`); // a screen without charts
     const fetched = () =>
       page.evaluate(() =>
         performance
@@ -73,9 +74,12 @@ export const ways: Tests = {
     };
     for (const [key, name] of Object.entries({
       t: "Topics",
-      a: "Alarms",
+      c: "Consumers",
+      a: "Alerts",
+      x: "Connections",
+      u: "Users",
       n: "Nodes",
-      b: "Books",
+      b: "Audit",
       o: "Overview",
       g: "Groups",
     }))
@@ -85,21 +89,21 @@ export const ways: Tests = {
     await type("/ m a i l e r Enter", "Search: mailer");
     await type("g d", "Dead letters");
     await type("j Enter", "Dead letters");
-    await page.getByRole("checkbox").waitFor();
+    await page.getByRole("checkbox").first().waitFor();
     await page.keyboard.press("j");
     await page.keyboard.press("Space");
-    await page.waitForURL(/shape=timeout/);
+    await page.waitForURL(/pattern=timeout/);
     const focused = page.locator(":focus");
     await until(
       "Tab reaches the button",
-      async () => (await page.keyboard.press("Tab"), (await focused.innerText()) === "Send back …"),
+      async () => (await page.keyboard.press("Tab"), (await focused.innerText()) === "Redrive …"),
     );
     await page.keyboard.press("Enter");
-    await sees(page.getByRole("dialog"), "back to mailer");
+    await sees(page.getByRole("dialog"), "to mailer");
     await axeFindsNothing(page);
     await page.keyboard.press("Escape");
     await page.getByRole("dialog").waitFor({ state: "detached" });
-    await sees(focused, /^Send back …$/);
+    await sees(focused, /^Redrive …$/);
     await page.keyboard.press("?");
     await sees(page.getByRole("dialog"), "Dead letters g d");
   },
@@ -116,14 +120,14 @@ export const ways: Tests = {
     await Promise.all([socket.waitForEvent("close"), hide(true)]);
     const asked: string[] = [];
     page.on("request", (request) => asked.push(request.url()));
-    const held = Number(await figure(witness, "Held").innerText());
+    const held = Number(await figure(witness, "Stored messages").innerText());
     for (const more of [1, 2]) {
       await depot.publish("shop.parcels.js", [{ body: "on its way" }]);
-      await sees(figure(witness, "Held"), String(held + more));
+      await sees(figure(witness, "Stored messages"), String(held + more));
     }
     assert.equal(asked.join(), "");
     await hide(false);
-    await sees(figure(page, "Held"), String(held + 2));
+    await sees(figure(page, "Stored messages"), String(held + 2));
     assert.deepEqual(
       asked.filter((each) => !each.endsWith("/v1/session")),
       [],
@@ -141,9 +145,9 @@ export const ways: Tests = {
       };
     });
     await open(page, `${depot.origin}/topics/shop.parcels.js`);
-    const held = Number(await figure(page, "Held").innerText());
+    const held = Number(await figure(page, "Stored messages").innerText());
     await depot.publish("shop.parcels.js", [{ body: "without a socket" }]);
-    await sees(figure(page, "Held"), String(held + 1));
+    await sees(figure(page, "Stored messages"), String(held + 1));
     await page.close();
   },
 };

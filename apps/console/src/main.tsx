@@ -1,26 +1,42 @@
 // Starts the console: the frame, and in it the screen that the address names.
 import { render, type FunctionComponent } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { address, followLink, screenAt, type Names, type ScreenName } from "./data/address";
 import { at, session } from "./data/api";
-import { useCell } from "./data/cell";
+import { Cell, useCell } from "./data/cell";
 import { outage, startLive, useLive } from "./data/live";
 import { Keys } from "./frame/keys";
 import { Login } from "./frame/login";
 import { Announcer, OutageBar, Top } from "./frame/top";
 import { Alarms } from "./screens/alarms";
-import { Books } from "./screens/books";
+import { Connections, Consumers } from "./screens/clients";
 import { Group } from "./screens/group";
 import { DeadLetters, Groups } from "./screens/groups";
-import { Letters } from "./screens/letters";
-import { Message } from "./screens/message";
 import { Messages } from "./screens/messages";
-import { Nodes } from "./screens/nodes";
+import { Node, Nodes } from "./screens/nodes";
 import { Overview } from "./screens/overview";
-import { Publish } from "./screens/publish";
 import { Search } from "./screens/search";
 import { Topic } from "./screens/topic";
 import { Topics } from "./screens/topics";
+
+type Deferred = typeof import("./screens/deferred");
+/** Null: the file is gone, as after an upgrade of the node. */
+const loaded = new Cell<Deferred | null | undefined>(undefined);
+
+const loadDeferred = () =>
+  void import("./screens/deferred").then(
+    (all) => loaded.set(all),
+    () => loaded.set(null),
+  );
+
+const deferred = (name: keyof Deferred) =>
+  function Screen(names: Names) {
+    useEffect(loadDeferred, []);
+    const all = useCell(loaded);
+    if (all === null) return <h1>This screen could not be loaded: reload the page</h1>;
+    const Shown: FunctionComponent<Names> | undefined = all?.[name];
+    return Shown ? <Shown {...names} /> : <p aria-busy="true">Loading …</p>;
+  };
 
 const screens: Record<ScreenName, FunctionComponent<Names>> = {
   overview: Overview,
@@ -29,13 +45,18 @@ const screens: Record<ScreenName, FunctionComponent<Names>> = {
   groups: Groups,
   group: Group,
   messages: Messages,
-  message: Message,
-  publish: Publish,
+  message: deferred("Message"),
+  publish: deferred("Publish"),
   deadLetters: DeadLetters,
-  letters: Letters,
+  letters: deferred("Letters"),
+  consumers: Consumers,
+  connections: Connections,
   alarms: Alarms,
   nodes: Nodes,
-  books: Books,
+  node: Node,
+  users: deferred("Users"),
+  user: deferred("UserDetails"),
+  books: deferred("Books"),
   search: Search,
 };
 
@@ -59,11 +80,11 @@ function Frame() {
       <Top place={found} overview={overview} />
       <OutageBar nodes={overview?.nodes} />
       <main id="screen" ref={main} tabIndex={-1} class={isFrozen ? "frozen" : undefined}>
-        {Shown ? <Shown key={pathname} {...found.names} /> : <h1>There is no screen at this address</h1>}
+        {Shown ? <Shown key={pathname} {...found.names} /> : <h1>Page not found</h1>}
       </main>
       <footer>
         <Announcer alarms={overview?.alarms?.worst} />
-        <Keys /> <a href="/v1/openapi.json">The API</a> · <a href="/licences.txt">Licences</a>
+        <Keys /> <a href="/v1/openapi.json">API</a> · <a href="/licences.txt">Licences</a>
       </footer>
     </>
   );

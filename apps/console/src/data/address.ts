@@ -31,6 +31,8 @@ export interface Names {
   group: string;
   partition: number;
   offset: number;
+  node: string;
+  user: string;
 }
 
 /** Names are never decoded: those that exist need no escapes. */
@@ -38,10 +40,10 @@ export function screenAt(path: string): { screen: ScreenName; names: Names } | u
   for (const [screen, pattern] of Object.entries(addresses)) {
     const found = new RegExp(`^${pattern.replace(/:(\w+)/g, "(?<$1>[^/]+)")}/*$`).exec(path);
     if (!found) continue;
-    const { topic = "", group = "", partition, offset } = found.groups ?? {};
+    const { topic = "", group = "", node = "", user = "", partition, offset } = found.groups ?? {};
     return {
       screen: screen as ScreenName,
-      names: { topic, group, partition: Number(partition), offset: Number(offset) },
+      names: { topic, group, node, user, partition: Number(partition), offset: Number(offset) },
     };
   }
   return undefined;

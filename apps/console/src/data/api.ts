@@ -37,7 +37,7 @@ export class Refusal extends Error {
 export const unanswered: Problem = {
   status: 0,
   code: "no_answer",
-  detail: "the node gave no answer; if you have asked for a change, look whether it was made before you ask again",
+  detail: "the node did not respond; if you requested a change, check whether it was made before you retry",
 };
 
 export const problemOf = (thrown: unknown): Problem =>

@@ -28,7 +28,8 @@ export function lacks(need: Need, place: Place = {}): string | undefined {
   const special: Partial<Record<Need, string>> = {
     consume,
     read: consume,
-    oversee: "look *",
+    look: `monitor ${topic}`,
+    oversee: "monitor *",
     administer: "administer",
   };
   return `${session.value?.user} lacks the grant “${special[need] ?? `${need} ${topic}`}”.`;
@@ -36,8 +37,8 @@ export function lacks(need: Need, place: Place = {}): string | undefined {
 
 /** Why a change cannot be made here; none if it can. */
 export const whyNot = (need: Need, place?: Place) =>
-  session.value?.access === "look" ? "This node is for looking only (http.access=look)." : lacks(need, place);
+  session.value?.access === "look" ? "This node is read-only (http.access=read-only)." : lacks(need, place);
 
 /** Why keys, headers and bodies are not shown; none if they are. */
 export const whyNoBodies = (topic: string) =>
-  session.value?.bodies ? lacks("read", { topic }) : "This node shows no bodies (http.bodies=false).";
+  session.value?.bodies ? lacks("read", { topic }) : "This node hides message bodies (http.bodies=false).";

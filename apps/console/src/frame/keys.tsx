@@ -50,17 +50,17 @@ export function Keys() {
   return (
     <>
       <button type="button" class="small" onClick={() => help(true)}>
-        Keys: ?
+        Shortcuts: ?
       </button>
       {helps && (
-        <Dialog title="Keys" close={() => help(false)}>
+        <Dialog title="Keyboard shortcuts" close={() => help(false)}>
           <Facts
             of={{
               Search: keys("/"),
               ...Object.fromEntries(sections.map(({ words, key }) => [words, keys(`g ${key}`)])),
-              "Next row, and the one before": keys("j k"),
+              "Next and previous row": keys("j k"),
               "Open the row": keys("Enter"),
-              "Leave a field; one screen up": keys("Esc"),
+              "Leave a field, or go up": keys("Esc"),
             }}
           />
           <div class="row end">

@@ -16,7 +16,7 @@ export function Login() {
   return (
     <main class="alone">
       <Screen title="Log in">
-        <Card title="This Waybill node wants to know who you are">
+        <Card title="This Waybill node requires a login">
           <form class="stack" onSubmit={submit}>
             <Field label="User (not needed with a token)" name="user" autocomplete="username" autofocus />
             <Field label="Password or token" name="secret" type="password" autocomplete="current-password" required />

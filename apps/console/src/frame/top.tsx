@@ -17,10 +17,13 @@ export const sections: { words: string; key: string; screens: [ScreenName, ...Sc
   { words: "Overview", key: "o", screens: ["overview"] },
   { words: "Topics", key: "t", screens: ["topics", "topic", "messages", "message", "publish"] },
   { words: "Groups", key: "g", screens: ["groups", "group"] },
+  { words: "Consumers", key: "c", screens: ["consumers"] },
   { words: "Dead letters", key: "d", screens: ["deadLetters", "letters"] },
-  { words: "Alarms", key: "a", screens: ["alarms"] },
-  { words: "Nodes", key: "n", screens: ["nodes"] },
-  { words: "Books", key: "b", screens: ["books"] },
+  { words: "Alerts", key: "a", screens: ["alarms"] },
+  { words: "Connections", key: "x", screens: ["connections"] },
+  { words: "Nodes", key: "n", screens: ["nodes", "node"] },
+  { words: "Users", key: "u", screens: ["users", "user"] },
+  { words: "Audit", key: "b", screens: ["books"] },
 ];
 
 function Chooser<T extends string>({ label, cell, words }: { label: string; cell: Cell<T>; words: Record<T, string> }) {
@@ -39,7 +42,7 @@ function Settings() {
   const logOut = () => work.start(() => send("delete", "/v1/session", {}).then(() => location.reload()));
   return (
     <div class="row settings">
-      {who?.access === "look" && <span class="badge">for looking only</span>}
+      {who?.access === "look" && <span class="badge">read-only</span>}
       <Chooser label="Time zone" cell={zone} words={{ local: `Local: ${zoneName("local")}`, UTC: "UTC" }} />
       <Chooser label="Theme" cell={theme} words={{ system: "System theme", light: "Light", dark: "Dark" }} />
       {who?.by === "token" && <Button onClick={logOut}>Log out {who.user}</Button>}
@@ -64,7 +67,7 @@ export function Top({ place, overview }: { place: ReturnType<typeof screenAt>; o
   return (
     <header class={openAt === here ? "top open" : "top"}>
       <a class="skip" href="#screen">
-        Skip to the screen
+        Skip to content
       </a>
       <div class="row">
         <a class="brand" href="/">
@@ -112,17 +115,17 @@ export function OutageBar({ nodes }: { nodes?: Schema["NodeRow"][] | null }) {
       <div role="alert">
         <strong>
           {gone.problem.status === 0 ? (
-            `Node ${own ?? location.host} does not answer.`
+            `Node ${own ?? location.host} is not responding.`
           ) : (
             <Foreign text={sentence(gone.problem.detail)} />
           )}
         </strong>{" "}
         {own && (
           <>
-            What you see is as of <Time at={gone.since} />.{" "}
+            The data is from <Time at={gone.since} />.{" "}
           </>
         )}
-        The page keeps trying. {others.length > 0 && "This screen at "}
+        Reconnecting … {others.length > 0 && "Open this screen on "}
         {others.map((each) => (
           <a href={`${consoleOf(each)}${pathname}${search}`}>node {each.node}</a>
         ))}
@@ -138,7 +141,7 @@ export function Announcer({ alarms }: { alarms?: Schema["AlarmRow"][] }) {
   useEffect(() => {
     const nameOf = (each: Schema["AlarmRow"]) => `${each.node} ${each.alarm} ${each.subject}`;
     const raised = alarms?.find((each) => known.current?.includes(nameOf(each)) === false);
-    if (raised) tell(marked(`New alarm, ${raised.level}: ${raised.detail}`));
+    if (raised) tell(marked(`New alert, ${raised.level}: ${raised.detail}`));
     known.current = alarms?.map(nameOf);
   }, [alarms]);
   return (

@@ -1,4 +1,4 @@
-// What each gateway has confirmed against what was stored, and the messages that were dropped by rule or on request.
+// What each protocol has confirmed against what was stored, and the messages that were dropped by rule or on request.
 import type { Schema } from "../data/api";
 import { counted, number } from "../text/units";
 import { Card, Empty, Notice } from "./layout";
@@ -14,9 +14,9 @@ const otherTerms = ["fanout", "unconfirmed", "unroutable", "returned", "queue_de
 const meanings: Record<Reason, string> = {
   unroutable: "No queue was bound for them.",
   returned: "No queue was bound for them, and their publisher got them back.",
-  expired: "Their time to live ran out, and they became dead letters.",
-  retention: "The topic’s retention took them unread.",
-  skipped: "A seek passed over them.",
+  expired: "Their TTL expired, and they became dead letters.",
+  retention: "Retention deleted them before they were consumed.",
+  skipped: "A seek skipped them.",
   purged: "Their topic or queue was purged.",
   "dead-letters-purged": "They were dead letters, and were deleted on request.",
   "group-deleted": "Their group was deleted.",
@@ -30,12 +30,12 @@ const gatewayColumns: Column<Gateway>[] = [
   { title: "Confirmed", look: "number", cell: (row) => <Count of={row.confirmed} /> },
   { title: "Stored", look: "number", cell: (row) => <Count of={row.stored} /> },
   {
-    title: "Verdict",
+    title: "Result",
     cell: (row) =>
-      row.missing > 0 ? <State tone="bad">{number(row.missing)} missing</State> : <State tone="good">balances</State>,
+      row.missing > 0 ? <State tone="bad">{number(row.missing)} missing</State> : <State tone="good">passed</State>,
   },
   {
-    title: "Other terms",
+    title: "Other counts",
     look: "wide",
     cell: (row) =>
       otherTerms
@@ -47,7 +47,7 @@ const gatewayColumns: Column<Gateway>[] = [
 ];
 
 const dropColumns: Column<{ reason: Reason; messages: number }>[] = [
-  { title: "Dropped as", cell: (row) => row.reason },
+  { title: "Reason", cell: (row) => row.reason },
   { title: "Messages", look: "number", cell: (row) => <Count of={row.messages} /> },
   { title: "Meaning", look: "wide", cell: (row) => meanings[row.reason] },
 ];
@@ -78,10 +78,10 @@ export function EdgeCards({ edges }: { edges: Edges }) {
           </Notice>
         ))}
         <Table
-          caption="What each gateway has confirmed since its node started"
+          caption="What each protocol has confirmed since its node started"
           columns={gatewayColumns}
           rows={gateways}
-          empty={<Empty>The nodes that are counted have confirmed nothing since they started.</Empty>}
+          empty={<Empty>No message has been confirmed since the nodes started.</Empty>}
         />
       </Card>
       <Card title="Dropped since the nodes started">
@@ -89,7 +89,7 @@ export function EdgeCards({ edges }: { edges: Edges }) {
           caption="Messages that were dropped by rule or on request"
           columns={dropColumns}
           rows={drops}
-          empty={<Empty>The nodes that are counted have dropped no message.</Empty>}
+          empty={<Empty>No message has been dropped.</Empty>}
         />
       </Card>
     </>

@@ -7,7 +7,7 @@ import { command } from "../text/foreign";
 import { counted, rate, sentence, span } from "../text/units";
 import { Empty, Notice } from "./layout";
 import { Table, type Column } from "./table";
-import { Count, Foreign, msOf, None, now, State, Time, type Tone } from "./text";
+import { Count, Foreign, msOf, None, now, State, Time, type Children, type Tone } from "./text";
 
 export const toTopic = (topic: string) => [
   ["Topics", linkTo("topics")] as const,
@@ -21,12 +21,17 @@ export function Missing({ of }: { of: { missing: Schema["MissingNodes"] } | unde
     <Notice>
       {of.missing.map(({ node, since }) => (
         <>
-          Node {node} has not answered since <Time at={since} />.{" "}
+          Node {node} has not responded since <Time at={since} />.{" "}
         </>
       ))}
-      Figures from there are old or lacking.
+      The data from there is stale or missing.
     </Notice>
   );
+}
+
+export function OlderNodes({ of: { older_nodes = [] } }: { of: { older_nodes?: string[] } }) {
+  if (older_nodes.length === 0) return null;
+  return <Notice>Nodes that run an older release are left out: {older_nodes.join(", ")}.</Notice>;
 }
 
 interface Dated {
@@ -45,7 +50,7 @@ export function AsOf({ row }: { row: Dated }) {
           as of <Time at={row.as_of} />
         </>
       ) : (
-        "figures lacking"
+        "no data"
       )}
     </span>
   );
@@ -60,7 +65,7 @@ export function Waited({ row }: { row: Partial<Dated> & { oldest: string | null 
 }
 
 export const backlogFigures = (row: Schema["GroupRow" | "TopicRow"]) => ({
-  Waiting: (
+  Lag: (
     <>
       <Count of={row.ready} /> <AsOf row={row} />
     </>
@@ -76,13 +81,13 @@ export function EmptyIn({ row }: { row: Schema["GroupRow"] }) {
 }
 
 export const backlogColumns: Column<Partial<Dated> & { ready: number; oldest: string | null; out_per_s: number }>[] = [
-  { title: "Waiting", look: "number", sort: ["waiting", "descending"], cell: (row) => <Count of={row.ready} /> },
+  { title: "Lag", look: "number", sort: ["waiting", "descending"], cell: (row) => <Count of={row.ready} /> },
   { title: "Oldest", look: "number", sort: ["oldest", "descending"], cell: (row) => <Waited row={row} /> },
-  { title: "Out/s", look: "number", sort: ["out", "descending"], cell: (row) => <Rate of={row.out_per_s} /> },
+  { title: "Acked/s", look: "number", sort: ["out", "descending"], cell: (row) => <Rate of={row.out_per_s} /> },
 ];
 
 export const inColumn: Column<{ in_per_s: number }> = {
-  title: "In/s",
+  title: "Published/s",
   look: "number",
   sort: ["in", "descending"],
   cell: (row) => <Rate of={row.in_per_s} />,
@@ -106,7 +111,7 @@ export function groupColumn(screen: "group" | "letters"): Column<Schema["GroupRo
         <a href={linkTo(screen, { topic: row.topic, group: row.group })}>
           {row.topic} / {row.group}
         </a>{" "}
-        {row.held_back && <span class="badge">held back</span>} <AsOf row={row} />
+        {row.held_back && <span class="badge">throttled</span>} <AsOf row={row} />
       </>
     ),
   };
@@ -117,9 +122,10 @@ export function GroupTable(props: { rows: Schema["GroupRow"][]; sorted?: string;
     groupColumn("group"),
     ...backlogColumns,
     inColumn,
-    { title: "Empty in", look: "number", cell: (row) => <EmptyIn row={row} /> },
+    { title: "Time to drain", look: "number", cell: (row) => <EmptyIn row={row} /> },
+    { title: "Unacked", look: "number", cell: (row) => <Count of={row.leased} /> },
     { title: "Consumers", look: "number", cell: (row) => <Count of={row.consumers} /> },
-    { title: "Dead", look: "number", sort: ["dead", "descending"], cell: (row) => <Dead row={row} /> },
+    { title: "Dead letters", look: "number", sort: ["dead", "descending"], cell: (row) => <Dead row={row} /> },
   ];
   return (
     <Table
@@ -140,26 +146,26 @@ export const NoTopics = () => (
       command("consume", ["orders"], { group: "billing", max: 1 }),
     ]}
   >
-    There is no topic that you may see. These make one, fill it and read it:
+    There is no topic that you may see. To create one, publish to it and consume from it:
   </Empty>
 );
 
 export const NoGroups = ({ topic = "orders" }) => (
   <Empty commands={[command("consume", [topic], { group: "billing" })]}>
-    There is no group yet. Its first consumer makes one:
+    There is no group yet. A consumer creates its group:
   </Empty>
 );
 
 /** A silent node may have what the others do not know of. */
-export const NotKnown = () => <Empty>This is not known now, since a node does not answer.</Empty>;
+export const NotKnown = () => <Empty>Unknown, because a node is not responding.</Empty>;
 
-export const NoMatch = () => <Empty>Nothing fits this filter.</Empty>;
+export const NoMatch = () => <Empty>Nothing matches this filter.</Empty>;
 
 const levelTones: Record<Schema["AlarmRow"]["level"], Tone> = { critical: "bad", warning: "warning", notice: "plain" };
 export const Level = ({ of }: { of: Schema["AlarmRow"]["level"] }) => <State tone={levelTones[of]}>{of}</State>;
 
 /** Text that may quote clients, so all of it stays text. Only a time that follows a preposition gets the chosen zone. */
-export function Verbatim({ text }: { text: string }) {
+function Verbatim({ text }: { text: string }) {
   const pieces = text.split(/(\d{4}-\d\d-\d\dT[\d:.]+Z)/);
   const isTime = (piece: string, at: number) =>
     at % 2 === 1 && / (since|until|at|before|after|from|to) $/.test(pieces[at - 1] ?? "") && !Number.isNaN(msOf(piece));
@@ -168,6 +174,13 @@ export function Verbatim({ text }: { text: string }) {
 
 /** A sentence of the node. It may quote clients, so its backticks mean nothing. */
 export const Said = ({ text }: { text: string }) => <Verbatim text={sentence(text)} />;
+
+/** A node's report beside advice. It may quote clients, so it is set off as a quotation. */
+export const Reported = ({ by, text, children }: { by: string; text: string } & Children) => (
+  <blockquote class="reported">
+    <None>Reported by {by}:</None> <Said text={text} /> {children}
+  </blockquote>
+);
 
 /** From the node's own table of alarms, which quotes no client, and writes commands between backticks. */
 export function Advice({ text }: { text: string }) {
@@ -189,11 +202,15 @@ export function consoleOf({ http_address }: Schema["NodeRow"]): string | undefin
     : undefined;
 }
 
+export const NodeLink = ({ node }: { node: string }) => <a href={linkTo("node", { node })}>node {node}</a>;
+
+const nodeStates = { up: "not responding", away: "down", unreachable: "unreachable" };
+
 export function NodeState({ row }: { row: Schema["NodeRow"] }) {
   if (row.state === "up" && !row.silent_since) return <State tone="good">up</State>;
   return (
     <State tone="bad">
-      {row.state === "up" ? "silent" : row.state}{" "}
+      {nodeStates[row.state]}{" "}
       {row.silent_since && (
         <>
           since <Time at={row.silent_since} />
@@ -204,7 +221,7 @@ export function NodeState({ row }: { row: Schema["NodeRow"] }) {
 }
 
 export function diskWords({ disk }: Schema["NodeRow"]): string {
-  if (!disk?.bytes) return "not known";
+  if (!disk?.bytes) return "unknown";
   const used = `${Math.round(100 - (100 * disk.free_bytes) / disk.bytes)} % used`;
   if (disk.free_bytes < disk.free_min_bytes) return `${used}: publishing is refused`;
   return disk.full_in_s === null ? used : `${used}, full in ${span(disk.full_in_s * 1000)}`;
@@ -219,17 +236,17 @@ export function BooksVerdicts({ sum }: { sum: Schema["BooksSum"] }) {
     );
   return (
     <div>
-      {line(sum.differ, "bad", "does not balance", "do not balance")}
+      {line(sum.differ, "bad", "fails the audit", "fail the audit")}
       {line(sum.unread, "warning", "could not be read", "could not be read")}
-      {line(sum.balance, "good", "balances", "balance")}
-      {line(sum.unchecked, "plain", "is not checked yet", "are not checked yet")}
+      {line(sum.balance, "good", "passes the audit", "pass the audit")}
+      {line(sum.unchecked, "plain", "is not audited yet", "are not audited yet")}
       <p class="quiet">
         {sum.oldest_check ? (
           <>
-            Oldest check: <Time at={sum.oldest_check} age />
+            Oldest result: <Time at={sum.oldest_check} age />
           </>
         ) : (
-          "No check has been made yet."
+          "No audit has run yet."
         )}
       </p>
     </div>

@@ -136,7 +136,7 @@ function Question({ title, verb, confirm, run, children, close }: ActionProps & 
           <Button onClick={close}>Cancel</Button>
           <Button
             look={confirm ? "final" : "main"}
-            whyNot={confirm !== undefined && typed !== confirm && "The name is not typed yet."}
+            whyNot={confirm !== undefined && typed !== confirm && "Type the name first."}
           >
             {work.busy ? "Working …" : verb}
           </Button>

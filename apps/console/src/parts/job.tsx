@@ -14,7 +14,7 @@ type Job = Schema["Job"];
 
 export const showJob = (job: Job) => change({ job: job.id, tried: null });
 
-const deeds: Partial<Record<Job["kind"], string>> = { redrive: "sent", purge: "deleted", release: "released" };
+const deeds: Partial<Record<Job["kind"], string>> = { redrive: "redriven", purge: "deleted", release: "released" };
 
 function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
   if (!summary || state === "running") return null;
@@ -22,7 +22,7 @@ function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
     return (
       <State tone={summary.left + summary.not_found > 0 || state !== "done" ? "warning" : "good"}>
         {counted(summary.moved, "dead letter")} {dry_run && "would be "}
-        {deeds[kind]}.{summary.left > 0 && ` ${number(summary.left)} stay.`}
+        {deeds[kind]}.{summary.left > 0 && ` ${number(summary.left)} remain.`}
         {summary.not_found > 0 && ` ${number(summary.not_found)} not found.`}
         {dry_run && " Nothing was changed."}
       </State>
@@ -32,8 +32,8 @@ function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
     return (
       <State tone={summary.balances ? "good" : summary.balances === null ? "warning" : "bad"}>
         {summary.balances
-          ? `The books balance: ${counted(summary.confirmed, "message")} in ${counted(summary.partitions, "partition")}.`
-          : `${number(summary.not_balanced)} do not balance, ${number(summary.not_audited)} not read, ${number(summary.not_served.length)} not served.`}
+          ? `The audit passed: ${counted(summary.confirmed, "message")} in ${counted(summary.partitions, "partition")}.`
+          : `${number(summary.not_balanced)} failed, ${number(summary.not_audited)} unreadable, ${number(summary.not_served.length)} offline.`}
         {!!summary.edges?.missing && ` ${counted(summary.edges.missing, "message")} confirmed and not stored.`}
       </State>
     );
@@ -47,11 +47,11 @@ function Progress({ job }: { job: Job }) {
     <>
       <p class="quiet">
         {job.dry_run && "Dry run of "}
-        {job.kind} {job.subject}, begun at <Time at={job.started} />: {job.state}, {number(job.done)}
+        {job.kind} {job.subject}, started at <Time at={job.started} />: {job.state}, {number(job.done)}
         {job.total !== null && ` of ${number(job.total)}`}
       </p>
       {job.state === "running" && (
-        <progress aria-label="Done so far" max={job.total ?? undefined} value={job.total ? job.done : undefined} />
+        <progress aria-label="Progress" max={job.total ?? undefined} value={job.total ? job.done : undefined} />
       )}
       <p class="large" role="status">
         <Outcome job={job} />
@@ -59,7 +59,7 @@ function Progress({ job }: { job: Job }) {
       <Trouble problem={job.problem ?? work.problem} />
       {left.map(({ id, detail }) => (
         <Notice>
-          <MessageLink id={id} /> stays: <Said text={detail} />
+          <MessageLink id={id} /> remains: <Said text={detail} />
         </Notice>
       ))}
       <div class="row">
@@ -71,7 +71,7 @@ function Progress({ job }: { job: Job }) {
             Save the results
           </Save>
         )}
-        {job.results_left_out > 0 && <span class="quiet">{number(job.results_left_out)} results are not kept.</span>}
+        {job.results_left_out > 0 && <span class="quiet">{number(job.results_left_out)} results were not kept.</span>}
       </div>
     </>
   );

@@ -18,7 +18,7 @@ export function Screen(props: { title: string; within?: Linked[]; actions?: Comp
       <div class="heading">
         <div>
           {within.length > 0 && (
-            <nav aria-label="Above this screen" class="crumbs">
+            <nav aria-label="Breadcrumbs" class="crumbs">
               {within.map(([words, link]) => (
                 <a href={link}>{words}</a>
               ))}
@@ -95,7 +95,7 @@ export function When<T>({ known, children }: { known: Known<T>; children: (data:
   return (
     <>
       <Trouble problem={problem} />
-      {data !== undefined && problem && <Notice>What follows is from before that.</Notice>}
+      {data !== undefined && problem && <Notice>The data below is from before this error.</Notice>}
       {data !== undefined && children(data)}
     </>
   );

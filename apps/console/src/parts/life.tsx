@@ -11,11 +11,11 @@ import { Foreign, MessageLink, msOf, None, State, Time, type Tone } from "./text
 type Trace = Schema["MessageTrace"];
 
 const standings: Record<Trace["groups"][number]["now"], [Tone, string]> = {
-  ready: ["plain", "waits to be delivered"],
-  out: ["plain", "with a consumer"],
-  delayed: ["warning", "waits for its time"],
-  "dead-letter": ["bad", "a dead letter"],
-  settled: ["good", "settled"],
+  ready: ["plain", "ready"],
+  out: ["plain", "unacked"],
+  delayed: ["warning", "delayed"],
+  "dead-letter": ["bad", "dead letter"],
+  settled: ["good", "done"],
 };
 
 /** A trace costs the leader a read of its log. So one that `follows` does so for a while alone, ever more slowly. */
@@ -48,7 +48,7 @@ export function Life({ trace }: { trace: Trace }) {
   );
   return (
     <>
-      <ul class="row standings" aria-label="Where it is now">
+      <ul class="row standings" aria-label="State in each group">
         {trace.groups.map(({ group, now }) => (
           <li>
             <a href={linkTo(now === "dead-letter" ? "letters" : "group", { topic, group })}>{group}</a>{" "}
@@ -56,18 +56,20 @@ export function Life({ trace }: { trace: Trace }) {
           </li>
         ))}
       </ul>
-      {!trace.in_log && <Notice>It is no longer in the log: every group had settled it, or retention took it.</Notice>}
+      {!trace.in_log && (
+        <Notice>It has been deleted from the log, because every group was done with it or by retention.</Notice>
+      )}
       {trace.told_from && (
         <Notice>
-          The log tells nothing from before <Time at={trace.told_from} />.
+          The log has no history before <Time at={trace.told_from} />.
         </Notice>
       )}
       {trace.told_until && (
         <Notice>
-          There was no time to read what came after <Time at={trace.told_until} />.
+          The trace timed out, and omits events after <Time at={trace.told_until} />.
         </Notice>
       )}
-      <ol class="list" aria-label="What has happened">
+      <ol class="list" aria-label="Events">
         {trace.steps.map(step)}
       </ol>
     </>
@@ -85,10 +87,10 @@ export function Followed({ title, id }: { title: string; id: string }) {
 
 const verdicts: Record<string, [Tone, string]> = {
   "in-log": ["good", "exactly as confirmed"],
-  dropped: ["good", "was in the log, and has been dropped"],
-  different: ["bad", "not what was confirmed"],
+  dropped: ["good", "was stored, and has since been deleted"],
+  different: ["bad", "differs from what was confirmed"],
   lost: ["bad", "lost"],
-  "no-receipt": ["bad", "no receipt"],
+  "no-receipt": ["bad", "not a receipt"],
 };
 
 export function Verdict({ word }: { word: string }) {
@@ -115,7 +117,7 @@ export function Proof({ receipt, round }: { receipt: string; round?: number }) {
           <p class="large">
             <Verdict word={verdict} />
             {verdict === "in-log" &&
-              `, on ${counted(replicas.filter((each) => each.verdict === verdict).length, "disk")}`}
+              `, on ${counted(replicas.filter((each) => each.verdict === verdict).length, "replica")}`}
           </p>
           {detail && verdict !== "in-log" && (
             <p>

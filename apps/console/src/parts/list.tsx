@@ -18,11 +18,13 @@ interface Page {
 interface Props<P> {
   /** What a row is, such as `topic`. */
   noun: string;
+  /** The label of the filter. */
+  filter?: string;
   link: (given: { match?: string; after?: string; format?: "csv" }) => Link<P>;
   children: (page: P) => ComponentChildren;
 }
 
-export function List<P extends Page>({ noun, link, children }: Props<P>) {
+export function List<P extends Page>({ noun, filter = "Name contains", link, children }: Props<P>) {
   const { match, after } = useQuery();
   const known = useLive(link({ match, after }));
   return (
@@ -30,7 +32,7 @@ export function List<P extends Page>({ noun, link, children }: Props<P>) {
       <Missing of={known.data} />
       <div class="card">
         <div class="row fields">
-          <Filter name="match" label="Name contains" />
+          <Filter name="match" label={filter} />
           <span class="row apart">
             {known.data && <span class="quiet">{counted(known.data.total, noun)}</span>}
             <Save link={link({ match, format: "csv" })} name={`${noun}s.csv`} />

@@ -23,6 +23,13 @@ export function Foreign({ text, most = Infinity, lines }: { text: string; most?:
   );
 }
 
+/** A client's text within a sentence of the console. It is set off so that it cannot pass for part of the sentence. */
+export const Quoted = ({ text }: { text: string }) => (
+  <q class="quoted">
+    <Foreign text={text} most={200} />
+  </q>
+);
+
 export const None = ({ children = "–" }: Children) => <span class="quiet">{children}</span>;
 
 /** Zeros recede, so that the eye finds the rest. */
@@ -107,7 +114,7 @@ export function Copy({ text }: { text: string }) {
   const click = () =>
     void copy(text).then(
       () => tell("Copied"),
-      () => tell("The browser refuses"),
+      () => tell("Could not copy"),
     );
   return (
     <button type="button" class="small" aria-live="polite" onClick={click}>

@@ -3,7 +3,7 @@ import { useQuery } from "../data/address";
 import { at, type Schema } from "../data/api";
 import { useCell } from "../data/cell";
 import { useLive } from "../data/live";
-import { Advice, isStale, Level, Missing, Said, SubjectLink } from "../parts/figures";
+import { Advice, isStale, Level, Missing, Reported, Said, SubjectLink } from "../parts/figures";
 import { Card, Empty, Notice, Screen, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
 import { None, now, State, Time } from "../parts/text";
@@ -17,9 +17,9 @@ export function NoAlarms({ missing }: { missing: Schema["MissingNodes"] }) {
     <p>
       <span class="large">
         {missing.length > 0 ? (
-          <State tone="warning">No alarm on the nodes that answer</State>
+          <State tone="warning">No alerts on the nodes that respond</State>
         ) : (
-          <State tone="good">Nothing needs you</State>
+          <State tone="good">No active alerts</State>
         )}
       </span>{" "}
       <None>
@@ -34,13 +34,13 @@ function Standing({ alarms }: { alarms: Alarm[] }) {
   const kindOf = (each: Alarm) => `${each.level} ${each.alarm} ${each.advice}`;
   const firsts = alarms.filter((each, at) => alarms.findIndex((other) => kindOf(other) === kindOf(each)) === at);
   const line = (alarm: Alarm) => (
-    <p>
-      <Said text={alarm.detail} /> <SubjectLink alarm={alarm} />{" "}
+    <Reported by={`node ${alarm.node}`} text={alarm.detail}>
+      <SubjectLink alarm={alarm} />{" "}
       <None>
-        · node {alarm.node}
-        {alarm.stale && ", which does not answer now"}, since <Time at={alarm.since} />
+        · since <Time at={alarm.since} />
+        {alarm.stale && "; the node is not responding now"}
       </None>
-    </p>
+    </Reported>
   );
   return (
     <ul class="list">
@@ -64,26 +64,26 @@ function Standing({ alarms }: { alarms: Alarm[] }) {
 
 const changeColumns: Column<Alarm>[] = [
   { title: "Time", cell: (row) => <Time at={row.at} age /> },
-  { title: "Change", cell: (row) => (row.raised ? <Level of={row.level} /> : <State tone="good">over</State>) },
-  { title: "Alarm", cell: (row) => row.alarm },
+  { title: "Change", cell: (row) => (row.raised ? <Level of={row.level} /> : <State tone="good">resolved</State>) },
+  { title: "Alert", cell: (row) => row.alarm },
   { title: "Node", cell: (row) => row.node },
-  { title: "What was so", look: "wide", cell: (row) => <Said text={row.detail} /> },
+  { title: "Details", look: "wide", cell: (row) => <Said text={row.detail} /> },
 ];
 
 export function Alarms() {
   const standing = useLive(at("/v1/alarms", {}));
   const changes = useLive(at("/v1/alarms/changes", { after: useQuery().after }));
   return (
-    <Screen title="Alarms">
+    <Screen title="Alerts">
       <Missing of={standing.data} />
-      <Card title="Standing now">
+      <Card title="Active alerts">
         <When known={standing}>
           {({ items, total, unlisted, missing }) => (
             <>
               {items.length === 0 ? <NoAlarms missing={missing} /> : <Standing alarms={items} />}
               {total + unlisted > items.length && (
                 <Notice>
-                  These are the gravest of {counted(total + unlisted, "alarm")}.{" "}
+                  These are the most severe of {counted(total + unlisted, "alert")}.{" "}
                   <a href={at("/v1/alarms", { format: "csv" })} download="alarms.csv">
                     Save the list
                   </a>
@@ -95,18 +95,18 @@ export function Alarms() {
         </When>
       </Card>
       <Card
-        title="What has happened"
+        title="History"
         aside={<Save link={at("/v1/alarms/changes", { format: "csv" })} name="alarm-changes.csv" />}
       >
         <When known={changes}>
           {({ items, next }) => (
             <>
               <Table
-                caption="Changes of alarms"
+                caption="Alert history"
                 columns={changeColumns}
                 rows={items}
                 isStale={isStale}
-                empty={<Empty>No alarm was raised since the nodes started.</Empty>}
+                empty={<Empty>No alert has been raised since the nodes started.</Empty>}
               />
               <Pages next={next} words="Older" />
             </>

@@ -18,10 +18,10 @@ import { counted, number } from "../text/units";
 type Row = Schema["BooksRow"];
 
 const verdicts: Record<Row["verdict"], [Tone, string]> = {
-  balance: ["good", "balances"],
-  differ: ["bad", "differs"],
-  unread: ["warning", "not read"],
-  unchecked: ["plain", "not checked"],
+  balance: ["good", "passed"],
+  differ: ["bad", "failed"],
+  unread: ["warning", "unreadable"],
+  unchecked: ["plain", "not audited"],
 };
 
 const fates = [
@@ -40,13 +40,13 @@ const fates = [
 function GroupEquation({ books }: { books: Row["groups"][number] }) {
   const terms = fates
     .filter((fate) => fate === "acked" || books[fate] > 0)
-    .map((fate) => `${fate.replace("_", " ")} ${number(books[fate])}`);
+    .map((fate) => `${fate === "leased" ? "unacked" : fate.replace("_", " ")} ${number(books[fate])}`);
   return (
     <p class="quiet">
       <State tone={books.balances ? "good" : "bad"}>
         {books.group}: arrived {number(books.arrived)}
         {books.reopened > 0 && ` + reopened ${number(books.reopened)}`} = {terms.join(" + ")}
-        {!books.balances && " does not hold"}
+        {!books.balances && " does not add up"}
       </State>
     </p>
   );
@@ -59,7 +59,7 @@ function Equations({ row: { confirmed, live = 0, dropped = 0, groups, faults } }
         <None />
       ) : (
         <>
-          confirmed {number(confirmed)} {confirmed === live + dropped ? "=" : "≠"} live {number(live)} + dropped{" "}
+          confirmed {number(confirmed)} {confirmed === live + dropped ? "=" : "≠"} stored {number(live)} + deleted{" "}
           {number(dropped)}
           <Bar parts={[live, dropped]} />
         </>
@@ -90,9 +90,9 @@ const columns: Column<Row>[] = [
       </>
     ),
   },
-  { title: "Verdict", cell: (row) => <State tone={verdicts[row.verdict][0]}>{verdicts[row.verdict][1]}</State> },
-  { title: "Equations", look: "wide", cell: (row) => <Equations row={row} /> },
-  { title: "Checked", look: "number", cell: (row) => <Time at={row.checked} age /> },
+  { title: "Result", cell: (row) => <State tone={verdicts[row.verdict][0]}>{verdicts[row.verdict][1]}</State> },
+  { title: "Counts", look: "wide", cell: (row) => <Equations row={row} /> },
+  { title: "Audited", look: "number", cell: (row) => <Time at={row.checked} age /> },
 ];
 
 /** Of one request. */
@@ -119,8 +119,8 @@ const failureColumns: Column<Schema["ReceiptVerdict"]>[] = [
       </code>
     ),
   },
-  { title: "Verdict", cell: (row) => <Verdict word={row.verdict} /> },
-  { title: "Why", look: "wide", cell: (row) => <Said text={row.detail} /> },
+  { title: "Result", cell: (row) => <Verdict word={row.verdict} /> },
+  { title: "Details", look: "wide", cell: (row) => <Said text={row.detail} /> },
 ];
 
 function Receipts() {
@@ -148,24 +148,28 @@ function Receipts() {
   };
   const tone = work.busy ? "plain" : found?.proved === found?.of && found?.of ? "good" : "bad";
   return (
-    <Card title="Prove receipts">
+    <Card title="Verify receipts">
       <label
         class="field drop"
         onDragOver={(event) => event.preventDefault()}
         onDrop={(event) => take(event, event.dataTransfer?.files)}
       >
-        <span>A file with a receipt on each line, as from waybill publish --receipts; drop it here</span>
+        <span>A file with a receipt on each line, as written by waybill publish --receipts. You can drop it here.</span>
         <input type="file" onChange={(event) => take(event, event.currentTarget.files)} />
       </label>
       <p class="large" role="status">
         {found && (
           <State tone={tone}>
-            {number(found.proved)} of {counted(found.of, "receipt")} proved{work.busy && " so far"}
+            {number(found.proved)} of {counted(found.of, "receipt")} verified{work.busy && " so far"}
           </State>
         )}
       </p>
       <Trouble problem={work.problem} />
-      <Table caption="The first receipts that are not proved" columns={failureColumns} rows={found?.failures ?? []} />
+      <Table
+        caption="The first receipts that could not be verified"
+        columns={failureColumns}
+        rows={found?.failures ?? []}
+      />
     </Card>
   );
 }
@@ -182,7 +186,7 @@ export function Books() {
     </Button>
   );
   return (
-    <Screen title="Books" actions={audit}>
+    <Screen title="Audit" actions={audit}>
       <Trouble problem={work.problem} />
       <div class="columns">
         <Card title="Is anything missing?">

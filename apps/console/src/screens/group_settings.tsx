@@ -30,11 +30,11 @@ function Policy({ topic, group }: Place) {
       whyNot={whyNot("manage", { topic })}
       run={change}
     >
-      <p>An empty field stays as it is.</p>
-      <Field label="Lease" name="lease" placeholder="such as 30s" />
+      <p>An empty field keeps its value.</p>
+      <Field label="Lease duration" name="lease" placeholder="such as 30s" />
       <Field label="Attempts" name="attempts" type="number" min={0} />
-      <Field label="Delay before the second attempt" name="delay" placeholder="such as 2s" />
-      <Field label="Longest delay" name="max_delay" placeholder="such as 5m" />
+      <Field label="First retry delay" name="delay" placeholder="such as 2s" />
+      <Field label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
     </Action>
   );
   return (
@@ -43,10 +43,10 @@ function Policy({ topic, group }: Place) {
         {({ policy }) => (
           <Facts
             of={{
-              Lease: span(policy.lease_ms),
+              "Lease duration": span(policy.lease_ms),
               Attempts: number(policy.attempts),
-              Delay: `${span(policy.delay_ms)}, times ${policy.factor}, up to ${span(policy.max_delay_ms)}`,
-              Order: policy.ordered ? "one message of a key at a time" : "none",
+              "Retry delay": `${span(policy.delay_ms)}, times ${policy.factor}, up to ${span(policy.max_delay_ms)}`,
+              Ordering: policy.ordered ? "by key" : "none",
             }}
           />
         )}
@@ -60,7 +60,7 @@ function soughtWords({ partitions, dry_run }: Schema["GroupSought"]): string {
     sum(partitions.map((each) => each.skipped)),
     sum(partitions.map((each) => each.reopened)),
   ];
-  return `${dry_run ? "Dry run" : "Done"}: ${counted(skipped, "message")} skipped, ${number(reopened)} to be delivered again.`;
+  return `${dry_run ? "Dry run" : "Done"}: ${counted(skipped, "message")} skipped, ${number(reopened)} to be redelivered.`;
 }
 
 function Seek({ topic, group }: Place) {
@@ -72,17 +72,17 @@ function Seek({ topic, group }: Place) {
   return (
     <li>
       <span class="grows" role="status">
-        {sought && !sought.dry_run ? soughtWords(sought) : "Read messages again, or skip some."}
+        {sought && !sought.dry_run ? soughtWords(sought) : "Reset the group’s offsets, to replay or skip messages."}
       </span>
       <Action
         label="Seek"
-        title={`Let ${group} read from another place`}
+        title={`Reset the offsets of ${group}`}
         verb="Seek"
         whyNot={whyNot("manage", { topic })}
         run={() => seek(false)}
       >
         <Field
-          label="earliest, latest, a time, or a span ago such as 2h"
+          label="earliest, latest, a time, or a duration ago such as 2h"
           required
           value={to}
           onInput={(event) => (setTo(event.currentTarget.value), setSought(undefined))}
@@ -105,11 +105,11 @@ export function GroupSettings({ topic, group }: Place) {
   return (
     <div class="columns">
       <Policy topic={topic} group={group} />
-      <Card title="Place and end">
+      <Card title="Danger zone">
         <ul class="list">
           <Seek topic={topic} group={group} />
           <li>
-            <span class="grows">The group goes; the topic stays.</span>
+            <span class="grows">Delete the group, and keep the topic.</span>
             <Action
               label="Delete group"
               title={`Delete the group ${group}`}
@@ -118,10 +118,7 @@ export function GroupSettings({ topic, group }: Place) {
               whyNot={whyNot("manage", { topic })}
               run={remove}
             >
-              <p>
-                Its dead letters go with it, and so does what it has settled. Messages that wait for it alone may be
-                dropped.
-              </p>
+              <p>Its offsets and dead letters are deleted. Messages that no other group needs may be deleted too.</p>
             </Action>
           </li>
         </ul>

@@ -22,15 +22,15 @@ export function Groups() {
 
 export const StillComing = ({ row }: { row: Schema["GroupRow"] }) =>
   row.dead_per_s > 0 ? (
-    <State tone="warning">yes, {rate(row.dead_per_s)} a second</State>
+    <State tone="warning">yes, {rate(row.dead_per_s)} per second</State>
   ) : (
-    <None>{row.stale ? "not known" : "none just now"}</None>
+    <None>{row.stale ? "unknown" : "no"}</None>
   );
 
 const letterColumns: Column<Schema["GroupRow"]>[] = [
   groupColumn("letters"),
   { title: "Dead letters", look: "number", cell: (row) => <Count of={row.dead} /> },
-  { title: "Still coming", look: "number", cell: (row) => <StillComing row={row} /> },
+  { title: "Still arriving", look: "number", cell: (row) => <StillComing row={row} /> },
 ];
 
 export const NoLetters = () => (

@@ -1,6 +1,6 @@
-// A group's dead letters: what broke, is it still coming, and can I send them back?
+// A group's dead letters: why they failed, whether more are coming, and which to redrive or delete.
 import { useState } from "preact/hooks";
-import { address, change, linkTo, linkWith, useQuery, type Names } from "../data/address";
+import { change, linkTo, linkWith, useQuery, type Names } from "../data/address";
 import { at, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
 import { Bytes, bytesIn } from "../parts/bytes";
@@ -14,157 +14,102 @@ import { Count, Foreign, MessageLink, None, Time } from "../parts/text";
 import { marked } from "../text/foreign";
 import { counted, number, sum } from "../text/units";
 import { NoLetters, StillComing } from "./groups";
-import { Doubted, LetterMoves, type LetterChoice } from "./letter_moves";
+import { Doubted, LetterMoves } from "./letter_moves";
+import {
+  isFiltered,
+  letterList,
+  selectAll,
+  selectIds,
+  selectPatterns,
+  shortId,
+  unselected,
+  useSelection,
+  type LetterFilter,
+  type Selection,
+} from "./letter_selection";
 import { pointOf } from "./messages";
 
 type Reason = Schema["ReasonRow"];
+type Letter = Schema["DeadLetter"];
 
 const whys: Record<Reason["why"], string> = {
-  nack: "given up by a consumer",
-  "lease-expired": "the lease ran out",
-  disconnected: "the consumer was lost",
-  "leader-changed": "the leader ended",
-  expired: "its own time ran out",
+  nack: "nacked",
+  "lease-expired": "lease expired",
+  disconnected: "consumer disconnected",
+  "leader-changed": "leader changed",
+  expired: "message expired",
 };
 
-/** Any other choice begins at the first page. */
-const choose = (changes: Parameters<typeof change>[0]) => change({ ...changes, after: null });
+const toggled = (all: string[], one: string) =>
+  all.includes(one) ? all.filter((each) => each !== one) : [...all, one];
 
-function reasonColumns(shapes: string[]): Column<Reason>[] {
-  const tick = (shape: string) =>
-    choose({ shape: shapes.includes(shape) ? shapes.filter((each) => each !== shape) : [...shapes, shape] });
+function reasonColumns({ filter, all }: Selection, rows: Reason[]): Column<Reason>[] {
+  const listed = filter.pattern ?? [];
+  const ticked = all ? (filter.pattern ?? [...new Set(rows.flatMap((row) => row.shape ?? []))]) : [];
   const reason = ({ shape, example }: Reason) =>
     shape !== null ? (
       <label title={marked(example)}>
-        <input type="checkbox" checked={shapes.includes(shape)} onChange={() => tick(shape)} />{" "}
+        <input
+          type="checkbox"
+          checked={ticked.includes(shape)}
+          indeterminate={!all && listed.includes(shape)}
+          onChange={() => selectPatterns(toggled(ticked, shape))}
+        />{" "}
         {shape ? <Foreign text={shape} /> : <None>no reason given</None>}
       </label>
     ) : (
-      <None>further reasons</None>
+      <None>other reasons</None>
     );
+  const cause = ({ why }: Reason) => <a href={linkWith({ ...unselected, why, after: null })}>{whys[why]}</a>;
   return [
-    { title: "Reason, with numbers and ids taken as one", look: "wide", cell: reason },
-    { title: "How it died", cell: (row) => <a href={linkWith({ why: row.why, after: null })}>{whys[row.why]}</a> },
-    { title: "Letters", look: "number", cell: (row) => <Count of={row.letters} /> },
+    { title: "Reason, with numbers and ids masked", look: "wide", cell: reason },
+    { title: "Cause", cell: cause },
+    { title: "Count", look: "number", cell: (row) => <Count of={row.letters} /> },
     { title: "First", look: "number", cell: (row) => <Time at={row.first} /> },
     { title: "Last", look: "number", cell: (row) => <Time at={row.last} age /> },
   ];
 }
 
-function Filters({ choice }: { choice: LetterChoice }) {
+function Filters({ filter }: { filter: LetterFilter }) {
   const submit = (event: Event) => {
     const { why, reason, key, since } = enteredIn(event);
-    choose({ why, reason, key, since: since && pointOf(since) });
+    change({ ...unselected, why, reason, key, since: since && pointOf(since), after: null });
   };
   return (
     <form
-      key={[choice.why, choice.reason, choice.key, choice.since].join()}
+      key={[filter.why, filter.reason, filter.key, filter.since].join()}
       class="row fields"
-      aria-label="Which dead letters"
+      aria-label="Filter dead letters"
       onSubmit={submit}
     >
       <label class="field">
-        <span>How it died</span>
+        <span>Cause</span>
         <select name="why">
-          <option value="">in any way</option>
+          <option value="">any</option>
           {Object.entries(whys).map(([why, words]) => (
-            <option value={why} selected={why === choice.why}>
+            <option value={why} selected={why === filter.why}>
               {words}
             </option>
           ))}
         </select>
       </label>
-      <Field label="Reason contains" name="reason" defaultValue={choice.reason} />
-      <Field label="Key" name="key" defaultValue={choice.key} />
-      <Field label="Died since" name="since" placeholder="2h, or a time" defaultValue={choice.since} />
-      <Button>Narrow down</Button>
+      <Field label="Reason contains" name="reason" defaultValue={filter.reason} />
+      <Field label="Key" name="key" defaultValue={filter.key} />
+      <Field label="Failed since" name="since" placeholder="2h, or a time" defaultValue={filter.since} />
+      <Button>Filter</Button>
     </form>
   );
 }
 
-/** How many letters a choice has; none where the counts by reason cannot tell. */
-function countOf({ why, shape, reason, key, since }: LetterChoice, page: Schema["ReasonRows"]): number | undefined {
-  if (reason || key || since || page.missing.length > 0) return undefined;
-  if (!why && !shape) return page.letters;
-  if (page.next || page.counting || page.counted === null || page.items.some((row) => row.shape === null))
-    return undefined;
-  const chosen = page.items.filter((row) => (!why || row.why === why) && (!shape || shape.includes(row.shape ?? "")));
-  return sum(chosen.map((row) => row.letters));
-}
-
-function Listed({ place, choice, round }: { place: Names; choice: LetterChoice; round: number }) {
-  const { topic, group } = place;
-  // Not watched: a look at this list silences the alarm dead-letters-growing, and only a person's look should.
-  const link = at("/v1/topics/{topic}/groups/{group}/dead-letters", {
-    topic,
-    group,
-    ...choice,
-    limit: 25,
-    after: useQuery().after,
-  });
-  const known = useAsked(link, { round });
-  const columns: Column<Schema["DeadLetter"]>[] = [
-    {
-      title: "Message",
-      cell: (row) => (
-        <>
-          <MessageLink id={row.id} /> <Doubted place={place} letter={row} />
-        </>
-      ),
-    },
-    { title: "Died", cell: (row) => <Time at={row.died} /> },
-    { title: "Key", cell: (row) => <Bytes of={bytesIn(row, "key")} most={40} /> },
-    {
-      title: "Reason",
-      look: "wide",
-      cell: (row) => (row.reason ? <Foreign text={row.reason} most={200} /> : <None>{whys[row.why]}</None>),
-    },
-    { title: "Consumer", cell: (row) => <Foreign text={row.consumer} /> },
-    { title: "Attempts", look: "number", cell: (row) => row.attempts },
-  ];
+function Reasons({ page, selection }: { page: Schema["ReasonRows"]; selection: Selection }) {
+  const { why } = selection.filter;
+  const rows = page.items.filter((each) => !why || each.why === why);
   return (
-    <Card
-      title="The chosen letters"
-      aside={
-        known.at && (
-          <None>
-            as of <Time at={known.at} />
-          </None>
-        )
-      }
-    >
-      <When known={known}>
-        {({ items, next }) => (
-          <Table
-            caption="Dead letters"
-            columns={columns}
-            rows={items}
-            keyOf={(row) => row.id}
-            empty={next ? <Empty>None so far; there is more to read.</Empty> : <NoMatch />}
-          />
-        )}
-      </When>
-      <Pages next={known.data?.next} />
-    </Card>
-  );
-}
-
-export function Letters(place: Names) {
-  const { topic, group } = place;
-  const { why, reason, key, since, tried } = useQuery();
-  const shapes = address.value.searchParams.getAll("shape");
-  const choice = { why, reason, key, since, shape: shapes.length > 0 ? shapes : undefined } as LetterChoice;
-  const [round, setRound] = useState(0);
-  const moved = () => setRound((last) => last + 1);
-  const reasons = useLive(at("/v1/topics/{topic}/groups/{group}/dead-letters/reasons", { topic, group }));
-  const row = useLive(at("/v1/groups", { topic, group })).data?.items[0];
-  const narrowed = Object.values(choice).some(Boolean);
-  const byReason = (page: Schema["ReasonRows"]) => (
     <>
-      <Filters choice={choice} />
+      <Filters filter={selection.filter} />
       {page.counting && (
         <Notice>
-          Counting: {number(page.counting.read)} of {number(page.counting.of)} are read.
+          Counting: {number(page.counting.read)} of {number(page.counting.of)} read.
           {page.counted && (
             <>
               {" "}
@@ -175,14 +120,120 @@ export function Letters(place: Names) {
       )}
       <Table
         caption="Dead letters by reason"
-        columns={reasonColumns(shapes)}
-        rows={page.items.filter((each) => !why || each.why === why)}
+        columns={reasonColumns(selection, rows)}
+        rows={rows}
         keyOf={(each) => `${each.why} ${each.shape}`}
       />
       {page.next && <p class="quiet">These are the most frequent of {counted(page.total, "reason")}.</p>}
-      <LetterMoves place={place} choice={choice} count={countOf(choice, page)} moved={moved} />
     </>
   );
+}
+
+/** How many dead letters pass a filter; none where the counts by reason cannot tell. */
+function countOf({ why, pattern, reason, key, since }: LetterFilter, page?: Schema["ReasonRows"]): number | undefined {
+  if (!page || reason || key || since || page.missing.length > 0) return undefined;
+  if (!why && !pattern) return page.letters;
+  if (page.next || page.counting || page.counted === null || page.items.some((row) => row.shape === null))
+    return undefined;
+  const chosen = page.items.filter(
+    (row) => (!why || row.why === why) && (!pattern || pattern.includes(row.shape ?? "")),
+  );
+  return sum(chosen.map((row) => row.letters));
+}
+
+function letterColumns(place: Names, ticked: string[]): Column<Letter>[] {
+  const message = (row: Letter) => (
+    <>
+      <input
+        type="checkbox"
+        class="tick"
+        aria-label={`Select ${row.id}`}
+        checked={ticked.includes(shortId(row.id))}
+        onChange={() => selectIds(toggled(ticked, shortId(row.id)))}
+      />
+      <MessageLink id={row.id} /> <Doubted place={place} letter={row} />
+    </>
+  );
+  return [
+    { title: "Message", cell: message },
+    { title: "Failed", cell: (row) => <Time at={row.died} /> },
+    { title: "Key", cell: (row) => <Bytes of={bytesIn(row, "key")} most={40} /> },
+    {
+      title: "Reason",
+      look: "wide",
+      cell: (row) => (row.reason ? <Foreign text={row.reason} most={200} /> : <None>{whys[row.why]}</None>),
+    },
+    { title: "Consumer", cell: (row) => <Foreign text={row.consumer} /> },
+    { title: "Attempts", look: "number", cell: (row) => row.attempts },
+  ];
+}
+
+interface ListedProps {
+  place: Names;
+  selection: Selection;
+  reasons: Schema["ReasonRows"] | undefined;
+  round: number;
+  moved: () => void;
+}
+
+function Listed({ place, selection, reasons, round, moved }: ListedProps) {
+  const { topic, group } = place;
+  const { filter, all, ids } = selection;
+  // Not watched: a look at this list clears the alarm dead-letters-growing, and only a person's look should.
+  const known = useAsked(at(letterList, { topic, group, ...filter, limit: 25, after: useQuery().after }), { round });
+  const matching = countOf(filter, reasons);
+  const count = all ? matching : ids.length;
+  const aside = known.at && (
+    <>
+      <None>
+        as of <Time at={known.at} />
+      </None>
+      <Button onClick={moved}>Refresh</Button>
+    </>
+  );
+  return (
+    <Card title="Messages" aside={aside}>
+      <div class="row">
+        <label>
+          <input
+            type="checkbox"
+            class="tick"
+            checked={all}
+            indeterminate={ids.length > 0}
+            onChange={() => selectAll(!all && ids.length === 0)}
+          />
+          Select all {matching !== undefined && number(matching)} {isFiltered(filter) && "matching"}
+        </label>
+        <strong class="apart" role="status">
+          {count === undefined ? "All matching" : count === 0 ? "None" : number(count)} selected
+        </strong>
+      </div>
+      <LetterMoves {...{ place, selection, count, moved }} />
+      <When known={known}>
+        {({ items, next }) => (
+          <Table
+            caption="Dead letters"
+            columns={letterColumns(place, all ? items.map((each) => shortId(each.id)) : ids)}
+            rows={items}
+            keyOf={(row) => row.id}
+            empty={next ? <Empty>No match so far. The search continues on the next page.</Empty> : <NoMatch />}
+          />
+        )}
+      </When>
+      <Pages next={known.data?.next} />
+    </Card>
+  );
+}
+
+export function Letters(place: Names) {
+  const { topic, group } = place;
+  const { tried } = useQuery();
+  const selection = useSelection();
+  const [round, setRound] = useState(0);
+  const moved = () => setRound((last) => last + 1);
+  const reasons = useLive(at("/v1/topics/{topic}/groups/{group}/dead-letters/reasons", { topic, group }));
+  const row = useLive(at("/v1/groups", { topic, group })).data?.items[0];
+  const clear = isFiltered(selection.filter) && <a href={linkTo("letters", { topic, group })}>Clear the filter</a>;
   return (
     <Screen title="Dead letters" within={[...toTopic(topic), [group, linkTo("group", { topic, group })]]}>
       <Missing of={reasons.data} />
@@ -195,19 +246,21 @@ export function Letters(place: Names) {
                 <Count of={row.dead} /> <AsOf row={row} />
               </>
             ),
-            "Still coming": <StillComing row={row} />,
-            "Consumers to take them back": <Count of={row.consumers} />,
+            "Still arriving": <StillComing row={row} />,
+            Consumers: <Count of={row.consumers} />,
           }}
         />
       )}
-      <Card title="By reason" aside={narrowed && <a href={linkTo("letters", { topic, group })}>Choose all</a>}>
+      <Card title="By reason" aside={clear}>
         <When known={reasons}>
-          {(page) => (page.letters === 0 && page.counted !== null ? <NoLetters /> : byReason(page))}
+          {(page) =>
+            page.letters === 0 && page.counted !== null ? <NoLetters /> : <Reasons page={page} selection={selection} />
+          }
         </When>
       </Card>
       <JobCard belongs={(job) => job.subject === `${topic}/${group}`} ended={moved} />
-      {tried && <Followed key={tried} title="The one that was tried" id={tried} />}
-      {reasons.data?.letters !== 0 && <Listed place={place} choice={choice} round={round} />}
+      {tried && <Followed key={tried} title="Redriven message" id={tried} />}
+      {reasons.data?.letters !== 0 && <Listed {...{ place, selection, round, moved }} reasons={reasons.data} />}
     </Screen>
   );
 }

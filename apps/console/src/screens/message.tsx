@@ -87,7 +87,7 @@ function Body({ place, message }: { place: Names; message: Content }) {
         whyNot={whyNot("publish", { topic })}
         run={again}
       >
-        <p>A new message with this key, these headers and this body goes to {topic}. Every group gets it.</p>
+        <p>A new message with the same key, headers and body is published to {topic}. Every group gets it.</p>
       </Action>
     </>
   );
@@ -123,7 +123,7 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
     </p>
   );
   return (
-    <Card title="About it">
+    <Card title="Properties">
       <Facts
         of={{
           Key: <Bytes of={bytesIn(message ?? trace, "key")} most={4096} />,
@@ -136,7 +136,7 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
               <Foreign text={trace.producer} />, batch {trace.batch}, {(trace.place ?? 0) + 1} of {trace.messages}
             </>
           ),
-          "Was dead letter": trace.came_from && <MessageLink id={trace.came_from} />,
+          "Redriven from": trace.came_from && <MessageLink id={trace.came_from} />,
           Headers: message?.headers?.length ? message.headers.map(header) : undefined,
         }}
       />
@@ -161,7 +161,7 @@ export function Message(place: Names) {
     <>
       {offset > 0 && neighbour(offset - 1, `‹ ${offset - 1}`)}
       {neighbour(offset + 1, `${offset + 1} ›`)}
-      <Button onClick={() => setRound(round + 1)}>Look again</Button>
+      <Button onClick={() => setRound(round + 1)}>Refresh</Button>
     </>
   );
   return (
@@ -181,7 +181,7 @@ export function Message(place: Names) {
         {(trace) => (
           <>
             <Card
-              title="Life"
+              title="Trace"
               aside={
                 <span class="quiet">
                   as of <Time at={known.at} />

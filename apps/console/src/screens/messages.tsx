@@ -33,7 +33,7 @@ export const messageColumns: Column<Row>[] = [
     ),
   },
   { title: "Size", look: "number", cell: (row) => <Size bytes={row.body_bytes} /> },
-  { title: "All settled", cell: (row) => (row.settled ? "yes" : <None>no</None>) },
+  { title: "Done by all groups", cell: (row) => (row.settled ? "yes" : <None>no</None>) },
 ];
 
 /** While `follows`: what is published after the look, the newest first. Where that cannot keep up, it is behind. */
@@ -104,14 +104,14 @@ function Filters() {
     />
   );
   return (
-    <form class="row fields" aria-label="Which messages" onSubmit={submit}>
+    <form class="row fields" aria-label="Filter messages" onSubmit={submit}>
       {field("from", "From: offset or time", "newest; 15m; 1041")}
       {field("partition", "Partition", "all")}
       {field("key", "Key")}
       {field("text", "Text in the body")}
       {field("header", "Header", "name=value")}
       {field("json", "JSON value", "/customer/id=17")}
-      <Button look="main">Look</Button>
+      <Button look="main">Filter</Button>
     </form>
   );
 }
@@ -123,17 +123,17 @@ function Found({ topic, page, filtered }: { topic: string; page: Page; filtered:
   const rows = [...(newer.data ?? []), ...((newer.data?.length ?? 0) < 2 * pageOfMessages.limit ? page.items : [])];
   const empty =
     filtered || page.next ? (
-      <Empty>{page.next ? "Nothing so far; there is more to read." : "No message fits."}</Empty>
+      <Empty>{page.next ? "No match so far. The search continues on the next page." : "No message matches."}</Empty>
     ) : (
       <Empty commands={[command("publish", [topic], { body: "two boxes" })]}>
-        The log holds no message here. This publishes one:
+        There is no message here. To publish one:
       </Empty>
     );
   return (
     <>
       <div class="row">
         <span class="quiet">
-          {number(page.items.length)} of {counted(page.looked_at, "message")} that were read
+          {number(page.items.length)} of {counted(page.looked_at, "message")} searched
         </span>
         {mayFollow && (
           <label class="apart">
@@ -142,14 +142,14 @@ function Found({ topic, page, filtered }: { topic: string; page: Page; filtered:
               checked={Boolean(follow)}
               onChange={() => change({ follow: follow ? null : true })}
             />{" "}
-            Show new ones as they come
+            Follow new messages
           </label>
         )}
       </div>
       <Trouble problem={newer.problem} />
       {page.missing.map(({ partition, detail }) => (
         <Notice>
-          Partition {partition} is left out. <Said text={detail} />
+          Partition {partition} is unavailable. <Said text={detail} />
         </Notice>
       ))}
       <Table caption="Messages" columns={messageColumns} rows={rows} keyOf={(row) => row.id} empty={empty} />
@@ -158,7 +158,10 @@ function Found({ topic, page, filtered }: { topic: string; page: Page; filtered:
           Partition {partition}, {number(first)}–{number(last)}: <Said text={says} />
         </p>
       ))}
-      <Pages next={page.next} words={filtered ? "Search on" : !from || from === "newest" ? "Older" : "Newer"} />
+      <Pages
+        next={page.next}
+        words={filtered ? "Continue searching" : !from || from === "newest" ? "Older" : "Newer"}
+      />
     </>
   );
 }

@@ -1,85 +1,60 @@
-// Can I restart this one?
+// The nodes: what each one uses, and whether it is safe to restart.
+import { linkTo, type Names } from "../data/address";
 import { at, send, session, type Schema } from "../data/api";
 import { useLive } from "../data/live";
-import { whyNot } from "../data/rights";
-import { AsOf, consoleOf, diskWords, Missing, NodeState } from "../parts/figures";
+import { lacks, whyNot } from "../data/rights";
+import { AsOf, consoleOf, diskWords, isStale, Missing, NodeLink, NodeState } from "../parts/figures";
 import { Action } from "../parts/forms";
+import { charts, History } from "../parts/history";
 import { JobCard, showJob } from "../parts/job";
-import { Bar, Card, Facts, Screen, When } from "../parts/layout";
-import { Foreign, Size, State, Time } from "../parts/text";
-import { counted } from "../text/units";
+import { Bar, Card, Empty, Facts, Screen, When } from "../parts/layout";
+import { Table, type Column } from "../parts/table";
+import { Count, Foreign, None, Size, State, Time } from "../parts/text";
+import { number } from "../text/units";
+import { NodeConnections } from "./clients";
 
-function Stopping({ row }: { row: Schema["NodeRow"] }) {
-  if (row.state === "away") return null;
-  if (row.can_stop)
-    return (
-      <p class="large">
-        <State tone="good">It may be stopped</State>
-      </p>
-    );
-  return (
-    <div>
-      <p class="large">
-        <State tone="warning">Do not stop it now</State>
-      </p>
-      <details>
-        <summary>Why not</summary>
-        <Foreign text={row.can_stop_says.trim()} lines />
-      </details>
-    </div>
-  );
+type Row = Schema["NodeRow"];
+
+const useNodes = () => useLive(at("/v1/nodes", { limit: 1000 }));
+
+const cpuOf = ({ usage }: Row) => (usage ? `${number(usage.cpu_percent)} %` : <None />);
+const memoryOf = ({ usage }: Row) => (usage ? <Size bytes={usage.memory_bytes} /> : <None />);
+const connectionsOf = ({ usage }: Row) => <Count of={usage?.connections} />;
+
+function Restart({ row }: { row: Row }) {
+  if (row.state === "away") return <None />;
+  return row.can_stop ? <State tone="good">safe to restart</State> : <State tone="warning">not safe to restart</State>;
 }
 
-function Node({ row }: { row: Schema["NodeRow"] }) {
-  const { node, disk } = row;
-  const drain = () => send("post", "/v1/nodes/{node}/drain", { node }, {}).then(showJob);
-  return (
-    <Card
-      title={`Node ${node}`}
-      aside={
-        <>
-          <AsOf row={row} /> <NodeState row={row} />
-        </>
-      }
-    >
-      <Stopping row={row} />
-      <Facts
-        of={{
-          Keeps: `${counted(row.replicas, "replica")}, leads ${row.leaders}`,
-          Disk: (
-            <>
-              {diskWords(row)}
-              {disk && (
-                <>
-                  ; <Size bytes={disk.free_bytes} /> free{" "}
-                  <Bar parts={[disk.bytes - disk.free_bytes, disk.free_bytes]} />
-                </>
-              )}
-            </>
-          ),
-          Started: <Time at={row.started} age />,
-          Version: row.version,
-          Rack: row.rack && <Foreign text={row.rack} />,
-          Clients: row.clients && <Foreign text={row.clients} />,
-          Console:
-            node === session.value?.node
-              ? "this one"
-              : consoleOf(row) && <a href={`${consoleOf(row)}/nodes`}>{row.http_address}</a>,
-        }}
-      />
-      {session.value?.clustered && (
-        <div class="row">
-          <Action label="Drain" title={`Drain node ${node}`} verb="Drain" whyNot={whyNot("administer")} run={drain}>
-            <p>Its replicas move to the other nodes, so that it can leave for good. A restart needs no drain.</p>
-          </Action>
-        </div>
-      )}
-    </Card>
-  );
-}
+const columns: Column<Row>[] = [
+  {
+    title: "Node",
+    cell: (row) => (
+      <>
+        <NodeLink node={row.node} /> <AsOf row={row} />
+      </>
+    ),
+  },
+  { title: "State", cell: (row) => <NodeState row={row} /> },
+  { title: "Restart", cell: (row) => <Restart row={row} /> },
+  { title: "CPU", look: "number", cell: cpuOf },
+  { title: "Memory", look: "number", cell: memoryOf },
+  { title: "Connections", look: "number", cell: connectionsOf },
+  { title: "Disk", look: "number", cell: diskWords },
+];
+
+const placementColumns: Column<Row>[] = [
+  { title: "Leaders", look: "number", cell: (row) => <Count of={row.leaders} /> },
+  { title: "Replicas", look: "number", cell: (row) => <Count of={row.replicas} /> },
+  { title: "Version", look: "number", cell: (row) => row.version ?? <None /> },
+];
+
+export const NodeTable = ({ rows, more = [] }: { rows: Row[]; more?: Column<Row>[] }) => (
+  <Table caption="Nodes" columns={[...columns, ...more]} rows={rows} keyOf={(row) => row.node} isStale={isStale} />
+);
 
 export function Nodes() {
-  const known = useLive(at("/v1/nodes", { limit: 1000 }));
+  const known = useNodes();
   const rebalance = session.value?.clustered && (
     <Action
       label="Rebalance"
@@ -95,15 +70,97 @@ export function Nodes() {
     <Screen title="Nodes" actions={rebalance}>
       <Missing of={known.data} />
       <JobCard belongs={(job) => job.kind === "drain" || job.kind === "rebalance"} />
-      <When known={known}>
-        {({ items }) => (
-          <div class="columns">
-            {items.map((row) => (
-              <Node key={row.node} row={row} />
-            ))}
-          </div>
-        )}
-      </When>
+      <div class="card">
+        <When known={known}>{({ items }) => <NodeTable rows={items} more={placementColumns} />}</When>
+      </div>
+    </Screen>
+  );
+}
+
+function Details({ row }: { row: Row }) {
+  const { node, disk } = row;
+  const origin = consoleOf(row);
+  return (
+    <Card title="Details">
+      <Facts
+        of={{
+          Disk: (
+            <>
+              {diskWords(row)}
+              {disk && (
+                <>
+                  ; <Size bytes={disk.free_bytes} /> free{" "}
+                  <Bar parts={[disk.bytes - disk.free_bytes, disk.free_bytes]} />
+                </>
+              )}
+            </>
+          ),
+          Started: <Time at={row.started} age />,
+          Version: row.version,
+          Rack: row.rack && <Foreign text={row.rack} />,
+          "Client address": row.clients && <Foreign text={row.clients} />,
+          Console:
+            node === session.value?.node ? "this one" : origin && <a href={`${origin}/nodes`}>{row.http_address}</a>,
+        }}
+      />
+    </Card>
+  );
+}
+
+const nodeCharts = [charts.cpu, charts.memory, charts.connections, charts.rates, charts.latency, charts.disk];
+
+function Whole({ row }: { row: Row }) {
+  const { node } = row;
+  return (
+    <>
+      <Facts
+        look="figures"
+        of={{
+          CPU: cpuOf(row),
+          Memory: memoryOf(row),
+          Connections: connectionsOf(row),
+          Leaders: <Count of={row.leaders} />,
+          Replicas: <Count of={row.replicas} />,
+        }}
+      />
+      <div class="columns">
+        <Card title="State" aside={<AsOf row={row} />}>
+          <p class="large">
+            <NodeState row={row} />
+          </p>
+          {row.state !== "away" && (
+            <p class="large">
+              <Restart row={row} />
+            </p>
+          )}
+          {row.state !== "away" && !row.can_stop && <Foreign text={row.can_stop_says.trim()} lines />}
+        </Card>
+        <Details row={row} />
+      </div>
+      <History<Schema["NodePoint"]>
+        name={`node-${node}`}
+        link={(given) => at("/v1/nodes/{node}/series", { node, ...given })}
+        specs={nodeCharts}
+      />
+      {!lacks("administer") && <NodeConnections node={node} />}
+    </>
+  );
+}
+
+export function Node({ node }: Names) {
+  const known = useNodes();
+  const row = known.data?.items.find((each) => each.node === node);
+  const drain = () => send("post", "/v1/nodes/{node}/drain", { node }, {}).then(showJob);
+  const actions = session.value?.clustered && row && (
+    <Action label="Drain" title={`Drain node ${node}`} verb="Drain" whyNot={whyNot("administer")} run={drain}>
+      <p>Its replicas move to the other nodes, so that it can be removed. A restart needs no drain.</p>
+    </Action>
+  );
+  return (
+    <Screen title={`Node ${node}`} within={[["Nodes", linkTo("nodes")]]} actions={actions}>
+      <Missing of={known.data} />
+      <JobCard belongs={(job) => job.kind === "drain"} />
+      <When known={known}>{() => (row ? <Whole row={row} /> : <Empty>There is no such node.</Empty>)}</When>
     </Screen>
   );
 }

@@ -1,37 +1,37 @@
 // Is anything wrong, and where do I begin?
-import { linkTo } from "../data/address";
+import { linkTo, type ScreenName } from "../data/address";
 import { at, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { lacks } from "../data/rights";
-import { Spark } from "../parts/chart";
 import { MissingAtGateways } from "../parts/edges";
 import {
   BooksVerdicts,
-  diskWords,
   GroupTable,
   Level,
   Missing,
   NotKnown,
-  NodeState,
   NoTopics,
+  Rate,
   Said,
   SubjectLink,
 } from "../parts/figures";
-import { Card, Empty, Screen, When } from "../parts/layout";
-import { State, Time } from "../parts/text";
-import { counted, rate, span } from "../text/units";
+import { charts, History } from "../parts/history";
+import { Card, Empty, Facts, Screen, When } from "../parts/layout";
+import { None, State, Time } from "../parts/text";
+import { counted, number, span, sum } from "../text/units";
 import { NoAlarms } from "./alarms";
+import { NodeTable } from "./nodes";
 
 interface Props {
   all: Schema["Overview"];
 }
 
-function Needs({ all: { alarms, offline, missing } }: Props) {
+function Alerts({ all: { alarms, offline, missing } }: Props) {
   const count = alarms ? alarms.critical + alarms.warning + alarms.notice : 0;
   return (
     <Card
-      title="Needs somebody"
-      aside={count > 0 && <a href={linkTo("alarms")}>{counted(count, "alarm")}: what to do ›</a>}
+      title="Active alerts"
+      aside={count > 0 && <a href={linkTo("alarms")}>{counted(count, "alert")}: what to do ›</a>}
     >
       {offline > 0 && (
         <p>
@@ -40,7 +40,7 @@ function Needs({ all: { alarms, offline, missing } }: Props) {
           </State>
         </p>
       )}
-      {!alarms && <Empty>Alarms are not shown: {lacks("oversee")}</Empty>}
+      {!alarms && <Empty>Alerts are not shown: {lacks("oversee")}</Empty>}
       {alarms && count + offline === 0 && <NoAlarms missing={missing} />}
       {count > 0 && (
         <ul class="list">
@@ -63,64 +63,55 @@ function Needs({ all: { alarms, offline, missing } }: Props) {
   );
 }
 
-function Flow({ all }: Props) {
-  const line = (words: string, figure: string, name: "in_per_s" | "out_per_s" | "confirm_p99_ms") => (
-    <div class="flow">
-      <p>
-        <span class="quiet">{words}</span>
-        <br />
-        <span class="large">{figure}</span>
-      </p>
-      <Spark values={(all.flow ?? []).map((point) => point[name] ?? 0)} />
-    </div>
-  );
+function Totals({ all }: Props) {
+  const connections = all.nodes && sum(all.nodes.map((row) => (row.stale ? 0 : (row.usage?.connections ?? 0))));
+  const linked = (screen: ScreenName, count: number) => <a href={linkTo(screen)}>{number(count)}</a>;
   return (
-    <Card title="Now" aside={all.flow && <span class="quiet">and the last 5 min</span>}>
-      {line("confirmed", `${rate(all.in_per_s)}/s`, "in_per_s")}
-      {line("acknowledged", `${rate(all.out_per_s)}/s`, "out_per_s")}
-      {line("confirm, p99", all.confirm_p99_ms === null ? "–" : `≤ ${span(all.confirm_p99_ms)}`, "confirm_p99_ms")}
-    </Card>
+    <Facts
+      look="figures"
+      of={{
+        "Published/s": <Rate of={all.in_per_s} />,
+        "Acked/s": <Rate of={all.out_per_s} />,
+        "Confirm p99": all.confirm_p99_ms === null ? <None /> : `≤ ${span(all.confirm_p99_ms)}`,
+        Topics: linked("topics", all.topics),
+        Groups: linked("groups", all.groups),
+        "Dead letters": linked("deadLetters", all.dead_letters),
+        Connections: connections !== null && linked("connections", connections),
+      }}
+    />
   );
 }
+
+const clusterCharts = [charts.rates, charts.lag, charts.latency];
 
 function Whole({ all }: Props) {
   return (
     <>
       <Missing of={all} />
       {all.topics === 0 && (
-        <Card title="Begin here">
+        <Card title="Get started">
           <NoTopics />
         </Card>
       )}
-      <Needs all={all} />
-      <div class="columns">
-        <Card title="Books" aside={<a href={linkTo("books")}>The equations ›</a>}>
-          <MissingAtGateways edges={all.edges} />
-          <BooksVerdicts sum={all.books} />
-          <p class="quiet">
-            {counted(all.topics, "topic")}, {counted(all.groups, "group")},{" "}
-            <a href={linkTo("deadLetters")}>{counted(all.dead_letters, "dead letter")}</a>
-          </p>
-        </Card>
-        <Flow all={all} />
-        {all.nodes && (
-          <Card title="Nodes" aside={<a href={linkTo("nodes")}>May one be stopped ›</a>}>
-            <ul class="list">
-              {all.nodes.map((row) => (
-                <li>
-                  <span>node {row.node}</span> <NodeState row={row} />
-                  {!row.stale && <span class="quiet apart">disk {diskWords(row)}</span>}
-                </li>
-              ))}
-            </ul>
-          </Card>
-        )}
-      </div>
-      <Card title="Falling behind" aside={<a href={linkTo("groups")}>All groups ›</a>}>
+      <Alerts all={all} />
+      <Totals all={all} />
+      {all.nodes && (
+        <History<Schema["NodePoint"]> name="cluster" link={(given) => at("/v1/series", given)} specs={clusterCharts} />
+      )}
+      <Card title="Lagging groups" aside={<a href={linkTo("groups")}>All groups ›</a>}>
         <GroupTable
           rows={all.behind}
-          empty={all.missing.length > 0 ? <NotKnown /> : <Empty>No message waits for a group.</Empty>}
+          empty={all.missing.length > 0 ? <NotKnown /> : <Empty>No group has any lag.</Empty>}
         />
+      </Card>
+      {all.nodes && (
+        <Card title="Nodes">
+          <NodeTable rows={all.nodes} />
+        </Card>
+      )}
+      <Card title="Audit" aside={<a href={linkTo("books")}>Details ›</a>}>
+        <MissingAtGateways edges={all.edges} />
+        <BooksVerdicts sum={all.books} />
       </Card>
     </>
   );

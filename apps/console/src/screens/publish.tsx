@@ -49,9 +49,9 @@ export function Publish({ topic }: Names) {
       <div class="columns">
         <Card title={`A message to ${topic}`}>
           <form class="stack" onSubmit={submit}>
-            <Field label="Key; it chooses the partition" name="key" />
+            <Field label="Key, which determines the partition" name="key" />
             <label class="field">
-              <span>Headers, a name=value on each line</span>
+              <span>Headers, one name=value on each line</span>
               <textarea name="headers" rows={2} spellcheck={false} />
             </label>
             <label class="field">
@@ -73,13 +73,13 @@ export function Publish({ topic }: Names) {
             </code>
           ) : (
             <p class="quiet">
-              It comes when the message is on the disks. Every group of {topic} then gets the message.
+              The receipt appears when the message is committed. Every group of {topic} then gets the message.
             </p>
           )}
           {receipt && <Proof receipt={receipt} />}
         </Card>
       </div>
-      {receipt && <Followed key={receipt} title="Life" id={receipt} />}
+      {receipt && <Followed key={receipt} title="Trace" id={receipt} />}
     </Screen>
   );
 }

@@ -47,8 +47,8 @@ function Keys({ text, within }: { text: string; within?: string }) {
               {topics.length === 0 && <Empty>There is no topic here whose messages you may read.</Empty>}
               {!within && total > topics.length && topics.length > 0 && (
                 <Empty>
-                  Only the fullest {topics.length} of {counted(total, "topic")} were read. For another one, search from
-                  its screen.
+                  Only the largest {topics.length} of {counted(total, "topic")} were searched. To search another one,
+                  open it first.
                 </Empty>
               )}
             </>

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { go, linkTo, useQuery, type Names } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
-import { whyNot } from "../data/rights";
+import { lacks, whyNot } from "../data/rights";
 import {
   AsOf,
   backlogFigures,
@@ -11,26 +11,28 @@ import {
   inColumn,
   isStale,
   Missing,
+  NodeLink,
   NoGroups,
   NotKnown,
   Rate,
   Said,
 } from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
+import { charts, History } from "../parts/history";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
 import { Count, None, Size, State, Time } from "../parts/text";
 import { command } from "../text/foreign";
 import { counted, span } from "../text/units";
-import { Health } from "./topics";
+import { Health, StoredBytes } from "./topics";
 
 type Partition = Schema["PartitionRow"];
 
 function OneMoreFailure({ row }: { row: Partition }) {
   if (row.state !== "leading" || row.waiting)
-    return <State tone="bad">It confirms nothing now. {row.detail && <Said text={row.detail} />}</State>;
-  if (row.in_sync.length > row.min_in_sync) return <State tone="good">it goes on</State>;
-  return <State tone="warning">{row.in_sync.length > 1 ? "confirms would wait" : "it would not be served"}</State>;
+    return <State tone="bad">Not confirming now. {row.detail && <Said text={row.detail} />}</State>;
+  if (row.in_sync.length > row.min_in_sync) return <State tone="good">stays available</State>;
+  return <State tone="warning">{row.in_sync.length > 1 ? "publishing would block" : "would go offline"}</State>;
 }
 
 const columns: Column<Partition>[] = [
@@ -47,16 +49,17 @@ const columns: Column<Partition>[] = [
   },
   {
     title: "Leader",
-    cell: (row) => (row.state === "leading" ? `node ${row.leader}` : <State tone="bad">{row.state}</State>),
+    cell: (row) => (row.state === "leading" ? <NodeLink node={row.leader} /> : <State tone="bad">{row.state}</State>),
   },
   { title: "In sync", cell: (row) => row.in_sync.join(", ") || <None /> },
   {
     title: "Out of sync",
     cell: (row) => row.replicas.filter((each) => !row.in_sync.includes(each)).join(", ") || <None />,
   },
-  { title: "With one more failure", cell: (row) => <OneMoreFailure row={row} /> },
+  { title: "If one more replica fails", cell: (row) => <OneMoreFailure row={row} /> },
   inColumn,
-  { title: "Held", look: "number", cell: (row) => <Count of={row.held_messages} /> },
+  { title: "Stored", look: "number", cell: (row) => <Count of={row.held_messages} /> },
+  { title: "Size", look: "number", cell: (row) => <StoredBytes row={row} /> },
   { title: "Next offset", look: "number", cell: (row) => <Count of={row.next_offset} /> },
 ];
 
@@ -72,11 +75,11 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
       whyNot={whyNot("manage", { topic })}
       run={change}
     >
-      <p>An empty field stays as it is; 0 switches a limit off. The last two drop messages that no group has read.</p>
+      <p>An empty field keeps its value, and 0 turns a limit off. The maximums also delete unconsumed messages.</p>
       <Field label="Replicas" name="replicas" type="number" min={1} />
-      <Field label="Keep settled messages for" name="keep" placeholder="such as 7d" />
-      <Field label="Drop messages older than" name="retain_age" placeholder="such as 30d" />
-      <Field label="Drop the oldest beyond" name="retain_bytes" placeholder="such as 10GB" />
+      <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
+      <Field label="Maximum age" name="retain_age" placeholder="such as 30d" />
+      <Field label="Maximum size of each partition" name="retain_bytes" placeholder="such as 10GB" />
     </Action>
   );
   return (
@@ -84,17 +87,17 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
       <Facts
         of={{
           Created: <Time at={row.created} />,
-          Copies: `${counted(row.replicas, "replica")}, durability ${row.durability}`,
-          "Settled messages go":
+          Replication: `${counted(row.replicas, "replica")}, durability ${row.durability}`,
+          "Consumed messages are deleted":
             retention.keep_ms > 0
               ? `when they are ${span(retention.keep_ms)} old`
-              : "when every group has settled them",
-          "Unread messages go": (
+              : "when every group is done with them",
+          "Unconsumed messages are deleted": (
             <>
               {retention.age_ms > 0 && <p>when they are {span(retention.age_ms)} old</p>}
               {retention.bytes > 0 && (
                 <p>
-                  with <Size bytes={retention.bytes} /> behind them
+                  when a partition exceeds <Size bytes={retention.bytes} />
                 </p>
               )}
               {retention.age_ms + retention.bytes === 0 && "never"}
@@ -114,12 +117,12 @@ function Final({ topic }: { topic: string }) {
   const remove = ({ confirm }: Entered) =>
     send("delete", "/v1/topics/{topic}", { topic, confirm }).then(() => go(linkTo("topics")));
   return (
-    <Card title="For good">
+    <Card title="Danger zone">
       <ul class="list">
         <li>
           <span class="grows" role="status">
             {purged === undefined ? (
-              "The messages go; the topic and its groups stay."
+              "Delete the messages, and keep the topic and its groups."
             ) : (
               <State tone="good">{counted(purged, "message")} purged.</State>
             )}
@@ -132,11 +135,11 @@ function Final({ topic }: { topic: string }) {
             run={purge}
             {...asked}
           >
-            <p>No group will get the messages that wait now. The topic stays, and takes new ones.</p>
+            <p>No group will get the messages that are ready now. The topic still accepts new ones.</p>
           </Action>
         </li>
         <li>
-          <span class="grows">The topic goes, with all that it holds.</span>
+          <span class="grows">Delete the topic with everything in it.</span>
           <Action
             label="Delete topic"
             title={`Delete the topic ${topic}`}
@@ -144,13 +147,15 @@ function Final({ topic }: { topic: string }) {
             run={remove}
             {...asked}
           >
-            <p>Its messages, groups and dead letters go with it, on every node. Nothing brings them back.</p>
+            <p>Its messages, groups and dead letters are deleted on every node. This cannot be undone.</p>
           </Action>
         </li>
       </ul>
     </Card>
   );
 }
+
+const topicCharts = [charts.rates, { ...charts.lag, title: "Lag, summed over all groups" }, charts.dead];
 
 function Whole({ row }: { row: Schema["TopicRow"] }) {
   const { topic } = row;
@@ -165,12 +170,20 @@ function Whole({ row }: { row: Schema["TopicRow"] }) {
         look="figures"
         of={{
           ...backlogFigures(row),
-          "Out/s": <Rate of={row.out_per_s} />,
-          "In/s": <Rate of={row.in_per_s} />,
+          "Acked/s": <Rate of={row.out_per_s} />,
+          "Published/s": <Rate of={row.in_per_s} />,
           "Dead letters": <Count of={row.dead} />,
-          Held: <Count of={row.held_messages} />,
+          "Stored messages": <Count of={row.held_messages} />,
+          Size: <StoredBytes row={row} />,
         }}
       />
+      {!lacks("look", { topic }) && (
+        <History<Schema["SeriesPoint"]>
+          name={topic}
+          link={(given) => at("/v1/topics/{topic}/series", { topic, ...given })}
+          specs={topicCharts}
+        />
+      )}
       <Card title="Groups" aside={more}>
         <When known={groups}>
           {({ items, missing }) => (
@@ -206,7 +219,7 @@ export function Topic({ topic }: Names) {
     </>
   );
   const none = (
-    <Empty commands={[command("topic create", [topic])]}>There is no such topic that you may see. This makes it:</Empty>
+    <Empty commands={[command("topic create", [topic])]}>There is no such topic that you may see. To create it:</Empty>
   );
   return (
     <Screen title={topic} within={[["Topics", linkTo("topics")]]} actions={actions}>

@@ -7,7 +7,7 @@ import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { Screen } from "../parts/layout";
 import { List } from "../parts/list";
 import { Table, type Column } from "../parts/table";
-import { Count, State } from "../parts/text";
+import { Count, None, Size, State } from "../parts/text";
 
 type Row = Schema["TopicRow"];
 
@@ -15,9 +15,12 @@ export function Health({ row }: { row: Row }) {
   const of = ` of ${row.partitions.length}`;
   if (row.offline > 0) return <State tone="bad">{row.offline + of} without a leader</State>;
   if (row.not_confirming > 0) return <State tone="bad">{row.not_confirming + of} not confirming</State>;
-  if (row.under_replicated > 0) return <State tone="warning">{row.under_replicated + of} short of a replica</State>;
-  return row.stale ? <State tone="warning">not known</State> : <State tone="good">{row.replicas} in sync</State>;
+  if (row.under_replicated > 0) return <State tone="warning">{row.under_replicated + of} under-replicated</State>;
+  return row.stale ? <State tone="warning">unknown</State> : <State tone="good">{row.replicas} in sync</State>;
 }
+
+export const StoredBytes = ({ row }: { row: { held_bytes: number | null } }) =>
+  row.held_bytes === null ? <None /> : <Size bytes={row.held_bytes} />;
 
 const columns: Column<Row>[] = [
   {
@@ -29,11 +32,13 @@ const columns: Column<Row>[] = [
       </>
     ),
   },
+  { title: "Partitions", look: "number", sort: ["partitions", "descending"], cell: (row) => row.partitions.length },
   { title: "Replicas", sort: ["worst", "descending"], cell: (row) => <Health row={row} /> },
   ...backlogColumns,
   inColumn,
-  { title: "Dead", look: "number", sort: ["dead", "descending"], cell: (row) => <Count of={row.dead} /> },
-  { title: "Held", look: "number", sort: ["held", "descending"], cell: (row) => <Count of={row.held_messages} /> },
+  { title: "Dead letters", look: "number", sort: ["dead", "descending"], cell: (row) => <Count of={row.dead} /> },
+  { title: "Stored", look: "number", sort: ["held", "descending"], cell: (row) => <Count of={row.held_messages} /> },
+  { title: "Size", look: "number", sort: ["bytes", "descending"], cell: (row) => <StoredBytes row={row} /> },
 ];
 
 async function create({ topic = "", partitions, replicas, keep }: Entered) {
@@ -51,15 +56,15 @@ function NewTopic() {
   return (
     <Action
       label="New topic"
-      title="A new topic"
+      title="New topic"
       verb="Create"
       whyNot={whyNot("manage", { topic: managed ?? "TOPIC" })}
       run={create}
     >
       <Field label="Name" name="topic" required />
-      <Field label="Partitions; their number stays as it is" name="partitions" type="number" min={1} placeholder="1" />
-      <Field label="Replicas" name="replicas" type="number" min={1} placeholder="as the node’s default" />
-      <Field label="Keep settled messages for" name="keep" placeholder="such as 7d" />
+      <Field label="Partitions (cannot be changed later)" name="partitions" type="number" min={1} placeholder="1" />
+      <Field label="Replicas" name="replicas" type="number" min={1} placeholder="the node’s default" />
+      <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
     </Action>
   );
 }

@@ -1,0 +1,196 @@
+// The connections and the consumers of all nodes.
+import { linkTo, useQuery } from "../data/address";
+import { at, type Schema } from "../data/api";
+import { useLive } from "../data/live";
+import { lacks } from "../data/rights";
+import { NodeLink, NotKnown, OlderNodes } from "../parts/figures";
+import { Card, Empty, Notice, Screen, When } from "../parts/layout";
+import { List } from "../parts/list";
+import { Table, type Column } from "../parts/table";
+import { Count, Foreign, None, Time } from "../parts/text";
+import { counted } from "../text/units";
+
+type Connection = Schema["ConnectionRow"];
+type Consumer = Schema["ConsumerRow"];
+
+const protocols: Record<Connection["protocol"], string> = { native: "native", amqp: "AMQP", http: "HTTP" };
+/** A screen about something else shows only so many, and links to the rest. */
+const previewRows = 20;
+
+const addressOf = (address: string) => address || "Unix socket";
+
+function Incomplete({ page }: { page: { truncated: boolean; older_nodes: string[] } }) {
+  return (
+    <>
+      <OlderNodes of={page} />
+      {page.truncated && <Notice>A node has more than can be listed. Use the filter to find the others.</Notice>}
+    </>
+  );
+}
+
+const connectionColumns: Column<Connection>[] = [
+  { title: "Client", cell: (row) => (row.client ? <Foreign text={row.client} most={80} /> : <None>unnamed</None>) },
+  { title: "Address", cell: (row) => addressOf(row.address) },
+  {
+    title: "Protocol",
+    cell: (row) => (
+      <>
+        {protocols[row.protocol]} {row.tls && <None>with TLS</None>}
+      </>
+    ),
+  },
+  {
+    title: "User",
+    cell: (row) => (
+      <>
+        <Foreign text={row.user} /> {!["owner", "nothing"].includes(row.login) && <None>({row.login})</None>}
+      </>
+    ),
+  },
+  { title: "Node", cell: (row) => <NodeLink node={row.node} /> },
+  { title: "Consumers", look: "number", cell: (row) => <Count of={row.consumers} /> },
+  { title: "Connected", look: "number", cell: (row) => <Time at={row.opened} age /> },
+];
+
+const ConnectionTable = ({ page }: { page: Schema["ConnectionRows"] }) => (
+  <>
+    <Incomplete page={page} />
+    <Table
+      caption="Connections"
+      columns={connectionColumns}
+      rows={page.items}
+      keyOf={(row) => `${row.node} ${row.id}`}
+      empty={<Empty>No client is connected.</Empty>}
+    />
+  </>
+);
+
+export function Connections() {
+  const { node } = useQuery();
+  const denied = lacks("administer");
+  return (
+    <Screen
+      title={node ? `Connections to node ${node}` : "Connections"}
+      within={node ? [["Connections", linkTo("connections")]] : []}
+    >
+      {denied ? (
+        <div class="card">
+          <Empty>Connections are not shown: {denied}</Empty>
+        </div>
+      ) : (
+        <>
+          <List
+            noun="connection"
+            filter="Client, address, user"
+            link={(given) => at("/v1/connections", { node, ...given })}
+          >
+            {(page) => <ConnectionTable page={page} />}
+          </List>
+          <p class="quiet">
+            Short HTTP requests are not listed. “API requests” stands for the recent administrative requests of one
+            login and address.
+          </p>
+        </>
+      )}
+    </Screen>
+  );
+}
+
+const consumerName: Column<Consumer> = {
+  title: "Consumer",
+  cell: (row) => (
+    <>
+      {row.consumer ? <Foreign text={row.consumer} most={80} /> : <None>unnamed</None>}{" "}
+      {row.subscriptions > 1 && <None>× {row.subscriptions}</None>}{" "}
+      {row.silent && <span class="badge">not responding</span>}
+    </>
+  ),
+};
+
+const consumerGroup: Column<Consumer> = {
+  title: "Topic / group",
+  cell: ({ topic, group }) => (
+    <a href={linkTo("group", { topic, group })}>
+      {topic} / {group}
+    </a>
+  ),
+};
+
+const consumerDetails: Column<Consumer>[] = [
+  {
+    title: "Connection",
+    cell: ({ protocol, node, user, address }) =>
+      protocol === null || node === null ? (
+        <None>none; holds leases</None>
+      ) : (
+        <>
+          {protocols[protocol]} to <NodeLink node={node} />
+          {user !== null && (
+            <p class="quiet">
+              <Foreign text={user} /> at {addressOf(address ?? "")}
+            </p>
+          )}
+        </>
+      ),
+  },
+  { title: "Prefetch", look: "number", cell: (row) => <Count of={row.prefetch} /> },
+  { title: "Unacked", look: "number", cell: (row) => <Count of={row.unacked} /> },
+  { title: "Unacked since", look: "number", cell: (row) => <Time at={row.unacked_since} age /> },
+];
+
+const ConsumerTable = ({ page, columns }: { page: Schema["ConsumerRows"]; columns: Column<Consumer>[] }) => (
+  <>
+    <Incomplete page={page} />
+    <Table
+      caption="Consumers"
+      columns={columns}
+      rows={page.items}
+      keyOf={(row) => `${row.topic}/${row.group}/${row.consumer}`}
+      empty={page.missing.length > 0 ? <NotKnown /> : <Empty>There is no consumer.</Empty>}
+    />
+  </>
+);
+
+export function Consumers() {
+  const { topic, group } = useQuery();
+  const scope = [topic, group].filter(Boolean).join(" / ");
+  return (
+    <Screen
+      title={scope ? `Consumers of ${scope}` : "Consumers"}
+      within={scope ? [["Consumers", linkTo("consumers")]] : []}
+    >
+      <List
+        noun="consumer"
+        filter="Name, topic, group"
+        link={(given) => at("/v1/consumers", { topic, group, ...given })}
+      >
+        {(page) => <ConsumerTable page={page} columns={[consumerName, consumerGroup, ...consumerDetails]} />}
+      </List>
+    </Screen>
+  );
+}
+
+export function GroupConsumers({ topic, group }: { topic: string; group: string }) {
+  const known = useLive(at("/v1/consumers", { topic, group, limit: previewRows }));
+  const more = known.data?.next && (
+    <a href={linkTo("consumers", { topic, group })}>All {counted(known.data.total, "consumer")} ›</a>
+  );
+  return (
+    <Card title="Consumers" aside={more}>
+      <When known={known}>{(page) => <ConsumerTable page={page} columns={[consumerName, ...consumerDetails]} />}</When>
+    </Card>
+  );
+}
+
+/** For administrators. */
+export function NodeConnections({ node }: { node: string }) {
+  const known = useLive(at("/v1/connections", { node, limit: previewRows }));
+  const more = known.data?.next && (
+    <a href={linkTo("connections", { node })}>All {counted(known.data.total, "connection")} ›</a>
+  );
+  return (
+    <Card title="Connections" aside={more}>
+      <When known={known}>{(page) => <ConnectionTable page={page} />}</When>
+    </Card>
+  );
+}

@@ -1,0 +1,6 @@
+// The screens that are fetched when one of them is first opened, so that the daily ones load sooner.
+export { Books } from "./books";
+export { Letters } from "./letters";
+export { Message } from "./message";
+export { Publish } from "./publish";
+export { UserDetails, Users } from "./users";

@@ -1,0 +1,45 @@
+// Which dead letters are listed, and which are selected. Both are in the address. Nothing is selected until a box is
+// ticked, and no unticking or filtering ever selects more.
+import { address, change, useQuery } from "../data/address";
+import type { Asking } from "../data/api";
+
+export const letterList = "/v1/topics/{topic}/groups/{group}/dead-letters";
+export type LetterFilter = Pick<Asking<typeof letterList, "get">, "why" | "reason" | "pattern" | "since" | "key">;
+
+export interface Selection {
+  filter: LetterFilter;
+  /** Every dead letter that passes the filter is selected. */
+  all: boolean;
+  /** Otherwise these are, as PARTITION/OFFSET. */
+  ids: string[];
+}
+
+export function useSelection(): Selection {
+  const { why, reason, key, since, select } = useQuery();
+  const { searchParams } = address.value;
+  // Links from 0.1.0 say `shape`.
+  const patterns = [...searchParams.getAll("pattern"), ...searchParams.getAll("shape")];
+  const ids = searchParams.getAll("id");
+  const filter = { why, reason, key, since, pattern: patterns.length > 0 ? patterns : undefined } as LetterFilter;
+  return { filter, all: select === "all" && ids.length === 0, ids };
+}
+
+export const isFiltered = (filter: LetterFilter) => Object.values(filter).some(Boolean);
+export const shortId = (id: string) => id.slice(id.indexOf("/") + 1);
+
+/** The changes to the address that select nothing. */
+export const unselected = { select: null, id: null };
+
+export const selectAll = (all: boolean) => change({ ...unselected, select: all ? "all" : null });
+export const selectIds = (ids: string[]) => change({ ...unselected, id: ids });
+
+/** Lists and selects the dead letters with these reasons. Without a reason it lists all, and selects none. */
+export const selectPatterns = (patterns: string[]) =>
+  change({ ...unselected, pattern: patterns, shape: null, select: patterns.length > 0 ? "all" : null, after: null });
+
+/** What a job is sent. An empty selection has no such form. */
+export function requestOf({ filter, all, ids }: Selection) {
+  if (ids.length > 0) return { ids };
+  if (!all) return undefined;
+  return isFiltered(filter) ? filter : { all: true };
+}
