@@ -6,6 +6,7 @@ Example: tests/api/protocol_test.py --bin build/release/apps
 import contextlib
 import json
 import pathlib
+import select
 import socket
 import urllib.request
 
@@ -139,13 +140,26 @@ def unfinished_bodies_leave_memory_for_others(s: Served) -> None:
     body = b"x" * 1_000_000
     with contextlib.ExitStack() as open_until_the_end:
         stalled: list[socket.socket] = []
-        while s.api.ask("POST", "/v1/topics/orders/messages", body=body).status == 200:
-            must("the memory is bounded", len(stalled) < 100)
-            stalled.append(open_until_the_end.enter_context(connect(s)))
-            stalled[-1].sendall(PUBLISH + b"Via: a stranger\r\nContent-Length: 1000001\r\n\r\n" + body)
+
+        def is_accepted() -> bool:
+            return s.api.ask("POST", "/v1/topics/orders/messages", body=body).status == 200
+
+        def exhaust_memory() -> None:
+            while is_accepted():
+                must("the memory is bounded", len(stalled) < 100)
+                stalled.append(open_until_the_end.enter_context(connect(s)))
+                stalled[-1].sendall(PUBLISH + b"Via: a stranger\r\nContent-Length: 1000001\r\n\r\n" + body)
+
+        def first_is_answered() -> bool:
+            """A body only has to give way while others are refused, and a refused one frees its memory."""
+            exhaust_memory()
+            return bool(select.select(stalled[:1], [], [], 0.5)[0])
+
+        exhaust_memory()
         s.waybill.call("publish", "orders", lines=[body.decode()])
-        until("a silent body gives way", lambda: s.api.ask("POST", "/v1/topics/orders/messages", body=body).status == 200, 30)
+        until("a silent body gives way", first_is_answered, 30)
         must("and is told so", stalled[0].recv(12) == b"HTTP/1.1 408")
+        until("its memory serves others", is_accepted, 30)
 
 
 def main(binaries: pathlib.Path) -> None:
