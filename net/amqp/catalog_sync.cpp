@@ -24,7 +24,7 @@ void catalog::open_replica() {
                      stored.error().detail);
   // A node gives up a session after two timeouts. Only then does it reach a new coordinator.
   sync_.emplace(node.node, stored ? *std::move(stored) : stored_lines{},
-                sync_timeouts{.minority = 3 * node.cluster.session_timeout});
+                3 * node.cluster.session_timeout);
 }
 
 void catalog::take_for_replica(const versioned_list& records, news_kind kind) {

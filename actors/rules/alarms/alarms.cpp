@@ -205,8 +205,8 @@ constexpr std::array kinds{
     alarm_kind{"amqp-routes-lost",
                "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
                "refused until the nodes have restored them.",
-               "Start the nodes that the alarm names. Without a majority of the nodes, recovery "
-               "takes ten minutes, and routes that only the missing nodes know are lost."},
+               "Start the nodes that the alarm names; a majority must answer. Start a node that is "
+               "permanently lost under its old id, with an empty data directory."},
     alarm_kind{"producer-gave-up",
                "A producer has given up on messages after its last retry. The alarm clears after "
                "15 minutes.",

@@ -29,8 +29,9 @@ revision_map merged(revision_map into, const revision_map& more) {
 
 } // namespace
 
-topology_sync::topology_sync(std::string node, const stored_lines& stored, sync_timeouts timeouts)
-    : node_{std::move(node)}, timeouts_{timeouts}, replica_{stored} {}
+topology_sync::topology_sync(std::string node, const stored_lines& stored,
+                             milliseconds round_timeout)
+    : node_{std::move(node)}, round_timeout_{round_timeout}, replica_{stored} {}
 
 // ---- Markers ------------------------------------------------------------------------------------
 
@@ -177,6 +178,7 @@ bool topology_sync::has_new_covers() const {
 void topology_sync::begin_step() {
   writing_.reset();
   covered_before_ = covered();
+  settled_before_ = highest(&sync_marker::settled);
 }
 
 void topology_sync::check(const sync_time& now) {
@@ -211,11 +213,18 @@ bool topology_sync::is_outdated() const {
   });
 }
 
+bool topology_sync::awaits_removals() const {
+  const auto own = own_marker().restored;
+  return std::ranges::any_of(markers_, [this, own](const auto& each) {
+    return each.second.answered >= recovery_->round && each.second.restored > own;
+  });
+}
+
 std::optional<record_changes> topology_sync::recover(milliseconds steady) {
   const auto& stored = replica_.marker();
   const auto round = recovery_->round;
   auto own = own_marker();
-  const bool is_settled = highest(&sync_marker::settled) >= round;
+  const bool is_settled = settled_before_ >= round;
   if (is_settled && !recovery_->is_behind)
     return std::nullopt;
   if (std::exchange(own.asked, round) < round)
@@ -232,11 +241,15 @@ std::optional<record_changes> topology_sync::recover(milliseconds steady) {
     return write_marker(own);
   }
   const auto silent = awaited()->size();
-  const auto timeout = 2 * silent < peers().size() + 1 ? timeouts_.minority : timeouts_.majority;
-  if (!is_settled && silent > 0 && steady - recovery_->since < timeout)
+  const auto waited = steady - recovery_->since;
+  // No timeout replaces most nodes: they may know routes that this one has never seen.
+  const bool have_most_answered = 2 * silent < peers().size() + 1;
+  if (!is_settled && silent > 0 && (!have_most_answered || waited < round_timeout_))
     return record_changes{};
-  if (!recovery_->is_behind || is_outdated())
-    return std::nullopt;
+  if (!recovery_->is_behind || is_outdated()) {
+    const bool waits = !is_settled && awaits_removals() && waited < 2 * round_timeout_;
+    return waits ? std::optional{record_changes{}} : std::nullopt;
+  }
   auto deleted = replica_.removals(records_);
   return deleted.empty() ? std::nullopt : std::optional{std::move(deleted)};
 }

@@ -7,7 +7,7 @@
 // 1. It asks for the round in its marker. From then on no node trusts the coordinator's records.
 // 2. Each node writes back what the coordinator lacks of its replica, and answers in its marker.
 // 3. The round is over when all nodes have answered, or most of them and some time has passed.
-// 4. The nodes with the newest replica remove what was deleted. All follow the coordinator again.
+// 4. The nodes with the newest replica remove what was deleted. Then all follow the coordinator.
 //
 // A marker also says what its node knew of the others. So a node that comes late, with an older
 // replica, finds that it has nothing to write back.
@@ -22,14 +22,10 @@ struct sync_time {
   wall_time wall{};
 };
 
-struct sync_timeouts {
-  milliseconds minority{12'000};  ///< a round waits so long for the last nodes
-  milliseconds majority{600'000}; ///< and so long for most: they may never come back
-};
-
 class topology_sync {
 public:
-  topology_sync(std::string node, const stored_lines& stored, sync_timeouts timeouts);
+  /// @param round_timeout how long a round waits for the last nodes, once most have answered
+  topology_sync(std::string node, const stored_lines& stored, milliseconds round_timeout);
 
   // ---- News of the coordinator
   /// The session has broken: what comes from now on may be of another history.
@@ -61,6 +57,8 @@ public:
   /// Whether the node has not heard of most others since its start. One of them may know that the
   /// coordinator is back from a backup, which is newer than this node's replica.
   [[nodiscard]] bool is_alone() const;
+  /// Whether the node knows of any other, from its replica or from the coordinator.
+  [[nodiscard]] bool has_peers() const { return !peers().empty(); }
   /// Whether the coordinator has confirmed a marker for all changes that the replica has.
   [[nodiscard]] bool is_marked() const;
   /// None: no round is open. Otherwise the nodes that have not answered.
@@ -83,18 +81,21 @@ private:
   [[nodiscard]] record_changes write_marker(const sync_marker& next) const;
   /// Whether another node has written back a newer replica than this node's.
   [[nodiscard]] bool is_outdated() const;
+  /// Whether such a node has answered this round, and so is about to remove what was deleted.
+  [[nodiscard]] bool awaits_removals() const;
   void check(const sync_time& now);
   /// None: the round is over, and this node has done its part.
   [[nodiscard]] std::optional<record_changes> recover(milliseconds steady);
   [[nodiscard]] record_changes follow(const sync_time& now);
 
   const std::string node_;
-  const sync_timeouts timeouts_;
+  const milliseconds round_timeout_;
   topology_replica replica_;
   coordinator_records records_;
   std::map<std::string, sync_marker> markers_; ///< by node
   std::set<std::string> changed_;              ///< keys, for `take_trusted`
   revision_map covered_before_;                ///< the flush of this step
+  recovery_round settled_before_{};            ///< likewise
   std::optional<recovery> recovery_;
   std::optional<sync_marker> writing_;
   recovery_round settled_{};

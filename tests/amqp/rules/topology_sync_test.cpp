@@ -11,6 +11,7 @@ using namespace waybill::amqp;
 namespace {
 
 constexpr entity_id events_id{100}, jobs_id{200};
+constexpr milliseconds round_timeout{12'000}, long_time = std::chrono::hours{24};
 
 /// Every node hears of a write at once.
 class modelled_cluster {
@@ -29,7 +30,7 @@ public:
   void start(std::size_t node) {
     nodes_.at(node).emplace(std::to_string(node),
                             stored_lines{disks_.at(node).begin(), disks_.at(node).end()},
-                            sync_timeouts{});
+                            round_timeout);
     list_for(*nodes_.at(node));
   }
   void stop(std::size_t node) { nodes_.at(node).reset(); }
@@ -119,7 +120,7 @@ TEST_CASE("no node routes by a coordinator that has lost records, until most nod
   all.stop(1);
   all.restore({});
   all.start(2);
-  all.wait(sync_timeouts{}.minority);
+  all.wait(long_time);
   CHECK((all.at(2).is_recovering() && all.at(2).take_trusted().empty()));
   CHECK(all.at(2).awaited() == std::vector<std::string>{"0", "1"});
   all.start(0);
@@ -134,7 +135,7 @@ TEST_CASE("a node whose replica is older than the backup knows that it has heard
   all.start(2);
   all.run();
   CHECK(all.at(2).is_alone());
-  all.wait(sync_timeouts{}.majority); // no time tells it what the others know
+  all.wait(long_time); // no time tells it what the others know
   CHECK(all.at(2).is_alone());
   all.start(0);
   all.run();
@@ -147,12 +148,35 @@ TEST_CASE("a node that comes after the recovery brings back nothing that was del
   all.run();
   all.stop(2);
   all.restore({});
-  all.wait(sync_timeouts{}.minority);
+  all.wait(round_timeout);
   REQUIRE(all.is_bound("k"));
   all.unbind("k");
   all.start(2);
   all.run();
   CHECK((all.at(2).is_in_step() && !all.is_bound("k")));
+}
+
+TEST_CASE("no node routes by a backup before what was deleted since is removed from it") {
+  for (unsigned seed = 0; seed < 50; ++seed) {
+    INFO("seed " << seed);
+    std::mt19937 random{seed};
+    modelled_cluster all;
+    all.bind("k");
+    all.run();
+    const auto backup = all.backup();
+    all.unbind("k");
+    for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+      all.step(node); // once: no node has heard of the later markers
+    all.restore(backup);
+    for (int turn = 0; turn < 60; ++turn) {
+      const auto node = random() % modelled_cluster::size;
+      all.step(node);
+      REQUIRE_FALSE((all.at(node).is_in_step() && all.is_bound("k")));
+    }
+    all.run();
+    for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+      REQUIRE(all.at(node).is_in_step());
+  }
 }
 
 TEST_CASE("bindings move to an exchange that was declared anew before its record was back") {
@@ -215,7 +239,7 @@ TEST_CASE("after any history and any backup the bindings are those that clients 
         all.step(node);
       else if (random() % 4 == 0 || turn > 30)
         all.start(node);
-    all.wait(sync_timeouts{}.minority);
+    all.wait(round_timeout);
     for (std::size_t which = 0; which < bound.size(); ++which)
       REQUIRE(all.is_bound(std::to_string(which)) == bound.at(which));
   }
