@@ -266,8 +266,9 @@ result<std::uint32_t> stored_cluster_version(const node_context& node) {
   if (!record)
     return record.error();
   // A single node is its own cluster. Under an Env of its own its format never changes.
-  const auto format = node.data->format_version();
-  const bool is_new = format == 1 ? !*stored && node.data->recovered().empty() : format > 2;
+  const auto format = static_cast<std::uint32_t>(node.data->format_version());
+  const bool is_new =
+      format == 1 ? !*stored && node.data->recovered().empty() : is_newest_format(format);
   return !node.cluster.is_clustered && is_new ? newest_cluster_version
                                               : std::min(record->version, newest_cluster_version);
 }

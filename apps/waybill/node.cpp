@@ -1,5 +1,5 @@
 // `waybill node`: list, drain.
-#include "actors/rules/cluster_version.hpp"
+#include "actors/rules/replication/upgrade.hpp"
 #include "apps/waybill/backlog.hpp"
 #include "apps/waybill/node_can_stop.hpp"
 #include "apps/waybill/output.hpp"
@@ -21,7 +21,7 @@ std::string upgrade_note(const std::vector<node_info>& nodes) {
     return {};
   std::vector<std::string> changed;
   for (const auto& each : nodes)
-    if (each.format > 2)
+    if (is_newest_format(each.format))
       changed.push_back(each.name);
   return "\nThe cluster has version " + std::to_string(version) +
          ". When every node is upgraded, run `waybill cluster finalize`.\n" +

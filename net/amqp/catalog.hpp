@@ -68,7 +68,7 @@ public:
     return sync_ ? bridge_.on().now() - recovering_at_ : milliseconds::max();
   }
   /// Whether a node that has not been heard since this one's start may know further routes.
-  [[nodiscard]] bool is_alone() const { return sync_ && sync_->is_alone(); }
+  [[nodiscard]] bool is_alone() const;
   /// The answer to what cannot be done while the node is not in step.
   [[nodiscard]] static failure out_of_step();
 

@@ -1,6 +1,8 @@
 // The catalog as the host of `topology_sync`: it carries out the steps, and stores the replica.
 #include "net/amqp/catalog.hpp"
 
+#include "actors/rules/replication/upgrade.hpp"
+
 #include <algorithm>
 #include <deque>
 
@@ -49,6 +51,15 @@ void catalog::apply_trusted() {
     apply(key, each.version, each.text);
   applied_ += news.size();
   look_at_gauges();
+}
+
+/// To a node with a new disk, an emptied coordinator looks like a new cluster. Only the first node
+/// of an upgrade may do without peers, because the previous release writes no markers.
+bool catalog::is_alone() const {
+  if (!sync_)
+    return false;
+  const auto format = static_cast<std::uint32_t>(bridge_.node().data->format_version());
+  return sync_->is_alone() || (is_newest_format(format) && !sync_->has_peers());
 }
 
 // ---- Steps --------------------------------------------------------------------------------------

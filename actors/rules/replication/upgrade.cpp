@@ -32,6 +32,8 @@ std::optional<failure> finalize_obstacle(const versions_by_node& running,
   return std::nullopt;
 }
 
+bool is_newest_format(std::uint32_t format) { return format > previous_release_format; }
+
 std::vector<std::string> nodes_that_can_go_back(const versions_by_node& running) {
   std::vector<std::string> nodes;
   for (const auto& [node, versions] : running)

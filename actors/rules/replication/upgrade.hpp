@@ -31,6 +31,9 @@ using versions_by_node = std::map<std::string, node_versions>;
 [[nodiscard]] std::optional<failure> finalize_obstacle(const versions_by_node& running,
                                                        const std::set<std::string>& with_replicas);
 
+/// Whether a data directory is new or finalized, so that the previous release refuses it.
+[[nodiscard]] bool is_newest_format(std::uint32_t format);
+
 /// The nodes whose data directory the previous release would still open.
 [[nodiscard]] std::vector<std::string> nodes_that_can_go_back(const versions_by_node& running);
 

@@ -104,11 +104,27 @@ def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, a
     check_routes(addresses["3"], "after the adoption")
 
 
+def a_wiped_node_takes_no_empty_zookeeper_at_its_word(cluster: LocalCluster, addresses: dict[str, str],
+                                                      data: pathlib.Path) -> None:
+    act_on_nodes(cluster, "kill", "123")
+    cluster.act("kill", ZOOKEEPER)
+    for lost in data, cluster.directory / "node-3":
+        shutil.rmtree(lost)
+    for each in ZOOKEEPER, "3":
+        cluster.act("start", each)
+    until("the node declares", lambda: succeeds(addresses["3"], lambda c: c.exchange_declare("fresh")))
+    must("it confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
+    act_on_nodes(cluster, "start", "12")
+    until("the others have told it", lambda: succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
+    must("it knows their exchanges", succeeds(addresses["3"], lambda c: c.exchange_declare("events", passive=True)))
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
         addresses = cluster.amqp_addresses()
-        for scene in running_nodes_restore_what_a_backup_lacks, stopped_nodes_restore_all_and_wait_for_the_adoption:
+        for scene in (running_nodes_restore_what_a_backup_lacks, stopped_nodes_restore_all_and_wait_for_the_adoption,
+                      a_wiped_node_takes_no_empty_zookeeper_at_its_word):
             scene(cluster, addresses, cluster.directory / ZOOKEEPER / "data" / "version-2")
             say(scene.__name__.replace("_", " "))
 
