@@ -302,7 +302,7 @@ task<verdict> channel::serve_plain(method_id which) {
 task<> channel::wind_up(leaving how) {
   publishing_.drop_gathered();
   const auto consumed = consuming_.close(how);
-  const auto left_at = scope_.all.on().now();
+  const auto left_at = ending_ ? ended_at_ : scope_.all.on().now();
   co_await drain();
   for (const auto& each : consumed)
     co_await declaring_.consumer_left(each, left_at);
@@ -319,7 +319,8 @@ task<> channel::close_for_fault() {
 }
 
 void channel::end(leaving how) {
-  ending_ = how;
+  if (!std::exchange(ending_, how))
+    ended_at_ = scope_.all.on().now();
   if (state_ == state::refused)
     state_ = state::closed;
   if (state_ == state::open)

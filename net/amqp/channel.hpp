@@ -72,6 +72,7 @@ private:
   std::deque<kept_frame> backlog_;
   std::optional<frame_place> unsent_; ///< a whole message needs `publishing::send`
   std::optional<leaving> ending_;
+  milliseconds ended_at_{}; ///< with `ending_`: the worker may come to it much later
   task<> worker_;
 };
 

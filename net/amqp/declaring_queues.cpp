@@ -168,7 +168,7 @@ task<verdict> declaring::serve(queue_declare what) {
     if (found.why)
       co_return found.why;
     if (!what.passive)
-      all_.queues.note_declaration(*found.queue);
+      co_await all_.queues.note_declaration(found.queue);
     const auto counted = co_await all_.queues.count(found.queue, use);
     if (!counted && counted.error().code == ec::unknown_topic && tries < declarations_max)
       continue;
@@ -281,14 +281,10 @@ task<verdict> declaring::serve(queue_delete what) {
 }
 
 task<> declaring::consumer_left(queue_ptr queue, milliseconds left_at) {
-  if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping ||
-      all_.queues.is_declared_after(*queue, left_at))
+  if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping)
     co_return;
-  const close_wish unused{
-      .if_empty = false, .if_unused_for = milliseconds{0}, .if_one_group = true};
-  // If the queue stays, its keeper deletes it later.
-  const auto removed = co_await all_.queues.retire(queue, unused, removal_cause::no_consumer);
-  if (removed && *removed == close_verdict::closed)
+  const bool is_gone = co_await all_.queues.retire_if_abandoned(queue, left_at);
+  if (is_gone)
     scope_.client.exclusive_queues.erase(queue->name);
 }
 

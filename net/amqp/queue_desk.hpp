@@ -52,9 +52,12 @@ public:
   /// @returns `not_empty`: the queue stays, for it still owes messages to its dead-letter exchange
   [[nodiscard]] task<result<close_verdict>> retire(queue_ptr queue, close_wish wish,
                                                    removal_cause cause);
-  /// A client of this node declares the queue. That outweighs a consumer that left before.
-  void note_declaration(const queue_record& queue);
-  [[nodiscard]] bool is_declared_after(const queue_record& queue, milliseconds when) const;
+  /// Retires an auto-delete queue whose consumer left at that time, unless it was declared since.
+  /// @returns whether the queue is gone; otherwise its keeper looks at it later
+  [[nodiscard]] task<bool> retire_if_abandoned(queue_ptr queue, milliseconds left_at);
+  /// A client of this node declares the queue. That outweighs a consumer that left before. If the
+  /// queue is being retired already, this waits for the outcome.
+  [[nodiscard]] task<> note_declaration(queue_ptr queue);
 
   /// After a leader has said that there is no such topic: whether the coordinator agrees. This node
   /// may only be behind. A record whose topic was deleted is removed.
@@ -89,6 +92,7 @@ private:
   std::uint64_t last_connection_ = 0;
   std::map<entity_id, milliseconds> declared_at_; ///< of auto-delete queues, lately
   milliseconds pruned_at_{};
+  std::multiset<entity_id> retiring_;                              ///< by `retire_if_abandoned`
   std::optional<std::multimap<std::string, partition_id>> stored_; ///< read when first needed
 };
 

@@ -30,6 +30,19 @@ unbinding unbinding_for(const queue_record& queue) {
                                                                  : unbinding::requested;
 }
 
+/// Keeps a queue in the set until the task ends, or is dropped with its connection.
+class retirement {
+public:
+  retirement(std::multiset<entity_id>& all, entity_id queue) : all_{all}, own_{all.insert(queue)} {}
+  ~retirement() { all_.erase(own_); }
+  retirement(const retirement&) = delete;
+  retirement& operator=(const retirement&) = delete;
+
+private:
+  std::multiset<entity_id>& all_;
+  std::multiset<entity_id>::iterator own_;
+};
+
 } // namespace
 
 // ---- Deleted, or lost by the coordinator --------------------------------------------------------
@@ -184,20 +197,29 @@ task<result<close_verdict>> queue_desk::retire(queue_ptr queue, close_wish wish,
   co_return removed;
 }
 
-void queue_desk::note_declaration(const queue_record& queue) {
-  if (!queue.auto_delete)
-    return;
+task<bool> queue_desk::retire_if_abandoned(queue_ptr queue, milliseconds left_at) {
+  if (const auto found = declared_at_.find(queue->id);
+      found != declared_at_.end() && found->second > left_at)
+    co_return false;
+  const retirement under_way{retiring_, queue->id};
+  const close_wish unused{
+      .if_empty = false, .if_unused_for = milliseconds{0}, .if_one_group = true};
+  const auto removed = co_await retire(queue, unused, removal_cause::no_consumer);
+  co_return removed&&* removed == close_verdict::closed;
+}
+
+task<> queue_desk::note_declaration(queue_ptr queue) {
+  if (!queue->auto_delete)
+    co_return;
   const auto now = bridge_.on().now();
   if (now - pruned_at_ >= bridge_.node().bounds.amqp.confirm_timeout) {
     std::erase_if(declared_at_, [this](const auto& each) { return each.second < pruned_at_; });
     pruned_at_ = now;
   }
-  declared_at_[queue.id] = now;
-}
-
-bool queue_desk::is_declared_after(const queue_record& queue, milliseconds when) const {
-  const auto found = declared_at_.find(queue.id);
-  return found != declared_at_.end() && found->second > when;
+  declared_at_[queue->id] = now;
+  const auto until = bridge_.deadline();
+  while (retiring_.contains(queue->id) && bridge_.on().now() < until)
+    co_await bridge_.sleep(removal_pause);
 }
 
 task<result<void>> queue_desk::destroy(queue_ptr queue) {

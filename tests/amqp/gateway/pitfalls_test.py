@@ -163,6 +163,23 @@ def no_queue_goes_with_letters_that_it_owes(node: AmqpNode, connection: Any) -> 
               lambda: f"the queue 'owes-{kind}' is deleted" in log_of(node))
 
 
+def a_queue_that_is_declared_during_its_cleanup_stays(node: AmqpNode, connection: Any) -> None:
+    arguments = dead_letters_to("nobody")  # a letter without a way on draws the cleanup out
+    broken = connect(node.address)
+    other = confirming(broken)
+    other.queue_declare("mine", auto_delete=True, arguments=arguments)
+    other.basic_publish("", "mine", "x")
+    other.basic_reject(next(other.consume("mine"))[0].delivery_tag, requeue=False)
+    until("the letter waits", lambda: node.letters("mine"))
+    broken._impl._transport._sock.shutdown(socket.SHUT_RDWR)
+    channel = confirming(connection)
+    until("the consumer has left", lambda: channel.queue_declare("mine", passive=True).method.consumer_count == 0)
+    channel.queue_declare("mine", auto_delete=True, arguments=arguments)
+    node.waybill.call("dlq", "purge", "mine", "--group", "queue", "--yes")
+    channel.basic_publish("", "mine", "next", mandatory=True)
+    must("the queue works", next_message(channel, "mine")[2] == b"next")
+
+
 def the_largest_messages_survive_their_deaths(node: AmqpNode, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("large-failed")
@@ -278,7 +295,8 @@ def main() -> None:
                       no_queue_goes_with_letters_that_it_owes, the_largest_messages_survive_their_deaths,
                       a_retry_may_keep_its_headers, cleanup_spares_an_exchange_that_was_declared_again,
                       a_message_beyond_timed_max_gets_its_nack_at_once, headers_of_other_types_are_read_or_refused,
-                      the_header_of_version_0_9_is_answered, consumers_that_share_a_prefetch_take_turns):
+                      the_header_of_version_0_9_is_answered, consumers_that_share_a_prefetch_take_turns,
+                      a_queue_that_is_declared_during_its_cleanup_stays):
             with connect(node.address) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))
