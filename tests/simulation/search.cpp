@@ -11,6 +11,7 @@
 #include <functional>
 #include <poll.h>
 #include <string_view>
+#include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -30,7 +31,7 @@ public:
       throw std::runtime_error{"no process"};
     if (process_ == 0) {
       std::signal(SIGABRT, SIG_DFL);
-      std::signal(SIGALRM, [](int) {
+      std::signal(SIGPROF, [](int) {
         constexpr std::string_view last_words = "it does not come to an end\n";
         (void)!::write(STDOUT_FILENO, last_words.data(), last_words.size());
         ::_exit(1);
@@ -88,9 +89,15 @@ constexpr char begins = '>', counted = '#', wrong = '!';
 constexpr unsigned history_seconds_max = 60;
 constexpr std::size_t lines_shown = 40;
 
+/// Counts CPU time, because on a busy machine a sound history may take any time by the clock.
+void limit_cpu_time(unsigned seconds) {
+  const itimerval limit{.it_interval = {}, .it_value = {.tv_sec = seconds, .tv_usec = 0}};
+  ::setitimer(ITIMER_PROF, &limit, nullptr);
+}
+
 /// @returns what is wrong
 std::optional<std::string> run(const plan& p, disks on, world::telling telling, sightings& seen) {
-  ::alarm(history_seconds_max);
+  limit_cpu_time(history_seconds_max);
   history h{p, telling, seen};
   if (on == disks::journal)
     h.use_journal();
@@ -100,7 +107,7 @@ std::optional<std::string> run(const plan& p, disks on, world::telling telling, 
   } catch (const broken& why) {
     found = why.what();
   }
-  ::alarm(0);
+  limit_cpu_time(0);
   return found;
 }
 
