@@ -88,11 +88,14 @@ freshness catalog::freshness_at(read_mark when) const {
 
 task<> catalog::flush_while_wanted() {
   const record_errand errand{.what = record_errand::kind::flush, .patience = flush_patience};
+  const auto is_starting = [this] { // the other nodes usually answer within moments
+    return !is_in_step() || (recovered_for() < flush_patience && awaits_peers());
+  };
   while (wanted_ > begun_) {
     ++begun_;
     const auto until = bridge_.on().now() + flush_patience;
     const auto told = co_await run(errand);
-    while (told && !is_in_step() && bridge_.on().now() < until)
+    while (told && is_starting() && bridge_.on().now() < until)
       co_await synced_.next();
     ended_ = begun_;
     if (told && is_in_step())

@@ -62,13 +62,15 @@ public:
   /// Whether the coordinator's records count: it is known to have lost none of this node's.
   [[nodiscard]] bool is_in_step() const { return !sync_ || sync_->is_in_step(); }
   /// Whether the view may lack any route, even of a message for which it has some.
-  [[nodiscard]] bool is_recovering() const { return sync_ && sync_->is_recovering(); }
+  [[nodiscard]] bool may_lack_routes() const {
+    return sync_ && (sync_->is_recovering() || awaits_peers());
+  }
   /// How long clients have been able to declare again, since the start or the last recovery.
   [[nodiscard]] milliseconds recovered_for() const {
     return sync_ ? bridge_.on().now() - recovering_at_ : milliseconds::max();
   }
   /// Whether a node that has not been heard since this one's start may know further routes.
-  [[nodiscard]] bool is_alone() const;
+  [[nodiscard]] bool is_alone() const { return sync_ && sync_->is_alone(); }
   /// The answer to what cannot be done while the node is not in step.
   [[nodiscard]] static failure out_of_step();
 
@@ -94,6 +96,7 @@ private:
 
   // In a cluster: catalog_sync.cpp.
   void open_replica();
+  [[nodiscard]] bool awaits_peers() const;
   void take_for_replica(const versioned_list& records, news_kind kind);
   void apply_trusted();
   [[nodiscard]] bool can_store();

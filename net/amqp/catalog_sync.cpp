@@ -53,13 +53,12 @@ void catalog::apply_trusted() {
   look_at_gauges();
 }
 
-/// To a node with a new disk, an emptied coordinator looks like a new cluster. Only the first node
-/// of an upgrade may do without peers, because the previous release writes no markers.
-bool catalog::is_alone() const {
-  if (!sync_)
-    return false;
-  const auto format = static_cast<std::uint32_t>(bridge_.node().data->format_version());
-  return sync_->is_alone() || (is_newest_format(format) && !sync_->has_peers());
+/// A node whose disk is new, or older than a backup, cannot see that the coordinator has lost
+/// records. Only the other nodes can tell it. During an upgrade it must do without them, because
+/// the previous release writes no markers.
+bool catalog::awaits_peers() const {
+  return sync_ && (sync_->is_alone() || !sync_->has_peers()) &&
+         is_newest_format(static_cast<std::uint32_t>(bridge_.node().data->format_version()));
 }
 
 // ---- Steps --------------------------------------------------------------------------------------

@@ -232,7 +232,7 @@ publishing::way publishing::way_from(const exchange_record& exchange) {
 /// After a loss of the coordinator's data, only a message for one named queue or topic is sure to
 /// reach all that it should.
 bool publishing::may_lack_routes(const exchange_record& exchange, const way& to) const {
-  if (!scope_.all.records.is_recovering() || exchange.name == topics_exchange)
+  if (!scope_.all.records.may_lack_routes() || exchange.name == topics_exchange)
     return false;
   const auto keys = routing_keys(current_->message.routing_key(), current_->given->headers());
   return !exchange.name.empty() || keys.size() > 1 || to.queues.empty() ||

@@ -104,6 +104,28 @@ def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, a
     check_routes(addresses["3"], "after the adoption")
 
 
+def a_wiped_node_takes_no_backup_at_its_word(cluster: LocalCluster, addresses: dict[str, str], data: pathlib.Path) -> None:
+    backup = shutil.copytree(data, data.with_name("backup"))
+    with connect(addresses["1"]) as connection:
+        connection.channel().queue_bind("unbound", "events", "k")
+    act_on_nodes(cluster, "kill", "123")
+    cluster.act("kill", ZOOKEEPER)
+    for lost in data, cluster.directory / "node-3":
+        shutil.rmtree(lost)
+    backup.rename(data)
+    for each in ZOOKEEPER, "3":
+        cluster.act("start", each)
+    until("the node declares", lambda: succeeds(addresses["3"], lambda c: c.exchange_declare("events", "direct")))
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        is_confirmed = pool.submit(succeeds, addresses["3"], lambda c: c.basic_publish("events", "k", "early"))
+        concurrent.futures.wait([is_confirmed], 10)
+        act_on_nodes(cluster, "start", "12")
+        must("it confirms nothing by the backup's bindings", not is_confirmed.result())
+    until("a message is confirmed", lambda: succeeds(addresses["3"], lambda c: c.basic_publish("events", "k", "later")))
+    with connect(addresses["3"]) as connection:
+        must("the later binding holds", "later" in bodies_of(connection.channel(), "unbound"))
+
+
 def a_wiped_node_takes_no_empty_zookeeper_at_its_word(cluster: LocalCluster, addresses: dict[str, str],
                                                       data: pathlib.Path) -> None:
     act_on_nodes(cluster, "kill", "123")
@@ -124,7 +146,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
         addresses = cluster.amqp_addresses()
         for scene in (running_nodes_restore_what_a_backup_lacks, stopped_nodes_restore_all_and_wait_for_the_adoption,
-                      a_wiped_node_takes_no_empty_zookeeper_at_its_word):
+                      a_wiped_node_takes_no_backup_at_its_word, a_wiped_node_takes_no_empty_zookeeper_at_its_word):
             scene(cluster, addresses, cluster.directory / ZOOKEEPER / "data" / "version-2")
             say(scene.__name__.replace("_", " "))
 
