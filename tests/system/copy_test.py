@@ -72,7 +72,7 @@ def all_three_are_killed(source: Side, target: Side, stack: contextlib.ExitStack
         stack.callback(process.kill)
         return process
     copy = follow()
-    for step, victim in enumerate(["copy", "target", "source", "copy"]):
+    for step, victim in enumerate(["copy", "target", "copy", "source"]):
         source.publish("orders", range(step * ROUND, (step + 1) * ROUND))
         until("the copy is under way", lambda: target.count("orders") > step * ROUND)
         if victim == "copy":

@@ -35,7 +35,8 @@ The target skips messages that it already got from this group, even after a seek
 again, use another --group.
 
 Without --follow, the command exits once the messages that existed at its start are copied, or after
---timeout without progress. With --follow, it retries through every outage until Ctrl-C.
+--timeout without progress. With --follow, once started, it retries through every outage until
+Ctrl-C.
 
 --server, --user, --secret-file and --ca apply to the source, and also to the target if no --to-
 option is given. With --to-server or WAYBILL_TO_URL (a URL as printed by `waybill user add --url`),

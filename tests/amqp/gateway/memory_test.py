@@ -148,10 +148,7 @@ def interleaved_messages_beyond_the_memory_are_all_finished(node: AmqpNode) -> N
 
 
 def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> None:
-    with publishers(node, 40) as stalled, connect(node.address, heartbeat=2) as connection:
-        heard = []
-        connection.add_on_connection_blocked_callback(lambda _, told: heard.append(told.method.reason))
-        connection.add_on_connection_unblocked_callback(lambda *_: heard.append("unblocked"))
+    with publishers(node, 40) as stalled, contextlib.ExitStack() as stack:
         for each in stalled:
             each.socket.sendall(b"".join(frames_of("q2"))[:1000])
         until("the memory is full", lambda: metric("waybill_connections_blocked") > 0)
@@ -161,7 +158,10 @@ def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> Non
         native = node.waybill.begin("publish", "q2", "--attempts", "1", stdin=subprocess.PIPE)
         native.stdin.write(b"x" * len(MESSAGE))
         native.stdin.close()
-        connection.process_data_events()
+        connection = stack.enter_context(connect(node.address, heartbeat=2))
+        heard = []
+        connection.add_on_connection_blocked_callback(lambda _, told: heard.append(told.method.reason))
+        connection.add_on_connection_unblocked_callback(lambda *_: heard.append("unblocked"))
         channel = confirming(connection)
         channel.basic_publish("", "q3", "small messages and acks get by")
         channel.basic_ack(channel.basic_get("q3")[0].delivery_tag)

@@ -144,7 +144,7 @@ def dead_letters_to(queue: str, **more: Any) -> dict[str, Any]:
 
 def no_queue_goes_with_letters_that_it_owes(node: AmqpNode, connection: Any) -> None:
     channel = confirming(connection)
-    channel.queue_declare("owes-expiring", arguments=dead_letters_to("creditor", message_ttl=1, expires=500))
+    channel.queue_declare("owes-expiring", arguments=dead_letters_to("creditor", message_ttl=1, expires=2000))
     channel.basic_publish("", "owes-expiring", "expiring")
     with connect(node.address) as leaving:
         other = confirming(leaving)

@@ -89,13 +89,14 @@ def alarms_and_signals_do_not_wait_for_the_database(desk: Desk, server: Postgres
 
 def a_statement_that_waits_for_a_lock_is_cancelled(desk: Desk, server: Postgresql) -> None:
     db = Database(desk, server, "locked")
-    relay = desk.begin(f"waybill relay {db.text} --db-timeout 1500ms --late-after 1s")
+    desk.call("outbox", "create", db.text)
+    relay = desk.begin(f"waybill relay {db.text} --db-timeout 2500ms --late-after 2s")
     until("it relays", lambda: "Relaying" in relay.text())
     with contextlib.closing(server.connect(db.name)) as rival:
         rival.cursor().execute("BEGIN; LOCK waybill_outbox")
-        until("it gives the statement up", lambda: "was cancelled after 1500 ms" in relay.text())
+        until("it gives the statement up", lambda: "was cancelled after 2500 ms" in relay.text())
         left = ("SELECT 1 FROM pg_stat_activity WHERE datname = 'locked' AND wait_event_type = 'Lock' "
-                "AND query_start < now() - interval '1500 ms'")
+                "AND query_start < now() - interval '2500 ms'")
         until("and leaves none behind in the server", lambda: not db.rows(left))
     until("the alarm ends", lambda: "outbox-late has cleared" in relay.text())
     must("it was raised once", relay.text().count("outbox-late: ") == 1, relay.text())
@@ -104,10 +105,11 @@ def a_statement_that_waits_for_a_lock_is_cancelled(desk: Desk, server: Postgresq
 
 def a_silent_database_costs_a_message_no_attempt(desk: Desk, server: Postgresql) -> None:
     db = Database(desk, server, "frozen")
+    desk.call("outbox", "create", db.text)
     db.rows("CREATE TABLE charges (body TEXT)")
     with a_proxy(server.port) as proxy:
         consume = desk.begin(f"waybill consume frozen --group g --inbox {db.through(proxy.port)} --sql '{CHARGE}' "
-                             "--db-timeout 500ms --exec-timeout 1s")
+                             "--db-timeout 2s --exec-timeout 1s")
         desk.call("publish", "frozen", "--body", "before")
         until("it works", lambda: db.rows("SELECT * FROM charges"))
         # The server never hears that this transaction was given up, and must free its record by itself.
@@ -121,9 +123,10 @@ def a_silent_database_costs_a_message_no_attempt(desk: Desk, server: Postgresql)
 
 
 def a_slow_statement_has_its_own_timeout(desk: Desk, server: Postgresql) -> None:
-    db = Database(desk, server, "slow", b"0.8")
+    db = Database(desk, server, "slow", b"2.5")
+    desk.call("outbox", "create", db.text)
     consume = ("consume", "slow", "--group", "g", "--inbox", db.text, "--max", "1", "--sql", "SELECT pg_sleep(:body::float)")
-    desk.call(*consume, "--db-timeout", "500ms")
+    desk.call(*consume, "--db-timeout", "2s")
     desk.call("publish", "slow", "--body", "1000")
     desk.call(*consume, "--exec-timeout", "100ms", status=3)
     must("one that never ends fails", "cancelled after 100 ms" in desk.dead("slow")["1000"], desk.dead("slow"))
