@@ -25,7 +25,10 @@ status list_exchanges(context& c) {
            printable(each.type, amqp_name_characters_max), grouped(each.bindings),
            grouped(each.unroutable)});
   }
-  print(c.json_wanted ? lines : t.empty() ? "There are no exchanges.\n" : t.text());
+  print(c.json_wanted ? lines
+        : t.empty()
+            ? "There are no exchanges.\n"
+            : t.text() + "\nUNROUTABLE counts only the node that answered, since it started.\n");
   return status::done;
 }
 

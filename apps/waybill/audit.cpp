@@ -35,6 +35,10 @@ checksum of the offsets:
   a gateway     confirmed + fanout + unconfirmed = stored + unroutable + returned + queue deleted,
                 per protocol and node, since that node started; needs the grant `monitor *`
 
+CONFIRMED also counts redriven dead letters, which are appended as new messages. IN LOG counts the
+messages that are still stored (live). ENTRIES is the number of log entries that were read, and UP
+TO the last of them. A gateway is the part of a node that accepts publishes over one protocol.
+
 Messages dropped by a rule or on request are listed by reason, also since each node started. With
 TOPIC, a gateway is listed only if messages are missing there, because its counters cover all
 topics.
@@ -78,7 +82,7 @@ std::string rest_of(const group_books& g) {
   add(g.dead, "dead");
   add(g.redriven, "redriven");
   add(g.purged, "purged");
-  add(g.for_others, "for others");
+  add(g.for_others, "redriven for other groups");
   add(g.skipped, "skipped");
   add(g.dropped_unread, "dropped unread");
   add(g.reopened, "reopened");
@@ -228,10 +232,9 @@ private:
       verdict = "The books of the others balance: ";
     else
       verdict = "No books were compared: ";
-    verdict += counted(all.partitions - all.unread, audited) + " and " +
-               counted(all.groups, "set") + " of group books, " +
-               counted(all.confirmed, "message") + " confirmed, " + grouped(all.entries) +
-               " entries read.";
+    verdict += counted(all.partitions - all.unread, audited) + ", " +
+               counted(all.groups, "group check") + ", " + counted(all.confirmed, "message") +
+               " confirmed, " + grouped(all.entries) + " log entries read.";
     print(text + paragraph(verdict));
     return proved ? status::done : status::failed;
   }
@@ -243,15 +246,15 @@ private:
   std::mutex guard_; ///< guards `now_` and `read_`
   audit_place now_;
   audit_progress read_; ///< of the replica `now_`
-  table partitions_{{{"PARTITION"},
+  table partitions_{{{"PARTITION", align::left, overlong::stays_whole},
                      {"CONFIRMED", align::right},
-                     {"LIVE", align::right},
+                     {"IN LOG", align::right},
                      {"DROPPED", align::right},
                      {"ENTRIES", align::right},
-                     {"AT", align::right},
+                     {"UP TO", align::right},
                      {"BALANCES"}}};
-  table groups_{{{"PARTITION"},
-                 {"GROUP"},
+  table groups_{{{"PARTITION", align::left, overlong::stays_whole},
+                 {"GROUP", align::left, overlong::stays_whole},
                  {"ARRIVED", align::right},
                  {"ACKED", align::right},
                  {"BALANCES"},

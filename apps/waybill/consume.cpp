@@ -319,7 +319,7 @@ private:
       c_.err.line(line);
     } else {
       std::string text = s_.no_ack ? counted(given_back_, "message") + " shown and requeued"
-                                   : counted(written, "message") + " written out and acknowledged";
+                                   : counted(written, "message") + " printed and acknowledged";
       if (late_ > 0)
         text += "; " + counted(late_, "acknowledgement") +
                 " came too late: those messages will be redelivered";

@@ -56,8 +56,8 @@ std::string edge_faults(const std::vector<node_edges>& nodes) {
   for (const auto& each : nodes) {
     const auto node = printable(each.node, 200);
     if (!each.counts) {
-      text += "The gateways of node " + node +
-              " are not counted: " + printable(each.why_unknown, 200) + ".\n";
+      text += "Could not compare what node " + node +
+              " confirmed with what was stored: " + printable(each.why_unknown, 200) + ".\n";
       continue;
     }
     for (std::size_t i = 0; i < edge_protocol_names.size(); ++i)

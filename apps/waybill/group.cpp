@@ -40,12 +40,13 @@ sums sum_of(const group_info& group) {
 }
 
 std::string policy_text(const policy_change& p) {
-  return "lease " + to_string(p.lease.value_or(milliseconds{0})) + ", " +
-         counted(p.attempts_max.value_or(0), "attempt") + ", delay " +
-         to_string(p.delay.value_or(milliseconds{0})) + ", factor " +
-         fixed(p.factor.value_or(0), 2) + ", max-delay " +
-         to_string(p.delay_max.value_or(milliseconds{0})) + ", jitter " +
-         fixed(p.jitter.value_or(0), 2) + (p.ordered.value_or(false) ? ", ordered by key" : "");
+  return "lease " + to_string(p.lease.value_or(milliseconds{0})) + " to acknowledge, " +
+         counted(p.attempts_max.value_or(0), "attempt") + ", retry delay " +
+         to_string(p.delay.value_or(milliseconds{0})) + " growing by factor " +
+         fixed(p.factor.value_or(0), 2) + " up to " +
+         to_string(p.delay_max.value_or(milliseconds{0})) + ", " +
+         fixed(100 * p.jitter.value_or(0), 0) + "% random jitter" +
+         (p.ordered.value_or(false) ? ", ordered by key" : "");
 }
 
 status list(context& c, const group_settings& s) {
@@ -136,6 +137,14 @@ status seen(context& c, const group_settings& s) {
   return status::done;
 }
 
+bool is_known_to_be_new(client& depot, const group_settings& s) {
+  try {
+    return is_new_group(depot, s.topic, s.group);
+  } catch (const client_error&) {
+    return false; // the change itself reports what is wrong
+  }
+}
+
 status set(context& c, const group_settings& s) {
   client depot = c.connect();
   policy_change change;
@@ -147,13 +156,13 @@ status set(context& c, const group_settings& s) {
   change.jitter = s.jitter;
   if (s.ordered || s.unordered)
     change.ordered = s.ordered;
-  if (!s.from.empty())
-    begin_group(c, depot, s.topic, s.group, s.from);
+  const bool is_new = s.from.empty() ? !c.json_wanted && is_known_to_be_new(depot, s)
+                                     : begin_group(c, depot, s.topic, s.group, s.from);
   depot.set_group(s.topic, s.group, change);
   const auto group = find_group(depot, s.topic, s.group);
   answer(c, group_json(s.topic, group),
-         paragraph("Group " + group.name + " of topic " + s.topic + ": " +
-                   policy_text(group.policy) + "."));
+         paragraph("Group " + group.name + " of topic " + s.topic +
+                   (is_new ? " was created: " : ": ") + policy_text(group.policy) + "."));
   return status::done;
 }
 

@@ -23,8 +23,8 @@ std::string upgrade_note(const std::vector<node_info>& nodes) {
   for (const auto& each : nodes)
     if (is_newest_format(each.format))
       changed.push_back(each.name);
-  return "\nThe cluster has version " + std::to_string(version) +
-         ". When every node is upgraded, run `waybill cluster finalize`.\n" +
+  return "\nThe cluster is not finalized (cluster version " + std::to_string(version) +
+         ").\nWhen every node is upgraded, run `waybill cluster finalize`.\n" +
          (changed.empty() ? ""
                           : "These nodes cannot be downgraded: " + joined(changed, ", ") + ".\n");
 }
@@ -47,7 +47,7 @@ status list_nodes(context& c) {
     const auto& n = each.node;
     t.add({n.name, n.clients.empty() ? "-" : n.clients, n.rack.empty() ? "-" : n.rack,
            age_text(n.started), grouped(each.leaders), grouped(each.replicas),
-           n.release.empty() ? "-" : n.release, each.state()});
+           n.release.empty() ? "-" : n.release, each.state() == "away" ? "down" : each.state()});
   }
   print(c.json_wanted ? lines : t.text() + upgrade_note(listed));
   return status::done;
@@ -87,7 +87,8 @@ void add_node_commands(CLI::App& app, context& c) {
 
   auto* every = all.add_subcommand(
       "list", "List nodes with their address, rack, uptime, leaders and replicas");
-  every->footer("A node that is down is listed as long as replicas are assigned to it.\n"
+  every->footer("A node is down (`away` in JSON) if it has stopped, hangs, or is cut off from "
+                "ZooKeeper. It is listed as long as replicas are assigned to it.\n"
                 "Example: waybill node list --json");
   every->callback([&c] { c.run = [&c] { return list_nodes(c); }; });
 

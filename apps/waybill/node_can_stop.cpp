@@ -73,7 +73,8 @@ status run_can_stop(context& c, const can_stop_options& options) {
     throw usage_error{"--http takes HOST:PORT, such as 127.0.0.1:7414"};
   // Otherwise the user would stop one node on the answer of another.
   if (!c.servers.empty() && options.http == can_stop_options{}.http)
-    c.err.note("Asking the node at " + options.http + ": this command ignores --server.");
+    c.err.note("Asking the node at " + options.http +
+               ": this command uses --http, not --server or WAYBILL_SERVERS.");
   if (options.wait)
     return wait_until_can_stop(c, options);
   http_line node{"http://" + options.http + "/health/can-stop",

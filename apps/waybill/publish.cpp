@@ -292,7 +292,11 @@ private:
                   told_when(*s_.expires, this_moment()) + ".");
   }
 
-  [[nodiscard]] std::string noun() const { return is_csv() ? "record" : "line"; }
+  [[nodiscard]] std::string noun() const {
+    if (s_.whole || s_.body)
+      return "message";
+    return is_csv() ? "record" : "line";
+  }
 
   /// Skips a line that no node takes, without holding it in memory.
   void pass_over(message_reader::item item) {
@@ -396,9 +400,10 @@ private:
                        (s_.outbox.empty() ? " confirmed" : " written to the outbox");
     if (t.earlier > 0 && !is_other_input())
       text += ", " + grouped(t.earlier) + " confirmed by an earlier run";
-    text += ", " + grouped(t.given_up) + " not confirmed; " + fixed(took, 1) + " s, " +
-            grouped(static_cast<std::uint64_t>(rate)) + " " + noun() + "s/s.";
-    c_.err.note(text);
+    text += ", " + grouped(t.given_up) + " not confirmed; " + fixed(took, 1) + " s";
+    if (took >= 1) // the rate of a shorter run says nothing
+      text += ", " + grouped(static_cast<std::uint64_t>(rate)) + " " + noun() + "s/s";
+    c_.err.note(text + ".");
     if (left_)
       c_.err.note(left_text(*left_, s_.outbox));
   }

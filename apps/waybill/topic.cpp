@@ -91,8 +91,8 @@ status create(context& c, const topic_settings& s) {
   const auto replicas = first_replicas(made);
   answer(c, created_json(made),
          "Topic " + s.name + " is ready, with " + counted(s.partitions, "partition") +
-             (replicas > 1 ? ", each on " + counted(replicas, "node") : "") + ".\n" +
-             retention_text(made.retention));
+             (replicas > 1 ? " and " + counted(replicas, "replica") + " per partition" : "") +
+             ".\n" + retention_text(made.retention));
   return status::done;
 }
 

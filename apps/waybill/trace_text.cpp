@@ -23,7 +23,7 @@ std::string heading(const message_trace& t) {
       ", in batch " + std::to_string(t.number.value) + " of producer " + traced_name(t.producer);
   if (t.messages > 1)
     text += " (" + std::to_string(t.place + 1) + " of " + std::to_string(t.messages) + ")";
-  return text + ", entry " + std::to_string(t.entry.index.value) + " of epoch " +
+  return text + ", log entry " + std::to_string(t.entry.index.value) + " of leader epoch " +
          std::to_string(t.entry.written.value);
 }
 
@@ -31,7 +31,7 @@ std::string gaps(const message_trace& t) {
   std::string text;
   const auto is_committed = [](const trace_step& s) { return s.what == "committed"; };
   if (t.is_there && std::ranges::none_of(t.steps, is_committed))
-    text += "Not recorded: when it was committed.\n";
+    text += "The time of the commit was not recorded.\n";
   if (t.told_from != wall_time{})
     text += "The log has no history from before " + iso_time(t.told_from) + ".\n";
   if (t.told_until != wall_time{})

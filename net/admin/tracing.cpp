@@ -33,7 +33,7 @@ std::string filled(std::string text, const trace_step& s) {
   put("{epoch}", std::to_string(s.epoch));
   put("{until}", s.until == wall_time{} ? "now" : iso_time(s.until));
   put("{id}", traced_words(s.id));
-  put("{who}", s.who.empty() ? "an unrecorded client" : traced_name(s.who));
+  put("{who}", s.who.empty() ? "a client (name not recorded)" : traced_name(s.who));
   put("{reason}", s.reason.empty() ? "" : ": " + traced_words(s.reason));
   return text;
 }
@@ -107,7 +107,7 @@ std::string step_text(const trace_step& s) {
        "epoch {epoch} began; the previous leader's last events may not be recorded"},
       {"group-created", "the group was created"},
       {"left-out", "too many events: the history is incomplete until {until}"},
-      {"begun", "attempt {attempt} was about to begin"},
+      {"begun", "attempt {attempt} was counted, ahead of its delivery"},
       {"delivered", "delivered to {who}, attempt {attempt}"},
       {"given-back", "requeued by {who}, no attempt counted"},
       {"failed", "attempt {attempt} failed: "},

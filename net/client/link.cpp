@@ -32,9 +32,7 @@ constexpr milliseconds learn_nodes_every{30'000};
 
 std::string why_not(const kj::Exception& e) {
   const auto words = plain_words(e.getDescription().cStr());
-  return words == plain_words(std::strerror(ECONNREFUSED))
-             ? "nothing listens there (is waybilld running?)"
-             : words;
+  return words == plain_words(std::strerror(ECONNREFUSED)) ? "nothing listens there" : words;
 }
 
 node_limits sane(wire::Limits::Reader told) {
@@ -185,7 +183,7 @@ void link::attempt_failed(const std::string& why) {
   if (core_.options.is_in_node)
     return refuse({ec::stopping, why});
   if (!told_trouble_)
-    core_.log("no connection: " + why + "; looking for a server");
+    core_.log("no connection: " + why + "; retrying");
   told_trouble_ = true;
   next_server_ = (next_server_ + 1) % to_.servers.size();
   milliseconds rest{0};
@@ -231,7 +229,7 @@ void link::lost(std::uint64_t number, const std::string& why) {
     return;
   trouble_ = session_->server + ": " + why;
   has_ended_ = is_to_one_node();
-  core_.log("lost the connection to " + trouble_ + (has_ended_ ? "" : "; looking for a server"));
+  core_.log("lost the connection to " + trouble_ + (has_ended_ ? "" : "; retrying"));
   told_trouble_ = true;
   if (was_heard_ || steady_clock::now() - up_since_ >= short_session)
     pause_ = pause_first;

@@ -23,12 +23,13 @@ Example: waybill cluster finalize --dry-run && waybill cluster finalize)";
 std::string finalize_text(const json& outcome) {
   const auto version = std::to_string(outcome["cluster_version"].get<std::uint32_t>());
   if (outcome["audit"].is_null())
-    return "The cluster has version " + version + " already.\n";
+    return "The cluster is already finalized (cluster version " + version + ").\n";
   if (outcome["dry_run"].get<bool>())
-    return "Every node is ready, and every replica passes the audit. The cluster still has "
-           "version " +
-           version + ".\n";
-  return "The cluster has version " + version + ". No node can go back to the previous release.\n";
+    return "Every node is ready, and every replica passes the audit.\n"
+           "The cluster is not finalized yet (cluster version " +
+           version + ").\n";
+  return "The cluster is finalized (cluster version " + version +
+         ").\nNo node can go back to the previous release.\n";
 }
 
 status finalize(context& c, const admin::finalize_options& options) {

@@ -126,7 +126,8 @@ std::string findings_text(const findings& found) {
                {"CLIENTS"},
                {"UPTIME", align::right}}};
   for (const auto& each : found.nodes)
-    nodes.add({each.node.name, each.state(), grouped(each.leaders), grouped(each.replicas),
+    nodes.add({each.node.name, each.state() == "away" ? "down" : each.state(),
+               grouped(each.leaders), grouped(each.replicas),
                each.node.clients.empty() ? "-" : each.node.clients, age_text(each.node.started)});
   std::vector<std::string> waiting, offline, small, alarms;
   for (const auto& [topic, p] : found.waiting)

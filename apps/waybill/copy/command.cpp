@@ -146,10 +146,12 @@ private:
       if (e.code() != ec::not_allowed && e.code() != ec::bad_argument)
         throw;
     }
-    if (!c_.json_wanted)
-      c_.err.note("Group " + j.group + " of topic " + j.from.name +
-                  " is new, and retains the messages until they are copied." +
-                  missed_by_new_group(j.source, j.from.name, j.group));
+    if (c_.json_wanted)
+      return;
+    const auto missed = missed_by_new_group(j.source, j.from.name, j.group);
+    c_.err.note("Group " + j.group + " of topic " + j.from.name +
+                " is new, and retains the messages until they are copied." +
+                (missed.empty() ? "" : " Some older messages will not be copied:" + missed));
   }
 
   [[nodiscard]] double seconds() const {

@@ -54,7 +54,7 @@ message_trace a_life() {
 TEST_CASE("a trace tells a message's life in words, and fits a terminal") {
   CHECK(trace_text("orders", 0, a_life()) ==
         R"(orders/0/17: 312 bytes, key order\x0a17, in batch 4 of producer till (1 of 3),
-  entry 9 of epoch 2
+  log entry 9 of leader epoch 2
   2026-01-01T00:00:00.000Z      +0 ms           received from producer till
   2026-01-01T00:00:00.001Z      +1 ms           stored on node 1
   2026-01-01T00:00:00.002Z      +2 ms           committed
@@ -62,8 +62,8 @@ TEST_CASE("a trace tells a message's life in words, and fits a terminal") {
   2026-01-01T00:00:01.030Z   +1.030 s  billing  attempt 1 failed: ann rejected
                                                 it: card refused; retry in 1 m
                                                 30 s
-  2026-01-01T02:00:00.000Z  +2 h 00 m  billing  acknowledged by an unrecorded
-                                                client
+  2026-01-01T02:00:00.000Z  +2 h 00 m  billing  acknowledged by a client (name
+                                                not recorded)
 For group billing it is settled.
 )");
 }
@@ -73,7 +73,7 @@ TEST_CASE("a trace says what it cannot tell") {
   life.steps.erase(life.steps.begin() + 2);
   life.told_until = start + 5s;
   const auto text = trace_text("orders", 0, life);
-  CHECK(text.find("Not recorded: when it was committed.\n") != std::string::npos);
+  CHECK(text.find("The time of the commit was not recorded.\n") != std::string::npos);
   CHECK(text.find("timed out before reading the history after 2026-01-01T00:00:05.000Z") !=
         std::string::npos);
   message_trace gone;
