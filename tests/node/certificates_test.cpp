@@ -86,7 +86,7 @@ TEST_CASE("a user logs in by its certificate, and one that is refused hears why"
   CHECK_THROWS_WITH(h.trusting("trusted.crt", h.users.sign({"shop.example.org"}, between(-9h, -1h)))
                         .list_topics(),
                     Contains("refused this side's certificate, which has expired"));
-  CHECK(h.says("its certificate (shop.example.org) ended on"));
+  CHECK(h.says("its certificate (shop.example.org) expired on"));
   CHECK_THROWS_WITH(h.trusting("trusted.crt", h.nodes.sign({"waybill-1"})).list_topics(),
                     Contains("a CA that it does not trust"));
   CHECK_THROWS_WITH(h.trusting("users-ca.crt").list_topics(),

@@ -206,7 +206,7 @@ TEST_CASE("who follows waits for news, and no longer than was said", "[alarms]")
 TEST_CASE("the alarm of a limit says what happens at its end, and ends as every alarm does",
           "[alarms]") {
   const auto near = near_alarm("storage.disk-free-min", "", 1'000, 1'200).detail;
-  CHECK(near.ends_with("reading and acknowledging go on")); // who shows it ends the sentence
+  CHECK(near.ends_with("consuming and acknowledging continue")); // who shows it ends the sentence
 }
 
 TEST_CASE("what stands outlives a desk that fails", "[alarms]") {

@@ -150,7 +150,7 @@ TEST_CASE("an entry of another version or kind is refused, though it is intact",
     CHECK(read.error().code == ec::damaged);
     CHECK_THAT(read.error().detail, Catch::Contains(word));
   };
-  refused(0, 'X', "mark");
+  refused(0, 'X', "magic number");
   refused(1, 2, "version 2");
   refused(2, 0, "kind 0");
   refused(2, 10, "kind 10");

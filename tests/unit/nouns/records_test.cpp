@@ -210,7 +210,7 @@ TEST_CASE("what a record's type forbids is refused, though its bytes are well fo
             r.setGroup("billing");
             r.initPolicy().setLeaseMs(~0ull);
           })),
-          "span");
+          "duration");
   damaged(decode_group_record(made_by_hand<format::GroupRecord>([](auto r) {
             r.setAction(1);
             r.setGroup("billing");

@@ -143,7 +143,7 @@ TEST_CASE("a user's certificate is asked for, not insisted on, and must be good"
   CHECK(h.server()->trusts(with.server.anchor()));
 
   meeting ended{h.client(h.users.sign({"shop"}, between(-9h, -1h))), depot, h.server()};
-  CHECK_THAT(ended.server_says(), Contains("its certificate (shop) ended on"));
+  CHECK_THAT(ended.server_says(), Contains("its certificate (shop) expired on"));
   CHECK_THAT(ended.client_says(), Contains("refused this side's certificate, which has expired"));
   meeting node{h.client(h.nodes.sign({"depot-2"})), depot, h.server()};
   CHECK_THAT(node.server_says(), Contains("signed by \"Nodes\""));
