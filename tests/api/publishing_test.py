@@ -65,7 +65,7 @@ def bad_requests_take_nothing(served: Served) -> None:
         (400, "bad_argument", lines, "abc\ndef\n".encode("utf-16-le"), "UTF-16"),
         (400, "bad_argument", as_json, {"body": "x"}, "a list"),
         (400, "bad_argument", as_json, [{"body": "x"}, {"bdoy": "y"}], "message 2"),
-        (400, "bad_argument", as_json, [{"body": 17}], "text"),
+        (400, "bad_argument", as_json, [{"body": 17}], "must be a string"),
         (400, "bad_argument", {"header": "nothing"}, "x", "NAME=VALUE"),
         (400, "bad_argument", {"deliver_at": "soon"}, "x", "2026-01-31"),
         (400, "bad_argument", {"delay": "1s", "deliver_at": "2999-01-01T00:00:00Z"}, "x", "set one"),

@@ -175,7 +175,7 @@ def a_queue_that_is_declared_during_its_cleanup_stays(node: AmqpNode, connection
     channel = confirming(connection)
     until("the consumer has left", lambda: channel.queue_declare("mine", passive=True).method.consumer_count == 0)
     channel.queue_declare("mine", auto_delete=True, arguments=arguments)
-    node.waybill.call("dlq", "purge", "mine", "--group", "queue", "--yes")
+    node.waybill.call("dlq", "purge", "mine", "--group", "queue", "--all", "--yes")
     channel.basic_publish("", "mine", "next", mandatory=True)
     must("the queue works", next_message(channel, "mine")[2] == b"next")
 
