@@ -8,7 +8,7 @@ import pathlib
 import shutil
 import sys
 import tempfile
-from typing import Any, Callable
+from typing import Any, Callable, Iterable
 
 import pika  # type: ignore[import]
 
@@ -30,9 +30,17 @@ def succeeds(address: str, work: Callable[[Any], Any]) -> bool:
     return True
 
 
-def act_on_nodes(cluster: LocalCluster, what: str, nodes: str) -> None:
+def act_on_nodes(cluster: LocalCluster, what: str, nodes: Iterable[str]) -> None:
     with concurrent.futures.ThreadPoolExecutor() as pool:
         list(pool.map(lambda node: cluster.act(what, node), nodes))
+
+
+def crash(cluster: LocalCluster, *processes: str) -> None:
+    """They stay down: after `kill` alone the cluster would start them again."""
+    act_on_nodes(cluster, "kill", processes)
+    for name in processes:
+        cluster.try_call("cluster", "stop", name, "--dir", cluster.directory)  # fails if it reports the kill
+    must("they are down", not any(cluster.processes()[name] for name in processes), cluster.processes())
 
 
 def check_routes(address: str, body: str) -> None:
@@ -67,7 +75,7 @@ def running_nodes_restore_what_a_backup_lacks(cluster: LocalCluster, addresses: 
         channel.queue_unbind("unbound", "events", "k")
         channel.queue_delete("deleted")
         channel.exchange_delete("deleted")
-    cluster.act("kill", ZOOKEEPER)
+    crash(cluster, ZOOKEEPER)
     shutil.rmtree(data)
     backup.rename(data)
     cluster.act("start", ZOOKEEPER)
@@ -85,8 +93,7 @@ def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, a
     cluster.act("stop", "3")
     with connect(addresses["1"]) as connection:
         connection.channel().queue_unbind("unbound", "events", "k")
-    act_on_nodes(cluster, "kill", "12")
-    cluster.act("kill", ZOOKEEPER)
+    crash(cluster, "1", "2", ZOOKEEPER)
     shutil.rmtree(data)
     cluster.act("start", ZOOKEEPER)
     cluster.act("start", "3")
@@ -108,8 +115,7 @@ def a_wiped_node_takes_no_backup_at_its_word(cluster: LocalCluster, addresses: d
     backup = shutil.copytree(data, data.with_name("backup"))
     with connect(addresses["1"]) as connection:
         connection.channel().queue_bind("unbound", "events", "k")
-    act_on_nodes(cluster, "kill", "123")
-    cluster.act("kill", ZOOKEEPER)
+    crash(cluster, "1", "2", "3", ZOOKEEPER)
     for lost in data, cluster.directory / "node-3":
         shutil.rmtree(lost)
     backup.rename(data)
@@ -128,8 +134,7 @@ def a_wiped_node_takes_no_backup_at_its_word(cluster: LocalCluster, addresses: d
 
 def a_wiped_node_takes_no_empty_zookeeper_at_its_word(cluster: LocalCluster, addresses: dict[str, str],
                                                       data: pathlib.Path) -> None:
-    act_on_nodes(cluster, "kill", "123")
-    cluster.act("kill", ZOOKEEPER)
+    crash(cluster, "1", "2", "3", ZOOKEEPER)
     for lost in data, cluster.directory / "node-3":
         shutil.rmtree(lost)
     for each in ZOOKEEPER, "3":
