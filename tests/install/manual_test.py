@@ -90,7 +90,7 @@ def pages_say_what_the_help_says(waybill, daemon, directory):
             must(f"{page.name} has {command.name}", command.name in text)
             for name, says in command.options.items():
                 must(f"{page.name} has {name}", re.search(rf"(?<![\w-]){re.escape(name)}(?![\w-])", text))
-                must(f"{page.name} says of {name}: {says}", " ".join(says.split()) in text)
+                must(f"{page.name} says of {name}: {says}", " ".join(says.replace("`", "").split()) in text)  # set in bold
                 said += 1
     for command in waybill.commands:
         must(f"waybill(1) names waybill-{command.words[1]}(1)",

@@ -51,7 +51,7 @@ def spreadsheets(cli: programs.CommandLine, work: pathlib.Path) -> None:
              [(body.replace("\n", line_break), key) for body, key in zip(RECORDS, keys)])
     source.write_bytes(CSV.replace(",", ";").encode())
     for words, wanted in (((source, "--csv", "--key-field", "shop"),
-                           "no column `shop`, but `id`, `customer`, `note`"),
+                           "no column `shop`; its columns are `id`, `customer`, `note`"),
                           ((source, "--key-field", "customer"), "--csv")):
         status, told = cli.try_call("publish", "sheet-0", *words)
         must("what cannot be found is named", status != 0 and wanted in told, told)
