@@ -16,7 +16,7 @@ std::string left_of(const waits_without& each) {
     return "no other replica is in sync";
   std::string nodes;
   for (const auto& other : each.others)
-    nodes += (nodes.empty() ? "" : ", ") + other;
+    nodes += (nodes.empty() ? "node " : ", node ") + other;
   return "other replicas in sync: " + nodes + "; required: " + std::to_string(each.min_in_sync);
 }
 

@@ -60,8 +60,10 @@ TEST_CASE("people are told what would wait, and for whom", "[can-stop]") {
   const std::vector<replica_standing> two{{"orders/0", {"1", "2"}, 2}, {"mails/7", {"1", "3"}, 2}};
   const auto text = to_text("1", waiting_without("1", two, {}));
   CHECK(text.starts_with("Not now: without node 1, 2 partitions confirm nothing."));
-  CHECK(text.find("\norders/0 (other replicas in sync: 2; required: 2)\n") != std::string::npos);
-  CHECK(text.find("\nmails/7 (other replicas in sync: 3; required: 2)\n") != std::string::npos);
+  CHECK(text.find("\norders/0 (other replicas in sync: node 2; required: 2)\n") !=
+        std::string::npos);
+  CHECK(text.find("\nmails/7 (other replicas in sync: node 3; required: 2)\n") !=
+        std::string::npos);
 
   const std::vector<replica_standing> many(250, {"orders/0", {"1"}, 1});
   const auto cut = to_text("1", waiting_without("1", many, {}));
