@@ -28,12 +28,12 @@ constexpr std::array kinds{
                "The data directory is on tmpfs or ramfs, where a sync does not make data durable: "
                "a restart of the machine loses confirmed messages.",
                "No action is needed for a trial or a test. Otherwise stop the node, and move "
-               "node.data-dir to a disk."},
+               "node.data-dir to a disk; `df -hT` lists them."},
     alarm_kind{"data-in-container",
                "The data directory is on overlayfs, a container's own file system: removing the "
                "container loses confirmed messages.",
-               "No action is needed for a trial or a test. Otherwise stop the node, and move "
-               "node.data-dir to a volume."},
+               "No action is needed for a trial or a test. Otherwise stop the node, and mount a "
+               "volume at node.data-dir (`docker run -v`)."},
     alarm_kind{
         "memory-full",
         "Unconfirmed messages fill their share of memory.bytes-max, so publishers are blocked.",
@@ -42,16 +42,22 @@ constexpr std::array kinds{
     alarm_kind{"storage-failed", "A write or sync has failed, and the node is stopping.",
                "Check the disk (`dmesg`, `df`), and start the node again."},
     alarm_kind{"actor-restarted", "A component of the node failed and was restarted.",
-               "Read the reason in the node's log. A single restart needs no action.", event},
+               "Read the reason in the node's log (`journalctl -u waybilld`). A single restart "
+               "needs no action.",
+               event},
     alarm_kind{"leader-restarted", "A partition's leader failed and was replaced.",
-               "Read the reason in the node's log. A single restart needs no action.", event},
-    alarm_kind{"extension-restarted", "An extension failed and was restarted.",
-               "Read the reason in the node's log, and fix the extension.", event},
+               "Read the reason in the node's log (`journalctl -u waybilld`). A single restart "
+               "needs no action.",
+               event},
+    alarm_kind{
+        "extension-restarted", "An extension failed and was restarted.",
+        "Read the reason in the node's log (`journalctl -u waybilld`), and fix the extension.",
+        event},
     alarm_kind{"restarts-often",
                "A component of the node was restarted more than supervision.restarts-alarm times "
                "within supervision.restarts-within.",
-               "Find the reason in the node's log. Beyond supervision.restarts-max the whole node "
-               "can stop."},
+               "Find the reason in the node's log (`journalctl -u waybilld`). Beyond "
+               "supervision.restarts-max the whole node can stop."},
     alarm_kind{
         "partition-offline",
         "A partition cannot be served, or has had no leader for twice coordinator.session-timeout.",
@@ -86,8 +92,8 @@ constexpr std::array kinds{
     alarm_kind{"link-refused",
                "A connection between nodes was closed or delayed: it did not come from a node, "
                "exceeded a `links` limit, or needed more file descriptors.",
-               "Fix the cause that the alarm names, and let only the cluster's nodes reach "
-               "node.actor-listen.",
+               "Fix the cause that the alarm names, and let only the cluster's nodes (`waybill "
+               "node list`) reach node.actor-listen.",
                event},
     alarm_kind{
         "leader-forced",
@@ -98,15 +104,15 @@ constexpr std::array kinds{
                "Confirmed messages were lost through a failover of a `local` topic, a forced "
                "leader or damage.",
                "The file that the alarm names lists their receipts or offsets. Have them sent "
-               "again, and then remove that file to clear the alarm."},
+               "again, and then remove that file (`rm FILE`) to clear the alarm."},
     alarm_kind{"coordinator-damaged",
                "A record of the cluster's metadata cannot be read, and its topic is not served.",
-               "Restore it from a backup (docs/backup.md)."},
+               "Restore it from a backup (docs/backup.md), and check `waybill cluster status`."},
     alarm_kind{"coordinator-lost",
                "ZooKeeper has not answered for coordinator.session-timeout, or refuses access. "
                "Leaders keep serving, but there are no elections and no new topics.",
-               "Check the ZooKeeper servers and the network, and compare the node's coordinator "
-               "settings with those of the other nodes."},
+               "Check the ZooKeeper servers (`zkServer.sh status`) and the network, and compare "
+               "the node's coordinator settings with those of the other nodes."},
     alarm_kind{"unknown-copy",
                "The node has a replica of a topic that the coordinator does not know. It is kept, "
                "but not served.",
@@ -153,26 +159,30 @@ constexpr std::array kinds{
                "A replica disagrees with its leader about the log or about a group.",
                "Keep both data directories unchanged, and run `waybill audit --deep` on the topic "
                "for the details."},
-    alarm_kind{"extension-failing",
-               "An extension fails more than supervision.restarts-max times within "
-               "supervision.restarts-within.",
-               "Fix the extension, or remove it from the configuration. An interceptor's batches "
-               "are refused meanwhile."},
+    alarm_kind{
+        "extension-failing",
+        "An extension fails more than supervision.restarts-max times within "
+        "supervision.restarts-within.",
+        "Read the reason in the node's log (`journalctl -u waybilld`). Fix the extension, or "
+        "remove it from the configuration. An interceptor's batches are refused meanwhile."},
     alarm_kind{"interceptor-late",
                "An interceptor did not answer within extensions.interceptor-timeout, so its "
                "batches are refused.",
-               "Find out what delays it, or raise extensions.interceptor-timeout."},
+               "Find out what delays it in the node's log (`journalctl -u waybilld`), or raise "
+               "extensions.interceptor-timeout."},
     alarm_kind{"policy-late",
                "A redelivery policy did not answer within extensions.redelivery-timeout, so the "
                "groups' own policies apply.",
-               "Find out what delays it, or raise extensions.redelivery-timeout."},
+               "Find out what delays it in the node's log (`journalctl -u waybilld`), or raise "
+               "extensions.redelivery-timeout."},
     alarm_kind{
         "http-silent",
         "The HTTP server has not responded for 30 seconds. Other protocols are not affected.",
-        "This is a bug. Keep the node's log, and restart the node when convenient."},
+        "This is a bug. Keep the node's log (`journalctl -u waybilld`), and restart the node when "
+        "convenient."},
     alarm_kind{"plain-allowed", "The configuration lets other machines connect without TLS.",
-               "Set up certificates, and remove net.allow-insecure and net.tls = allowed "
-               "(docs/security.md)."},
+               "Create certificates with `waybill certs new`, and remove net.allow-insecure and "
+               "net.tls = allowed (docs/security.md)."},
     alarm_kind{"link-plain", "A link to another node has no TLS, which net.allow-insecure permits.",
                "Create certificates with `waybill certs new`, and copy them to both nodes."},
     alarm_kind{"anonymous-allowed",
@@ -182,16 +192,18 @@ constexpr std::array kinds{
     alarm_kind{"certificate-unusable",
                "The files in tls.directory are invalid, or peers would refuse them. The node keeps "
                "the ones that it had.",
-               "Fix the files. The node checks them again within ten seconds."},
+               "Fix the files, or replace them with `waybill certs renew`. The node checks them "
+               "again within ten seconds."},
     alarm_kind{"certificate-expires",
                "A certificate of the node, its CA or a user expires soon, or has expired.",
                "Renew it. For nodes, run `waybill certs renew DIRECTORY` and copy their folders."},
-    alarm_kind{
-        "logins-refused", "At least 100 logins were refused within a minute.",
-        "The node's log names the address and the reason. Fix that client, or block its address."},
+    alarm_kind{"logins-refused", "At least 100 logins were refused within a minute.",
+               "The node's log (`journalctl -u waybilld`) names the address and the reason. Fix "
+               "that client, or block its address."},
     alarm_kind{"access-log-behind",
                "The node cannot publish its access log to the topic waybill.access.",
-               "Fix the cause that the alarm names. The lines are also in the node's log."},
+               "Fix the cause that the alarm names. The lines are also in the node's log "
+               "(`journalctl -u waybilld`)."},
     alarm_kind{
         "amqp-unroutable",
         "An exchange has dropped its first message that matched no queue and was not mandatory.",
@@ -202,11 +214,12 @@ constexpr std::array kinds{
                "A queue has dead letters that cannot be forwarded to its dead-letter exchange.",
                "Fix the cause that the alarm names, or bind a queue to that exchange. `waybill dlq "
                "list` shows them, and `waybill dlq purge` removes them."},
-    alarm_kind{"amqp-routes-lost",
-               "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
-               "refused until the nodes have restored them.",
-               "Start the nodes that the alarm names; a majority must answer. Start a node that is "
-               "permanently lost under its old id, with an empty data directory."},
+    alarm_kind{
+        "amqp-routes-lost",
+        "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
+        "refused until the nodes have restored them.",
+        "Start the nodes that the alarm names (see `waybill node list`); a majority must answer. "
+        "Start a node that is permanently lost under its old id, with an empty data directory."},
     alarm_kind{"producer-gave-up",
                "A producer has given up on messages after its last retry. The alarm clears after "
                "15 minutes.",
@@ -246,7 +259,9 @@ constexpr std::array kinds{
                "Messages are being added to a client's outbox, but no relay has run for a minute.",
                "Start `waybill relay` on that database.", while_told},
     alarm_kind{"inbox-holes", "A client's inbox has too many gaps between processed messages.",
-               "Check that all consumers of the group use the same database.", while_told},
+               "Run `waybill inbox status`, and check that all consumers of the group use the same "
+               "database.",
+               while_told},
     alarm_kind{
         "sink-behind",
         "A listener or alarm sink is too slow or failing, so notifications to it were dropped.",
