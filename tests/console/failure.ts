@@ -89,6 +89,7 @@ export const failure: Tests = {
       await picture(scene, name);
       await axeFindsNothing(page);
       await page.getByLabel("Theme").selectOption("dark");
+      await picture(scene, `${name}-dark`);
       await fitsPhone(page);
       await settled(page);
       await picture(scene, `${name}-phone-dark`);
