@@ -61,10 +61,19 @@ class Process:
         self.child: subprocess.Popen[Any] | None = None
 
     def start(self) -> None:
-        # In a session of its own, so that a Ctrl-C reaches the trial alone.
-        with self.log.open("ab") as log:
-            self.child = subprocess.Popen(self.words, stdout=log, stderr=log, start_new_session=True, bufsize=0,
-                                          preexec_fn=lambda: LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL), **self.how)
+        def prepare_child() -> None:
+            LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+
+        # A Ctrl-C waits until `child` is set; otherwise `kill` would miss the new process.
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, (signal.SIGINT, signal.SIGTERM, signal.SIGHUP))
+        try:
+            # In a session of its own, so that a Ctrl-C reaches the trial alone.
+            with self.log.open("ab") as log:
+                self.child = subprocess.Popen(self.words, stdout=log, stderr=log, start_new_session=True, bufsize=0,
+                                              preexec_fn=prepare_child, **self.how)
+        finally:
+            signal.pthread_sigmask(signal.SIG_SETMASK, mask)
 
     def runs(self) -> bool:
         return self.child is not None and self.child.poll() is None
