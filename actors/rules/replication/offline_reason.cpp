@@ -14,7 +14,7 @@ constexpr std::string_view advice_words = "The longest log is on node ";
 std::string listed_nodes(const std::set<std::string>& nodes, const std::string& between) {
   std::string text;
   for (const auto& each : nodes)
-    text += (text.empty() ? "node " : between + "node ") + each;
+    text.append(text.empty() ? "" : between).append("node ").append(each);
   return text;
 }
 

@@ -23,13 +23,14 @@ std::optional<failure> finalize_obstacle(const versions_by_node& running,
     if (versions.highest < newest_cluster_version)
       return failure{ec::version_unsupported,
                      "node " + node + " still runs an older release: upgrade it, then try again"};
-  for (const auto& node : with_replicas)
-    if (!running.contains(node))
-      return failure{ec::not_allowed, "node " + node +
-                                          " has replicas and is not running: start it, or move its "
-                                          "replicas with `waybill node drain " +
-                                          node + "`, then try again"};
-  return std::nullopt;
+  const auto absent = std::ranges::find_if(
+      with_replicas, [&running](const std::string& node) { return !running.contains(node); });
+  if (absent == with_replicas.end())
+    return std::nullopt;
+  return failure{ec::not_allowed, "node " + *absent +
+                                      " has replicas and is not running: start it, or move its "
+                                      "replicas with `waybill node drain " +
+                                      *absent + "`, then try again"};
 }
 
 bool is_newest_format(std::uint32_t format) { return format > previous_release_format; }
