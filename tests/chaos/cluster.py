@@ -187,13 +187,13 @@ class Cluster:
     def back_up_zookeeper(self, name: str, topic: str) -> None:
         """The copy is taken while the process stands still, so it is what a crash would have left."""
         process = self.processes[ZOOKEEPER]
-        self.backed_up[name] = self.epochs(topic)
         shutil.rmtree(process.directory / name, ignore_errors=True)
         process.signal(signal.SIGSTOP)
         try:
             subprocess.run(["cp", "-a", "--sparse=always", process.directory / "data", process.directory / name], check=True)
         finally:
             process.signal(signal.SIGCONT)
+        self.backed_up[name] = self.epochs(topic)  # afterwards: an election just before the copy is in it
 
     def clock_shift(self, name):
         return self.work / f"clock-shift-{name}"
