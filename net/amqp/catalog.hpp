@@ -97,6 +97,7 @@ private:
   // In a cluster: catalog_sync.cpp.
   void open_replica();
   [[nodiscard]] bool awaits_peers() const;
+  [[nodiscard]] task<> look_for_older_peer();
   void take_for_replica(const versioned_list& records, news_kind kind);
   void apply_trusted();
   [[nodiscard]] bool can_store();
@@ -128,8 +129,9 @@ private:
   standing_alarm recovery_alarm_;
   std::string recovery_detail_;
   milliseconds recovering_at_{}; ///< when it was last seen so
+  bool has_older_peer_ = false;  ///< one of the previous release has been seen since the start
   record_relay_actor relay_;
-  task<> flushing_, syncing_;
+  task<> flushing_, syncing_, surveying_;
 };
 
 } // namespace waybill::amqp

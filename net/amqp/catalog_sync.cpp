@@ -1,7 +1,7 @@
 // The catalog as the host of `topology_sync`: it carries out the steps, and stores the replica.
 #include "net/amqp/catalog.hpp"
 
-#include "actors/rules/replication/upgrade.hpp"
+#include "actors/coordination/cluster_records.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -54,11 +54,20 @@ void catalog::apply_trusted() {
 }
 
 /// A node whose disk is new, or older than a backup, cannot see that the coordinator has lost
-/// records. Only the other nodes can tell it. During an upgrade it must do without them, because
-/// the previous release writes no markers.
+/// records. Only the other nodes can tell it. Beside a node of the previous release it must do
+/// without that, because such a node writes no markers.
 bool catalog::awaits_peers() const {
-  return sync_ && (sync_->is_alone() || !sync_->has_peers()) &&
-         is_newest_format(static_cast<std::uint32_t>(bridge_.node().data->format_version()));
+  return sync_ && !has_older_peer_ && (sync_->is_alone() || !sync_->has_peers());
+}
+
+task<> catalog::look_for_older_peer() {
+  const admin_call call = list_nodes_call{};
+  const auto answer = co_await bridge_.ask(call);
+  if (const auto* const nodes = std::get_if<node_list>(&answer))
+    has_older_peer_ = std::ranges::any_of(*nodes, [](const node_view& each) {
+      return each.reachable && each.record.process != process_id{} &&
+             versions_of(each.record).highest < newest_cluster_version;
+    });
 }
 
 // ---- Steps --------------------------------------------------------------------------------------
@@ -75,6 +84,10 @@ bool catalog::can_store() {
 void catalog::tick_sync() {
   if (sync_->is_recovering())
     recovering_at_ = bridge_.on().now();
+  if (awaits_peers() && !bridge_.node().is_finalized() && !surveying_.is_running()) {
+    surveying_ = look_for_older_peer();
+    surveying_.start();
+  }
   if (sync_->has_work(wall_now()) || sync_->has_new_covers() || stored_ < awaited_ || can_store())
     start_sync();
   synced_.notify(); // those who wait look at their deadlines

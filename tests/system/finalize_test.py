@@ -7,6 +7,7 @@ With --previous, the three nodes first go from that build to this one, back, and
 Example: tests/system/finalize_test.py --bin build/release/apps --previous ../waybill-0.1.0/build/release/apps
 """
 import argparse
+import concurrent.futures
 import contextlib
 import json
 import pathlib
@@ -118,6 +119,28 @@ def await_confirms(producers: list[traffic.Producer]) -> None:
     until("every producer gets confirms", lambda: all(each.confirmed() > seen for each, seen in zip(producers, before)))
 
 
+def lone_node_routes_nothing(cluster: Cluster) -> None:
+    """Also before `finalize`: the others may know bindings that ZooKeeper has lost."""
+    def publish() -> None:
+        with pika.BlockingConnection(pika.URLParameters(f"amqp://{cluster.amqp[0]}")) as connection:
+            channel = connection.channel()
+            channel.confirm_delivery()
+            channel.basic_publish("events", "user.created", "alone")
+
+    first, *others = NODES
+    for node in NODES:
+        cluster.do("stop", node)
+    cluster.do("start", first)
+    until("the node has its session", lambda: cluster.cli.try_call("node", "list")[0] == 0)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        outcome = pool.submit(publish)
+        concurrent.futures.wait([outcome], 15)
+        for node in others:
+            cluster.do("start", node)
+        must("a lone node nacks", isinstance(outcome.exception(), pika.exceptions.NackError), outcome.exception())
+    await_whole(cluster)
+
+
 def roll(cluster: Cluster, producers: list[traffic.Producer], build: pathlib.Path, kills: bool) -> None:
     for node in NODES:
         choose_build(cluster, node, build)
@@ -173,6 +196,8 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     cli, work = cluster.cli, cluster.directory.parent
     start_sample(cluster, previous or binaries)
     await_whole(cluster)
+    if not previous:
+        lone_node_routes_nothing(cluster)
     check_sample(cli, "cluster-2", cluster.amqp[0])
     cli.call("topic", "create", traffic.TOPIC, "--partitions", "3")
     older = types.SimpleNamespace(cli=programs.CommandLine(previous or binaries, 1))
