@@ -15,8 +15,8 @@ SINGLE = {"WAYBILLD_NODE_ALLOW_SINGLE": "true"}
 
 def serves_from_a_volume(engine: Engine) -> None:
     image = engine.images["waybill"]
-    spec = Spec("depot", image, environment={**SINGLE, "WAYBILLD_NET_ADVERTISE": "depot"}, names=["depot"],
-                volumes={DATA: engine.volume("depot", image.user, image.user)})
+    spec = Spec("broker", image, environment={**SINGLE, "WAYBILLD_NET_ADVERTISE": "broker"}, names=["broker"],
+                volumes={DATA: engine.volume("broker", image.user, image.user)})
     node = Container(engine, spec)
     node.wait_until_ready()
     status = Path(f"/proc/{node.pid}/status").read_text()
@@ -27,7 +27,7 @@ def serves_from_a_volume(engine: Engine) -> None:
     code, output = attempt(engine.waybill, "--server", node.address, "topic", "list")
     check("a client without a login is refused", code == 1 and "orders" not in output, output)
 
-    url = run(*node.inside("waybill", "user", "add", "shop", "--publish", "*", "--consume", "*/*", "--url", "depot"))
+    url = run(*node.inside("waybill", "user", "add", "shop", "--publish", "*", "--consume", "*/*", "--url", "broker"))
     client = ("env", f"WAYBILL_URL={url.strip()}", engine.waybill)
     run(*client, "publish", "orders", "--body", "two boxes")
     code, output = attempt(*node.inside("waybill", "node", "can-stop", "--wait", "1h"))
@@ -42,7 +42,7 @@ def serves_from_a_volume(engine: Engine) -> None:
 
 
 def refuses_volatile_data(engine: Engine) -> None:
-    on_overlay = Spec("depot", engine.images["waybill"], environment=SINGLE, read_only=False)
+    on_overlay = Spec("broker", engine.images["waybill"], environment=SINGLE, read_only=False)
     on_tmpfs = dataclasses.replace(on_overlay, volumes={DATA: "tmpfs"}, read_only=True)
     for spec, file_system, alarm in (on_overlay, "overlayfs", "data-in-container"), (on_tmpfs, "tmpfs", "data-in-memory"):
         node = Container(engine, spec)
@@ -75,11 +75,11 @@ def trial_is_open(engine: Engine) -> None:
 
 def other_arguments(engine: Engine) -> None:
     image = engine.images["waybill"]
-    node = Container(engine, Spec("depot", image))
+    node = Container(engine, Spec("broker", image))
     check("without settings no node starts", node.wait() == 2 and "node.allow-single" in node.log())
-    node = Container(engine, Spec("depot", image, ["waybill", "--version"]))
+    node = Container(engine, Spec("broker", image, ["waybill", "--version"]))
     check("another command runs instead of a node", node.wait() == 0 and node.log().startswith("waybill "))
-    node = Container(engine, Spec("depot", image, ["--config-file=/dev/null", "--dump-config"]))
+    node = Container(engine, Spec("broker", image, ["--config-file=/dev/null", "--dump-config"]))
     check("another file replaces the image's, but does not allow volatile data",
           node.wait() == 0 and '"*:7411"' not in node.log() and "allow-volatile = false" in node.log())
     server = Container(engine, Spec("zk-9", engine.images["zookeeper"], environment={"ZOOKEEPER_SERVERS": "zk-0,zk-1"},

@@ -40,7 +40,7 @@ def environment(waybilld: Path, work: Path) -> None:
                              ("WAYBILLD_DELIVERY_LEASE=soon", "delivery.lease"),
                              ("WAYBILLD_NET_ADVERTISE=0.0.0.0", "HOST or HOST:PORT"),
                              ("WAYBILLD_HTTP_ADVERTISE=*:7413", "HOST or HOST:PORT"),
-                             ("WAYBILLD_NODE_ACTOR_ADVERTISE=depot:0", "HOST or HOST:PORT")):
+                             ("WAYBILLD_NODE_ACTOR_ADVERTISE=broker:0", "HOST or HOST:PORT")):
         status, output = attempt("env", variable, waybilld, "--dump-config")
         check(f"{variable} is refused by name", status == 2 and "hunter2" not in output
               and all(each in output for each in (variable.split("=")[0], *words)), output)
@@ -52,12 +52,12 @@ def can_stop(waybill: Path, waybilld: Path, work: Path) -> None:
     log = work / "log"
     with open(log, "wb") as output:
         node = subprocess.Popen([waybilld, f"--node.data-dir={work}/data", "--net.listen=127.0.0.1:0",
-                                 "--http.listen=127.0.0.1:0", "--http.advertise=depot.example.org:443"], stderr=output)
+                                 "--http.listen=127.0.0.1:0", "--http.advertise=broker.example.org:443"], stderr=output)
     try:
         until("the node serves", lambda: " with its data in " in log.read_text())
         address = re.findall(r"metrics .* http://(127\.0\.0\.1:\d+)", log.read_text())[0]
         check("the advertised name is accepted",
-              http(f"http://{address}/health/live", headers={"Host": "depot.example.org"})[0] == 200)
+              http(f"http://{address}/health/live", headers={"Host": "broker.example.org"})[0] == 200)
         check("a node without topics can stop",
               '"can_stop":true' in run(waybill, "node", "can-stop", "--http", address, "--json"))
         run(waybill, "node", "can-stop", "--http", address, "--wait", "1m")
