@@ -205,7 +205,8 @@ task<bool> queue_desk::retire_if_abandoned(queue_ptr queue, milliseconds left_at
   const close_wish unused{
       .if_empty = false, .if_unused_for = milliseconds{0}, .if_one_group = true};
   const auto removed = co_await retire(queue, unused, removal_cause::no_consumer);
-  co_return removed&&* removed == close_verdict::closed;
+  const bool is_gone = removed && *removed == close_verdict::closed;
+  co_return is_gone;
 }
 
 task<> queue_desk::note_declaration(queue_ptr queue) {
