@@ -97,6 +97,8 @@ private:
   // In a cluster: catalog_sync.cpp.
   void open_replica();
   [[nodiscard]] bool awaits_peers() const;
+  /// After each change of the markers, because every publish asks `awaits_peers`.
+  void count_peers();
   [[nodiscard]] task<> look_for_older_peer();
   void take_for_replica(const versioned_list& records, news_kind kind);
   void apply_trusted();
@@ -129,6 +131,7 @@ private:
   standing_alarm recovery_alarm_;
   std::string recovery_detail_;
   milliseconds recovering_at_{}; ///< when it was last seen so
+  bool has_heard_peers_ = false; ///< most of them, as of `count_peers`
   bool has_older_peer_ = false;  ///< one of the previous release has been seen since the start
   record_relay_actor relay_;
   task<> flushing_, syncing_, surveying_;

@@ -50,15 +50,16 @@ void catalog::apply_trusted() {
   for (const auto& [key, each] : news)
     apply(key, each.version, each.text);
   applied_ += news.size();
+  count_peers();
   look_at_gauges();
 }
 
 /// A node whose disk is new, or older than a backup, cannot see that the coordinator has lost
 /// records. Only the other nodes can tell it. Beside a node of the previous release it must do
 /// without that, because such a node writes no markers.
-bool catalog::awaits_peers() const {
-  return sync_ && !has_older_peer_ && (sync_->is_alone() || !sync_->has_peers());
-}
+bool catalog::awaits_peers() const { return sync_ && !has_older_peer_ && !has_heard_peers_; }
+
+void catalog::count_peers() { has_heard_peers_ = sync_->has_peers() && !sync_->is_alone(); }
 
 task<> catalog::look_for_older_peer() {
   const admin_call call = list_nodes_call{};
@@ -136,6 +137,7 @@ task<bool> catalog::sync_step() {
   if (!*written || !is_in_step)
     co_return !changes.empty();
   sync_->end_step();
+  count_peers();
   while (can_store()) {
     record_errand storing{.what = record_errand::kind::store, .patience = request_timeout()};
     storing.lines = sync_->replica().take_unstored(lines_per_write);
