@@ -6,7 +6,7 @@
 namespace waybill::manual {
 
 /// Whether a command takes the name of a topic or of a group. The shell then asks the program for
-/// those names (apps/waybill/known_names.hpp).
+/// those names (apps/waybill/common/known_names.hpp).
 [[nodiscard]] bool completes_names(const described_command& command);
 /// To be sourced by bash, alone or by the package bash-completion.
 [[nodiscard]] std::string bash_completion(const described_program& program);

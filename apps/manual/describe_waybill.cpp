@@ -2,7 +2,7 @@
 #include "apps/manual/description.hpp"
 
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/help.hpp"
+#include "apps/waybill/common/help.hpp"
 
 #include <utility>
 

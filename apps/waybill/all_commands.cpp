@@ -1,9 +1,9 @@
 // The whole of `waybill` as the argument parser sees it: the global options, and every command. The
 // manual pages and the shells' completion are written from the same tables.
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/help.hpp"
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/help.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/text.hpp"
 
 namespace waybill::cli {
 

@@ -1,8 +1,8 @@
 // Connecting, reporting errors, and the options that several commands share.
 #include "apps/waybill/command.hpp"
 
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "config/amounts.hpp"
 #include "net/client/core.hpp"
 #include "storage/model/compression.hpp"

@@ -1,10 +1,10 @@
 // The parts that all commands share: the global options, the exit status, and error reports.
 #pragma once
 
-#include "apps/waybill/access.hpp"
-#include "apps/waybill/console.hpp"
-#include "apps/waybill/presence.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/access.hpp"
+#include "apps/waybill/common/console.hpp"
+#include "apps/waybill/common/presence.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "net/admin/operation.hpp"
 #include "net/client/client.hpp"
 

@@ -1,11 +1,11 @@
 // `waybill`: the command line. Reads the arguments, runs one command, turns errors into words and
 // an exit status.
-#include "apps/waybill/advice.hpp"
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/known_names.hpp"
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/signals.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/advice.hpp"
+#include "apps/waybill/common/known_names.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
 #include <iostream>

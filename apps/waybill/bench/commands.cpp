@@ -1,7 +1,7 @@
 // `waybill bench`: the workloads of tests/peers against a node, beside the floor of the disk in the
 // same run.
 #include "apps/waybill/bench/measurement.hpp"
-#include "apps/waybill/signals.hpp"
+#include "apps/waybill/common/signals.hpp"
 
 namespace waybill::cli {
 

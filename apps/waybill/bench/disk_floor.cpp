@@ -2,9 +2,9 @@
 #include "apps/waybill/bench/disk_floor.hpp"
 
 #include "apps/waybill/bench/histogram.hpp"
-#include "apps/waybill/signals.hpp"
-#include "apps/waybill/table.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "storage/model/assert.hpp"
 
 #include <cerrno>

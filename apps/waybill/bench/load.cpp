@@ -2,7 +2,7 @@
 #include "apps/waybill/bench/load.hpp"
 
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/signals.hpp"
+#include "apps/waybill/common/signals.hpp"
 
 #include <thread>
 

@@ -3,8 +3,8 @@
 
 #include "apps/waybill/bench/load.hpp"
 #include "apps/waybill/bench/receiver.hpp"
-#include "apps/waybill/signals.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <cstdlib>
 #include <future>

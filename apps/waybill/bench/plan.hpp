@@ -1,7 +1,7 @@
 // The plan of a measurement: the workloads W1 to W4 of tests/peers, and their settings.
 #pragma once
 
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,8 +1,8 @@
 // Writes a measurement's row as JSON and as text.
 #include "apps/waybill/bench/row.hpp"
 
-#include "apps/waybill/table.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <cmath>
 

@@ -1,9 +1,9 @@
 // Runs `waybill cluster adopt`, and waits for the adopted partitions' leaders.
 #include "apps/waybill/cluster/adopt.hpp"
 
-#include "apps/waybill/signals.hpp"
-#include "apps/waybill/table.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/cluster.hpp"
 

@@ -6,9 +6,9 @@
 #include "apps/waybill/cluster/plan.hpp"
 #include "apps/waybill/cluster/status.hpp"
 #include "apps/waybill/cluster/up.hpp"
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/table.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
 
 namespace waybill::cli {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "net/admin/json.hpp"
 #include "storage/model/error.hpp"
 

@@ -1,8 +1,8 @@
 // Runs `waybill cluster finalize`, with the progress of its audit.
 #include "apps/waybill/cluster/finalize.hpp"
 
-#include "apps/waybill/signals.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "net/admin/upgrading.hpp"
 
 #include <atomic>

@@ -2,7 +2,7 @@
 #include "apps/waybill/cluster/member.hpp"
 
 #include "apps/waybill/cluster/ports.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
 #include <array>

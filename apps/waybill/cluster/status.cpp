@@ -1,11 +1,11 @@
 // Gathers and prints what `waybill cluster status` shows.
 #include "apps/waybill/cluster/status.hpp"
 
-#include "apps/waybill/backlog.hpp"
-#include "apps/waybill/node_alarms.hpp"
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/table.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/alarms/node_alarms.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/group/backlog.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/placement.hpp"
 

@@ -1,7 +1,7 @@
 // The loop that watches a cluster's processes and answers its control socket.
 #include "apps/waybill/cluster/supervisor.hpp"
 
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,7 +6,7 @@
 #include "apps/waybill/cluster/programs.hpp"
 #include "apps/waybill/cluster/supervisor.hpp"
 #include "apps/waybill/cluster/wholeness.hpp"
-#include "apps/waybill/signals.hpp"
+#include "apps/waybill/common/signals.hpp"
 
 namespace waybill::cli::cluster {
 

@@ -1,8 +1,8 @@
 // `waybill copy`: its options, the two connections, and its report.
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/copy/copy_run.hpp"
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/signals.hpp"
 #include "net/admin/groups.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // Schedules the partitions of a copy, repeats after failures that pass, and finds the run's end.
 #include "apps/waybill/copy/copy_run.hpp"
 
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -1,7 +1,7 @@
 // From the command line's options to a database.
 #include "apps/waybill/tables/database_arguments.hpp"
 
-#include "apps/waybill/signals.hpp"
+#include "apps/waybill/common/signals.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 // `waybill inbox`: what a consumer's database has done; forgetting it; catching up after a restore.
-#include "apps/waybill/backlog.hpp"
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/table.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/group/backlog.hpp"
 #include "apps/waybill/tables/parts.hpp"
-#include "apps/waybill/text.hpp"
 #include "net/admin/groups.hpp"
 #include "net/ends/inbox_table.hpp"
 

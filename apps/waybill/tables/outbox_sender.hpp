@@ -1,8 +1,8 @@
 // `waybill publish --outbox`: lines are confirmed when they are in an outbox on this disk.
 #pragma once
 
-#include "apps/waybill/line_sender.hpp"
-#include "apps/waybill/publish.hpp"
+#include "apps/waybill/publish/line_sender.hpp"
+#include "apps/waybill/publish/publish.hpp"
 #include "apps/waybill/tables/parts.hpp"
 
 namespace waybill::cli {

@@ -1,8 +1,8 @@
 // Opens databases, and flushes outboxes.
 #include "apps/waybill/tables/parts.hpp"
 
-#include "apps/waybill/signals.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "net/ends/tables.hpp"
 
 namespace waybill::cli {

@@ -1,8 +1,8 @@
 // `waybill relay`: sends what other programs write into their outboxes, until a signal comes.
-#include "apps/waybill/output.hpp"
-#include "apps/waybill/signals.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "apps/waybill/tables/parts.hpp"
-#include "apps/waybill/text.hpp"
 #include "net/ends/relay_rules_alarms.hpp"
 
 #include <future>

@@ -2,7 +2,7 @@
 #include "apps/waybill/work/bound_statement.hpp"
 
 #include "apps/waybill/command.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "net/ends/put.hpp"
 
 #include <algorithm>

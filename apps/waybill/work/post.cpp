@@ -1,8 +1,8 @@
 // The work of `--post`: a message as a request, and what a server's answer means for it.
-#include "apps/waybill/last_line.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "apps/waybill/work/http_line.hpp"
 #include "apps/waybill/work/idle_ones.hpp"
+#include "apps/waybill/work/last_line.hpp"
 #include "apps/waybill/work/work.hpp"
 
 #include <algorithm>

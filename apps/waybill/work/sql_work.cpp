@@ -1,8 +1,8 @@
 // Runs the statements of `--sql` as the handler of `consume_once`.
 #include "apps/waybill/work/sql_work.hpp"
 
-#include "apps/waybill/last_line.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/work/last_line.hpp"
 #include "net/ends/tables.hpp"
 
 namespace waybill::cli {

@@ -1,8 +1,8 @@
 // The work of `--exec`, and what the kinds of work share.
 #include "apps/waybill/work/work.hpp"
 
-#include "apps/waybill/last_line.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/work/last_line.hpp"
 #include "net/admin/message_json.hpp"
 
 #include <algorithm>

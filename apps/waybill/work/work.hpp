@@ -2,8 +2,8 @@
 // a server, and an inbox around any of these. Source: docs/outbox.md.
 #pragma once
 
-#include "apps/waybill/consume.hpp"
-#include "apps/waybill/shell_command.hpp"
+#include "apps/waybill/consume/consume.hpp"
+#include "apps/waybill/work/shell_command.hpp"
 
 #include <memory>
 

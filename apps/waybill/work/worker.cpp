@@ -1,5 +1,5 @@
 // The work of `--worker`: what a worker's answer or end means for the message.
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "apps/waybill/work/idle_ones.hpp"
 #include "apps/waybill/work/work.hpp"
 #include "apps/waybill/work/worker_process.hpp"

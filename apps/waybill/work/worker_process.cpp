@@ -1,7 +1,7 @@
 // Starts a worker and its guard, and exchanges lines with the worker.
 #include "apps/waybill/work/worker_process.hpp"
 
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "apps/waybill/cluster/descriptor.hpp"
-#include "apps/waybill/last_line.hpp"
-#include "apps/waybill/shell_command.hpp"
+#include "apps/waybill/work/last_line.hpp"
+#include "apps/waybill/work/shell_command.hpp"
 
 #include <sys/types.h>
 

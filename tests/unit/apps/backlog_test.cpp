@@ -1,5 +1,5 @@
 // All groups at a glance: which come first, and how old is told.
-#include "apps/waybill/backlog.hpp"
+#include "apps/waybill/group/backlog.hpp"
 
 #include <catch2/catch.hpp>
 

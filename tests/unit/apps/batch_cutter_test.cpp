@@ -1,5 +1,5 @@
 // The batch cutter: the same lines give the same batches, whatever the time.
-#include "apps/waybill/batch_cutter.hpp"
+#include "apps/waybill/publish/batch_cutter.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,6 +1,6 @@
 // A run goes on as earlier ones have begun, also those of releases that sent every line as it
 // stands.
-#include "apps/waybill/batch_numbers.hpp"
+#include "apps/waybill/publish/batch_numbers.hpp"
 
 #include <catch2/catch.hpp>
 

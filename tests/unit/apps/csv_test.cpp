@@ -1,5 +1,5 @@
 // Records of CSV, as spreadsheets and databases write them.
-#include "apps/waybill/csv.hpp"
+#include "apps/waybill/publish/csv.hpp"
 
 #include <catch2/catch.hpp>
 

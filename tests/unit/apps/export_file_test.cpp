@@ -1,5 +1,5 @@
 // A file of exported messages that is continued.
-#include "apps/waybill/export_file.hpp"
+#include "apps/waybill/export/export_file.hpp"
 
 #include "support.hpp"
 

@@ -1,5 +1,5 @@
 // The reason that a command gives for its failure.
-#include "apps/waybill/last_line.hpp"
+#include "apps/waybill/work/last_line.hpp"
 
 #include <catch2/catch.hpp>
 

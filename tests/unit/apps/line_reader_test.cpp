@@ -1,5 +1,5 @@
 // The line reader: every byte comes out again, cut at newlines alone.
-#include "apps/waybill/line_reader.hpp"
+#include "apps/waybill/publish/line_reader.hpp"
 #include "tests/unit/apps/support.hpp"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // The messages of files as people have them.
-#include "apps/waybill/message_reader.hpp"
+#include "apps/waybill/publish/message_reader.hpp"
 #include "tests/unit/apps/support.hpp"
 
 #include <fcntl.h>

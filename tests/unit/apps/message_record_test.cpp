@@ -1,7 +1,7 @@
 // Messages as lines of a file, written and read back; and how they are shown.
 #include "net/admin/message_record.hpp"
 
-#include "apps/waybill/browse_text.hpp"
+#include "apps/waybill/browse/browse_text.hpp"
 #include "net/admin/message_json.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 // What the lengths of messages say about an input that is not the one before.
-#include "apps/waybill/other_input.hpp"
+#include "apps/waybill/publish/other_input.hpp"
 
 #include <catch2/catch.hpp>
 

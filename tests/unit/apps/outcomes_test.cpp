@@ -1,7 +1,7 @@
 // The outcomes of lines: written in the order of the input, each once, whatever the order of
 // answers.
-#include "apps/waybill/outcomes.hpp"
-#include "apps/waybill/receipts_file.hpp"
+#include "apps/waybill/publish/outcomes.hpp"
+#include "apps/waybill/publish/receipts_file.hpp"
 #include "storage/model/types.hpp"
 #include "tests/unit/apps/support.hpp"
 

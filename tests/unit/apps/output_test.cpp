@@ -1,5 +1,5 @@
 // Writing out: the caller learns how many bytes were taken, whatever happens to the reader.
-#include "apps/waybill/output.hpp"
+#include "apps/waybill/common/output.hpp"
 #include "tests/unit/apps/support.hpp"
 
 #include <csignal>

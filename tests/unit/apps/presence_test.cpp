@@ -1,5 +1,5 @@
 // Whether a node can be there: on ports of this test's own.
-#include "apps/waybill/presence.hpp"
+#include "apps/waybill/common/presence.hpp"
 
 #include <arpa/inet.h>
 #include <catch2/catch.hpp>

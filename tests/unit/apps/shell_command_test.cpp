@@ -1,5 +1,5 @@
 // Commands of the user's: what they are given, and what their end is called.
-#include "apps/waybill/shell_command.hpp"
+#include "apps/waybill/work/shell_command.hpp"
 #include "tests/unit/apps/support.hpp"
 
 #include <sys/resource.h>

@@ -1,6 +1,6 @@
 // Words and numbers for people and programs: spans, tables, escapes, ids.
-#include "apps/waybill/table.hpp"
-#include "apps/waybill/text.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
 #include "net/admin/duration.hpp"
 #include "net/admin/letter_id.hpp"
 

@@ -1,5 +1,5 @@
 // The life of a message, for people and for programs.
-#include "apps/waybill/trace_text.hpp"
+#include "apps/waybill/audit/trace_text.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,8 +1,8 @@
 // What is read out of a line that is being typed, and what is said of it; the help of every
 // command.
-#include "apps/waybill/advice.hpp"
-#include "apps/waybill/help.hpp"
-#include "apps/waybill/known_names.hpp"
+#include "apps/waybill/common/advice.hpp"
+#include "apps/waybill/common/help.hpp"
+#include "apps/waybill/common/known_names.hpp"
 #include "config/wrap.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // A pipe whose reader may leave: what it has taken out is known.
-#include "apps/waybill/watched_pipe.hpp"
+#include "apps/waybill/consume/watched_pipe.hpp"
 #include "tests/unit/apps/support.hpp"
 
 #include <csignal>

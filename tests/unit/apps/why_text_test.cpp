@@ -1,5 +1,5 @@
 // Why a group is stuck, for people: what repeats is told once, in lines that fit.
-#include "apps/waybill/why_text.hpp"
+#include "apps/waybill/group/why_text.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,0 +1,80 @@
+// Formats messages and gaps for `waybill browse`.
+#include "apps/waybill/browse/browse_text.hpp"
+
+#include "apps/waybill/audit/trace_text.hpp"
+#include "apps/waybill/common/text.hpp"
+
+#include <algorithm>
+
+namespace waybill::cli {
+
+namespace {
+
+constexpr std::size_t key_max = 30; ///< in the short form
+constexpr std::size_t words_max = 1'000;
+constexpr std::size_t line_max = 1'000'000;
+
+std::string shown_row(std::string title, const std::string& value) {
+  title.resize(11, ' ');
+  return title + value + "\n";
+}
+
+} // namespace
+
+std::string short_text(const std::string& topic, const browsed_message& m, std::size_t body_max) {
+  std::string text = message_id(topic, m.partition, m.offset) + "  " + iso_time(m.published);
+  if (!m.key.empty())
+    text += "  key " + printable(m.key, key_max);
+  if (!m.headers.empty())
+    text += "  " + counted(m.headers.size(), "header");
+  if (m.settled)
+    text += "  settled";
+  return text + "\n  " + (m.body.empty() ? "(empty)" : printable(m.body, body_max)) + "\n";
+}
+
+std::string whole_text(const std::string& topic, const browsed_message& m,
+                       const std::vector<group_standing>& groups) {
+  auto text = shown_row("Message", message_id(topic, m.partition, m.offset)) +
+              shown_row("Published", iso_time(m.published));
+  if (!m.key.empty())
+    text += shown_row("Key", printable(m.key, words_max));
+  for (const auto& [name, value] : m.headers)
+    text += shown_row("Header", printable(name, words_max) + " = " + printable(value, words_max));
+  if (m.deliver_at != wall_time{})
+    text += shown_row("Not before", iso_time(m.deliver_at));
+  if (m.expires != wall_time{})
+    text += shown_row("Expires", iso_time(m.expires));
+  for (const auto& each : groups)
+    text += shown_row("Group", printable(each.group, words_max) + ": it " + standing_text(each));
+  text += shown_row("Body", counted(m.body.size(), "byte"));
+  if (m.body.empty())
+    return text;
+  text += "\n";
+  for (std::size_t at = 0; at < m.body.size();) {
+    const auto end = std::min(m.body.find('\n', at), m.body.size());
+    text += printable(std::string_view{m.body}.substr(at, end - at), line_max) + "\n";
+    at = end + 1;
+  }
+  return text;
+}
+
+void gap_list::add(const browse_gap& gap) {
+  if (first_.size() < told_max) {
+    first_.push_back(gap);
+    return;
+  }
+  ++others_;
+  other_messages_ += gap.messages.end.value - gap.messages.first.value;
+}
+
+std::vector<std::string> gap_list::sentences(const std::string& topic) const {
+  std::vector<std::string> all;
+  for (const auto& each : first_)
+    all.push_back(gap_text(topic, each));
+  if (others_ > 0)
+    all.push_back("Also deleted: " + counted(other_messages_, "message") + ", in " +
+                  counted(others_, "other range") + ".");
+  return all;
+}
+
+} // namespace waybill::cli

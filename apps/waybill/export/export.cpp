@@ -1,0 +1,190 @@
+// `waybill export`: messages into a file, a line each, as `waybill import` takes them.
+#include "apps/waybill/browse/browse_text.hpp"
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/export/export_file.hpp"
+#include "net/admin/message_json.hpp"
+
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <fcntl.h>
+#include <unistd.h>
+
+namespace waybill::cli {
+
+namespace {
+
+constexpr const char* export_explanation =
+    R"(Example:
+  waybill export orders orders.jsonl
+  waybill export orders --key order-17 | gzip > order-17.jsonl.gz
+  waybill import other-orders orders.jsonl
+
+Writes all messages in the log, including those that every group has settled. Nothing is consumed,
+and no group is needed. Each message is a line of JSON, as written by `consume --format json`, with
+id, key, headers, published, deliver_at, expires and body. Bytes that are not UTF-8 are written as
+key_base64 and body_base64.
+
+If FILE exists, the export is appended to it: the same command resumes an interrupted run, or adds
+the messages published since. It stops after the messages that existed when it started.
+
+Exit status: 0 everything was written; 1 something is missing, as the error message explains.)";
+
+constexpr std::size_t exported_at_once = 1 << 20;
+
+struct export_settings {
+  std::string topic, file = "-";
+  std::optional<std::uint32_t> partition;
+  std::optional<std::string> key;
+};
+
+class export_run {
+public:
+  export_run(context& c, export_settings s) : c_{c}, s_{std::move(s)} {}
+
+  status run() {
+    if (s_.file != "-")
+      go_on_in_file();
+    client depot = c_.connect();
+    if (before_.messages > 0)
+      must_be_the_same(depot.describe_topic(s_.topic));
+    start_ = std::chrono::steady_clock::now();
+    {
+      std::optional<progress> shown;
+      if (out_ || ::isatty(STDOUT_FILENO) != 1) // else the text would run into the messages
+        shown.emplace(c_.err, [this] { return progress_text({count_, "message", seconds()}); });
+      depot.browse(s_.topic, options(), [this](const browsed_message& m) {
+        text_ += json_line(message_json(s_.topic, m));
+        ++waiting_;
+        return text_.size() < exported_at_once || write();
+      });
+      write();
+    }
+    if (out_ && trouble_.empty())
+      make_it_last();
+    tell();
+    return trouble_.empty() ? status::done : status::failed;
+  }
+
+private:
+  void go_on_in_file() {
+    auto before = continue_export(s_.file, s_.topic);
+    if (!before)
+      throw client_error{before.error()};
+    before_ = *std::move(before);
+    out_.emplace(s_.file, output_file::opening::go_on);
+  }
+
+  /// A topic that was deleted and made again has other messages under the same ids.
+  void must_be_the_same(const topic_info& topic) const {
+    bool is_same = topic.created <= before_.written;
+    for (const auto& [partition, place] : before_.places)
+      is_same = is_same && partition < topic.partitions.size() &&
+                (topic.partitions[partition].state == "offline" ||
+                 place <= topic.partitions[partition].next_offset);
+    if (!is_same)
+      throw client_error{
+          {ec::bad_argument, "`" + s_.file +
+                                 "` has messages of an earlier topic that was also named " +
+                                 s_.topic + ": use another file."}};
+  }
+
+  browse_options options() {
+    browse_options o;
+    o.places = before_.places;
+    o.partition = s_.partition;
+    o.key = s_.key;
+    o.goes_on = [this] {
+      if (stop_signal::requested())
+        trouble_ = "Interrupted: not all messages were written.";
+      return trouble_.empty();
+    };
+    o.gone = [this](const browse_gap& gap) { gaps_.add(gap); };
+    o.absent = [this](std::uint32_t partition, const std::string& why) {
+      trouble_absent_ = s_.topic + "/" + std::to_string(partition) +
+                        " is unavailable, so its messages are missing: " + sentence(why);
+    };
+    return o;
+  }
+
+  /// @returns whether to go on
+  bool write() {
+    if (out_) {
+      out_->write(text_);
+    } else {
+      const auto outcome = write_out(STDOUT_FILENO, for_stdout(text_), stop_signal::descriptor());
+      if (outcome.end != write_end::whole)
+        trouble_ = "Not all messages could be written out: " + outcome.reason + ".";
+    }
+    text_.clear();
+    count_ += std::exchange(waiting_, 0);
+    return trouble_.empty();
+  }
+
+  /// Syncs the file: a copy that a power cut can take is no copy.
+  void make_it_last() {
+    const int fd = ::open(s_.file.c_str(), O_RDONLY | O_CLOEXEC);
+    const bool is_synced = fd >= 0 && (::fsync(fd) == 0 || errno == EINVAL); // EINVAL: a pipe
+    if (!is_synced)
+      trouble_ = "`" + s_.file + "` could not be synced to disk: " + std::strerror(errno) + ".";
+    if (fd >= 0)
+      ::close(fd);
+  }
+
+  [[nodiscard]] double seconds() const {
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
+  }
+
+  void tell() {
+    if (trouble_.empty())
+      trouble_ = trouble_absent_;
+    for (const auto& each : gaps_.sentences(s_.topic))
+      c_.err.note(each);
+    if (!trouble_.empty())
+      report_error(c_, "incomplete", trouble_, true);
+    if (c_.json_wanted) {
+      auto line = json_line({{"topic", s_.topic},
+                             {"messages", count_.load()},
+                             {"messages_before", before_.messages},
+                             {"seconds", seconds()}});
+      line.pop_back();
+      c_.err.line(line);
+      return;
+    }
+    std::string text = counted(count_, "message") + " of " + s_.topic + " written";
+    if (before_.messages > 0)
+      text += ", after " + grouped(before_.messages) + " from an earlier run";
+    c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
+  }
+
+  context& c_;
+  export_settings s_;
+  exported before_;
+  std::optional<output_file> out_;
+  std::string text_;                     ///< output that is not written yet
+  std::uint64_t waiting_ = 0;            ///< messages in `text_`
+  std::atomic<std::uint64_t> count_ = 0; // read by the progress thread
+  gap_list gaps_;
+  std::string trouble_, trouble_absent_;
+  std::chrono::steady_clock::time_point start_;
+};
+
+} // namespace
+
+void add_export_command(CLI::App& app, context& c) {
+  auto* command = app.add_subcommand("export", "Write messages to a file without consuming them");
+  auto s = std::make_shared<export_settings>();
+  command->add_option("TOPIC", s->topic, "The topic to export")
+      ->required()
+      ->check(name_of_something());
+  command->add_option("FILE", s->file, "The output file; - or omitted for standard output");
+  command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
+  command->add_option("-k,--key", s->key, "Only messages with this key");
+  command->footer(export_explanation);
+  command->callback([s, &c] { c.run = [s, &c] { return export_run{c, *s}.run(); }; });
+}
+
+} // namespace waybill::cli

@@ -1,0 +1,82 @@
+// Gathers, sorts and prints the backlog of groups.
+#include "apps/waybill/group/backlog.hpp"
+
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace waybill::cli {
+
+namespace {
+
+/// An older node has no backlog in its list of topics. Such a node tells everything but the
+/// backlog's age.
+std::vector<group_backlog> backlog_of(client& depot, const topic_info& topic) {
+  const bool has_groups =
+      std::ranges::any_of(topic.partitions, [](const auto& p) { return p.groups > 0; });
+  if (!topic.backlog.empty() || !has_groups)
+    return topic.backlog;
+  std::vector<group_backlog> all;
+  for (const auto& group : depot.list_groups(topic.name)) {
+    auto& one = all.emplace_back();
+    one.group = group.name;
+    for (const auto& p : group.partitions) {
+      one.waiting += p.ready;
+      one.with_consumers += p.leased;
+      one.delayed += p.delayed;
+      one.dead += p.dead;
+      one.consumers = std::max(one.consumers, p.consumers);
+    }
+  }
+  return all;
+}
+
+} // namespace
+
+std::string age_text(wall_time since, wall_time now) {
+  if (since == wall_time{})
+    return "-";
+  using namespace std::chrono_literals;
+  const auto age = std::max(now - since, milliseconds{0});
+  static constexpr std::array<std::pair<milliseconds, char>, 3> units{
+      {{48h, 'd'}, {60min, 'h'}, {60s, 'm'}}};
+  for (const auto& [from, unit] : units)
+    if (age >= from)
+      return std::to_string(age / (unit == 'd' ? milliseconds{24h} : from)) + unit;
+  return std::to_string(age / 1s) + "s";
+}
+
+std::string age_text(wall_time since) {
+  return age_text(since,
+                  std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now()));
+}
+
+status list_backlog(context& c) {
+  client depot = c.connect();
+  std::vector<backlog_line> all;
+  for (const auto& topic : depot.list_topics())
+    for (auto& group : backlog_of(depot, topic))
+      all.push_back({topic.name, std::move(group)});
+  sort_backlog(all);
+  table t{{{"TOPIC"},
+           {"GROUP"},
+           {"LAG", align::right},
+           {"OLDEST", align::right},
+           {"UNACKED", align::right},
+           {"DEAD", align::right}}};
+  std::string lines;
+  for (const auto& each : all) {
+    const auto& g = each.group;
+    lines += json_line(backlog_json(each));
+    t.add({each.topic, g.group, grouped(g.waiting), age_text(g.oldest), grouped(g.with_consumers),
+           grouped(g.dead)});
+  }
+  print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : t.text());
+  return status::done;
+}
+
+} // namespace waybill::cli

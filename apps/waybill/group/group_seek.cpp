@@ -1,0 +1,181 @@
+// `waybill group seek`: a group goes on reading from another place. The command first says which
+// unread messages it would skip; these can be brought back for a while. This file also sets the
+// place at which a new group begins.
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "net/admin/groups.hpp"
+#include "net/admin/seeking.hpp"
+#include "net/admin/topics.hpp"
+
+#include <unistd.h>
+
+namespace waybill::cli {
+
+namespace {
+
+struct seek_settings : seek_wish {
+  bool yes = false;
+};
+
+/// Asks a user at a terminal before any unread message is skipped.
+void ask_before_seek(client& depot, const seek_settings& s, const group_info& group,
+                     seek_to target) {
+  if (s.yes || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
+    return;
+  target.only_look = true;
+  const auto all = seek_all(depot, s, group, target);
+  if (all.skipped > 0 &&
+      !confirmed_by_user("Group " + s.group + " of topic " + s.topic + " would skip " +
+                         counted(all.skipped, "message") + " that it has not read. " +
+                         way_back_text(depot, s, all)))
+    throw client_error{{ec::not_allowed, "Group " + s.group + " was not moved."}};
+}
+
+/// How an ambiguous target was understood; empty: the target is plain.
+std::string sought_time_text(const seek_to& target) {
+  return target.where == seek_to::kind::time ? "From " + told_time(target.at) + " on.\n" : "";
+}
+
+std::string sought_text(const seek_settings& s, const seek_to& target, const seek_effects& all,
+                        const std::string& back) {
+  table t{{{"PARTITION", align::right},
+           {"OFFSET", align::right},
+           {"SKIPPED", align::right},
+           {"REPLAYED", align::right}}};
+  for (const auto& [number, done] : all.partitions)
+    t.add({std::to_string(number), grouped(done.offset.value), grouped(done.skipped),
+           grouped(done.reopened)});
+  const auto skipped = counted(all.skipped, "message");
+  const auto again = counted(all.reopened, "message");
+  return t.text() + "\n" + sought_time_text(target) + "Group " + s.group + " of topic " + s.topic +
+         ": " +
+         (s.dry_run ? skipped + " would be skipped, " + again +
+                          " would be delivered again; nothing was changed."
+                    : skipped + " skipped, " + again + " to be delivered again.") +
+         (back.empty() ? "" : "\n" + back) + "\n";
+}
+
+status seek_group(context& c, const seek_settings& s) {
+  const auto target = target_of(s);
+  client depot = c.connect();
+  const auto topic = depot.describe_topic(s.topic);
+  const auto group = find_group(depot, s.topic, s.group);
+  check_seek(depot, s, group, target);
+  if (!s.dry_run)
+    ask_before_seek(depot, s, group, target);
+  const auto all = seek_all(depot, s, group, target);
+  const auto settled = count_settled_by_all(topic, group, all);
+  auto object = sought_json(s, target, all);
+  object["settled_by_all"] = settled;
+  answer(c, object,
+         sought_text(s, target, all, way_back_text(depot, s, all)) +
+             (settled == 0 ? "" : settled_by_all_text(topic, settled) + "\n"));
+  return status::done;
+}
+
+/// A mistyped name makes a group, too.
+std::string similar_text(client& depot, const std::string& topic, const std::string& group) {
+  std::vector<std::string> names;
+  for (const auto& each : depot.list_groups(topic))
+    names.push_back(each.name);
+  const auto near = nearest_name(group, names);
+  return near.empty() ? near : " There is a group " + near + ".";
+}
+
+constexpr const char* seek_explanation =
+    R"(Unacknowledged messages before the position are skipped. If the group seeks back within a day (the
+node setting delivery.skipped-kept), it gets exactly those messages again. They stay on disk until
+then, unless the topic's retention (--retain-age, --retain-bytes) deletes them first. On a terminal,
+the command asks for confirmation before it skips unread messages.
+
+Messages after the position are delivered again, even if they were acknowledged. Dead letters are
+not, and messages that every group has acknowledged may already be deleted, unless the topic retains
+them (--keep).
+
+A TIME selects the first message that the node received at or after that time. It is local time
+unless it ends in Z or a UTC offset, and must not be in the future. A plain number is an offset:
+2026-01-31 is a date, but 20260131 is not.
+Examples: waybill group seek orders billing latest --dry-run
+          waybill group seek orders billing 2026-01-31T12:00:00Z
+          waybill group seek orders billing 1700 --partition 2)";
+
+} // namespace
+
+void add_from(CLI::App& command, std::string& from) {
+  command
+      .add_option(
+          "--from", from,
+          "Where a new group starts: earliest, latest, a TIME, or a DURATION ago (earliest)")
+      ->type_name("POSITION");
+}
+
+std::string missed_by_new_group(client& depot, const std::string& topic, const std::string& group) {
+  try {
+    const auto before = depot.describe_topic(topic);
+    if (held_messages(before) == 0)
+      return {};
+    depot.subscribe(topic, group, {.on_request = true}).close();
+    auto made = find_group(depot, topic, group);
+    seek_effects from_start;
+    for (auto& p : made.partitions) {
+      p.ready += p.acked; // by a consumer that has begun at the same time
+      from_start.partitions.emplace_back(p.partition, sought{});
+    }
+    const auto text = settled_by_all_text(before, count_settled_by_all(before, made, from_start));
+    return text.empty() ? text : " " + text;
+  } catch (const client_error&) {
+    return {}; // the command itself reports what is wrong
+  }
+}
+
+bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
+                 const std::string& from) {
+  if (!is_valid_name(group))
+    return false; // the node will report what is wrong
+  std::string text;
+  bool begins = false;
+  try {
+    begins = is_new_group(depot, topic, group);
+    if (begins)
+      text = similar_text(depot, topic, group);
+  } catch (const client_error& e) {
+    if (e.code() == ec::unknown_topic || !from.empty())
+      throw;
+    return false; // nobody can tell now
+  }
+  if (begins && (from.empty() || from == "earliest"))
+    text = " is new: it starts at the oldest message that topic " + topic + " has for it." + text +
+           (c.json_wanted ? "" : missed_by_new_group(depot, topic, group));
+  else if (begins)
+    text = make_group(depot, {.topic = topic, .group = group, .target = from}) + text;
+  else if (!from.empty())
+    text = " already exists, and continues from its position; `waybill group seek " + topic + " " +
+           group + " " + from + "` moves it.";
+  if (!text.empty() && !c.json_wanted)
+    c.err.note("Group " + group + text);
+  return begins;
+}
+
+void add_seek_command(CLI::App& group, context& c) {
+  auto s = std::make_shared<seek_settings>();
+  auto* command =
+      group.add_subcommand("seek", "Reset a group's offsets, to replay or skip messages");
+  command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
+  command->add_option("GROUP", s->group, "The group")->required()->check(name_of_something());
+  command
+      ->add_option("POSITION", s->target, "earliest, latest, an OFFSET, a TIME, or a DURATION ago")
+      ->required();
+  command->add_option("-p,--partition", s->partition, "Only this partition");
+  command->add_flag("--dry-run", s->dry_run,
+                    "Show what would be skipped and replayed, without changing anything");
+  command->add_flag("--permanent,--for-good", s->for_good,
+                    "Skip permanently, including messages skipped there earlier, so that they can "
+                    "be deleted from disk immediately");
+  command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
+  command->footer(seek_explanation);
+  command->callback([s, &c] { c.run = [s, &c] { return seek_group(c, *s); }; });
+}
+
+} // namespace waybill::cli

@@ -1,0 +1,107 @@
+// Asks this machine's node whether it can be stopped. It uses the health endpoints, so that a
+// container's hook needs no login.
+#include "apps/waybill/node/node_can_stop.hpp"
+
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/work/http_line.hpp"
+
+#include <algorithm>
+#include <thread>
+
+namespace waybill::cli {
+
+namespace {
+
+struct can_stop_options {
+  std::string http = "127.0.0.1:7413";
+  std::optional<milliseconds> wait;
+};
+
+constexpr milliseconds can_stop_interval{500};
+constexpr milliseconds can_stop_request_timeout{10'000};
+
+/// Whole lines, although `http_line` keeps only the beginning of a long answer.
+std::string can_stop_text(const http_reply& reply, const can_stop_options& options) {
+  const auto where = "The node at " + options.http;
+  if (reply.status == 0)
+    return where + " does not answer (" + reply.trouble +
+           "). --http names its http.listen or http.probe-listen.\n";
+  if (reply.status == 403)
+    return where + " refuses the request. Run this on the node's machine, and name its "
+                   "http.probe-listen with --http.\n";
+  if (reply.status != 200 && reply.status != 409 && reply.status != 503)
+    return where + " answers with HTTP status " + std::to_string(reply.status) +
+           ". Check --http; a node of release 0.1.0 does not support --wait.\n";
+  if (reply.body.size() < http_line::kept_bytes_max)
+    return reply.body;
+  return reply.body.substr(0, reply.body.rfind('\n') + 1) + "and more\n";
+}
+
+status report_can_stop(const context& c, const http_reply& reply, const std::string& text) {
+  const bool can_stop = reply.status == 200;
+  answer(c, json{{"can_stop", can_stop}, {"says", text}}, text);
+  return can_stop ? status::done : status::failed;
+}
+
+status wait_until_can_stop(context& c, const can_stop_options& options) {
+  using clock = std::chrono::steady_clock;
+  // Far below the clock's range.
+  const auto deadline =
+      clock::now() + std::min<milliseconds>(*options.wait, std::chrono::days{365});
+  http_line node{"http://" + options.http + "/health/reserve-stop",
+                 c.timeout.value_or(can_stop_request_timeout)};
+  std::string last_reason;
+  for (;;) {
+    const auto reply = node.post({}, {});
+    const auto text = can_stop_text(reply, options);
+    if (reply.status != 0 && reply.status != 503)
+      return report_can_stop(c, reply, text);
+    if (clock::now() >= deadline || stop_signal::requested())
+      return report_can_stop(c, reply, "Stopped waiting. " + text);
+    const auto reason = reply.status == 0 ? "The node at " + options.http + " does not answer yet."
+                                          : text.substr(0, text.find('\n'));
+    if (reason != last_reason)
+      c.err.note(reason);
+    last_reason = reason;
+    std::this_thread::sleep_for(can_stop_interval);
+  }
+}
+
+status run_can_stop(context& c, const can_stop_options& options) {
+  if (options.http.find_first_of("/@?#") != std::string::npos ||
+      !objection_to_url("http://" + options.http).empty())
+    throw usage_error{"--http takes HOST:PORT, such as 127.0.0.1:7414"};
+  // Otherwise the user would stop one node on the answer of another.
+  if (!c.servers.empty() && options.http == can_stop_options{}.http)
+    c.err.note("Asking the node at " + options.http +
+               ": this command uses --http, not --server or WAYBILL_SERVERS.");
+  if (options.wait)
+    return wait_until_can_stop(c, options);
+  http_line node{"http://" + options.http + "/health/can-stop",
+                 c.timeout.value_or(can_stop_request_timeout)};
+  const auto reply = node.get();
+  return report_can_stop(c, reply, can_stop_text(reply, options));
+}
+
+} // namespace
+
+void add_can_stop_command(CLI::App& node, context& c) {
+  auto options = std::make_shared<can_stop_options>();
+  auto* command =
+      node.add_subcommand("can-stop", "Check whether this machine's node is safe to restart");
+  add_duration(
+      *command, "--wait", options->wait,
+      "Wait up to this long until it is, and reserve the stop: other nodes that wait go on "
+      "waiting until this one has stopped, or for 2 minutes");
+  command
+      ->add_option("--http", options->http,
+                   "The node's http.listen or http.probe-listen (127.0.0.1:7413)")
+      ->type_name("HOST:PORT");
+  command->footer(
+      "Exits with 0 if every partition keeps confirming without the node, and otherwise "
+      "with 1. It does not wait for a partition that has only one replica.\n"
+      "Example: waybill node can-stop --wait 5m");
+  command->callback([options, &c] { c.run = [options, &c] { return run_can_stop(c, *options); }; });
+}
+
+} // namespace waybill::cli

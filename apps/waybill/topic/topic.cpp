@@ -1,0 +1,321 @@
+// `waybill topic`: create, set, list, describe, delete; `purge` has a file of its own.
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/group/backlog.hpp"
+#include "apps/waybill/node/partition_moves.hpp"
+#include "config/wrap.hpp"
+#include "net/admin/topics.hpp"
+
+#include <algorithm>
+
+namespace waybill::cli {
+
+namespace {
+
+struct topic_settings {
+  std::string name;
+  std::uint32_t partitions = 1;
+  std::optional<milliseconds> keep, retain_age;
+  std::optional<std::uint64_t> retain_bytes;
+  replication_choice kept;
+  std::string durability = "replicated";
+  std::optional<std::uint32_t> other_partitions; ///< asked of `set`, which cannot do that
+  bool yes = false;
+};
+
+/// The replicas of the partition that has the fewest; 0: nobody can tell now.
+std::size_t least_replicas(const topic_info& topic) {
+  std::size_t least = 0;
+  for (const auto& p : topic.partitions)
+    if (!p.replicas.empty())
+      least = least == 0 ? p.replicas.size() : std::min(least, p.replicas.size());
+  return least;
+}
+
+/// `3`; `2 of 3`: no node was there for the third.
+std::string replicas_text(const topic_info& topic) {
+  const auto least = least_replicas(topic);
+  return least == 0 ? "-"
+                    : std::to_string(least) +
+                          (least < topic.replicas ? " of " + std::to_string(topic.replicas) : "");
+}
+
+/// The ready messages of the group that has most. An older node does not tell them.
+std::string ready_text(const topic_info& topic) {
+  if (topic.backlog.empty())
+    return "-";
+  return grouped(std::ranges::max(topic.backlog, {}, &group_backlog::waiting).waiting);
+}
+
+/// `serving`, or how many partitions do not serve, and how many wait for replicas and confirm
+/// nothing.
+std::string serving_text(const topic_info& topic) {
+  const auto waiting = std::ranges::count_if(topic.partitions, &partition_info::waiting);
+  const auto idle =
+      std::ranges::count_if(topic.partitions, [](const auto& p) { return p.state != "leading"; });
+  std::string text;
+  if (idle > 0)
+    text = grouped(static_cast<std::uint64_t>(idle)) + " not serving";
+  if (waiting > 0)
+    text +=
+        (idle > 0 ? ", " : "") + grouped(static_cast<std::uint64_t>(waiting)) + " not confirming";
+  return text.empty() ? "serving" : text;
+}
+
+retention_change retention_of(const topic_settings& s) {
+  return {s.keep, s.retain_age, s.retain_bytes};
+}
+
+/// The topic's retention settings that differ from the usual ones; empty: none.
+std::string retention_text(const retention_change& r) {
+  std::string text;
+  const auto add = [&text](const std::string& line) { text += paragraph(line); };
+  if (r.keep && *r.keep > milliseconds{0})
+    add("Messages that every group has settled are kept for " + to_string(*r.keep) + ".");
+  if (r.age && *r.age > milliseconds{0})
+    add("Messages are deleted after " + to_string(*r.age) + ", even if unread.");
+  if (r.bytes && *r.bytes > 0)
+    add("The oldest messages are deleted when a partition exceeds " +
+        human_bytes(static_cast<double>(*r.bytes)) + ", even if unread.");
+  return text;
+}
+
+status create(context& c, const topic_settings& s) {
+  auto kept = s.kept;
+  kept.local = s.durability == "local";
+  client depot = c.connect();
+  depot.create_topic(s.name, s.partitions, retention_of(s), kept);
+  const auto made = depot.describe_topic(s.name);
+  const auto replicas = first_replicas(made);
+  answer(c, created_json(made),
+         "Topic " + s.name + " is ready, with " + counted(s.partitions, "partition") +
+             (replicas > 1 ? " and " + counted(replicas, "replica") + " per partition" : "") +
+             ".\n" + retention_text(made.retention));
+  return status::done;
+}
+
+/// Tells of messages that wait for a time which retention by age does not wait for; empty: none.
+std::string taken_early(const topic_info& topic) {
+  const auto longest = longest_wait(topic);
+  if (!takes_early(topic))
+    return {};
+  return paragraph("Some delayed messages will be deleted before they are due: one is due " +
+                   to_string(longest > std::chrono::hours{2}
+                                 ? std::chrono::ceil<std::chrono::hours>(longest)
+                                 : std::chrono::ceil<std::chrono::seconds>(longest)) +
+                   " after it was published.");
+}
+
+/// The text for a user who has just asked for another number of replicas.
+std::string placed_text(const topic_info& topic) {
+  const auto shows = "`waybill partition list " + topic.name + "` shows which replicas are in sync";
+  return paragraph(
+      "Each partition is configured for " + counted(topic.replicas, "replica") + ": " + shows +
+      (least_replicas(topic) < topic.replicas
+           ? ". If a node was missing, `waybill rebalance` adds the remaining replicas later."
+           : "."));
+}
+
+status set(context& c, const topic_settings& s) {
+  if (s.other_partitions) {
+    const auto count = std::to_string(*s.other_partitions);
+    const auto other = s.name + "-" + count;
+    throw usage_error{
+        "The number of partitions cannot be changed, because it determines each key's partition. "
+        "Nothing was changed. Copy the messages to a new topic: `waybill topic create " +
+        other + " --partitions " + count + "`, then `waybill copy " + s.name + " " + other +
+        " --follow`."};
+  }
+  const topic_change change{retention_of(s), s.kept};
+  if (change.is_empty())
+    throw usage_error{"nothing to set: use --replicas, --keep, --retain-age or --retain-bytes"};
+  client depot = c.connect();
+  const auto now = change_topic(depot, s.name, change);
+  const auto text = retention_text(now.retention) + taken_early(now);
+  answer(c, changed_json(now),
+         "Topic " + s.name + " was updated.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
+             (text.empty() ? "Messages are kept until every group has settled them.\n" : text));
+  return status::done;
+}
+
+status list(context& c) {
+  const auto topics = c.connect().list_topics();
+  table t{{{"TOPIC"},
+           {"PARTITIONS", align::right},
+           {"STORED", align::right},
+           {"LAG", align::right},
+           {"GROUPS", align::right},
+           {"REPLICAS"},
+           {"STATE"}}};
+  std::string lines;
+  for (const auto& topic : topics) {
+    lines += json_line(topic_json(topic));
+    std::uint32_t groups = 0;
+    for (const auto& p : topic.partitions)
+      groups = std::max(groups, p.groups);
+    t.add({topic.name, grouped(topic.partitions.size()), grouped(held_messages(topic)),
+           ready_text(topic), grouped(groups),
+           replicas_text(topic) + (topic.local ? ", local" : ""), serving_text(topic)});
+  }
+  print(c.json_wanted ? lines : t.empty() ? "No topics.\n" : t.text());
+  return status::done;
+}
+
+constexpr const char* on_local = "Its durability is local: a message is confirmed once the leader "
+                                 "alone has stored it, so a failover can lose the latest messages.";
+
+constexpr const char* on_missing =
+    "`waybill rebalance` adds the missing ones if there are enough nodes.";
+
+status describe(context& c, const topic_settings& s) {
+  const auto topic = c.connect().describe_topic(s.name);
+  table t{{{"PARTITION", align::right},
+           {"STATE"},
+           {"LEADER"},
+           {"IN SYNC"},
+           {"FIRST", align::right},
+           {"NEXT", align::right},
+           {"STORED", align::right}}};
+  std::string details;
+  for (const auto& p : topic.partitions) {
+    t.add({std::to_string(p.number), state_text(p), p.leader, joined(p.in_sync, ","),
+           grouped(p.first_offset.value), grouped(p.next_offset.value), grouped(p.held_messages)});
+    if (!p.detail.empty())
+      details += "\n" + paragraph("Partition " + std::to_string(p.number) + ": " +
+                                  sentence(printable(p.detail, 1'000)));
+  }
+  answer(c, topic_json(topic),
+         paragraph("Topic " + topic.name + ", created " + iso_time(topic.created) + ", has " +
+                   counted(held_messages(topic), "message") + " stored.") +
+             (least_replicas(topic) < topic.replicas
+                  ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
+                  : "") +
+             (topic.local ? paragraph(on_local) : "") + retention_text(topic.retention) +
+             taken_early(topic) + "\n" + t.text() + details);
+  return status::done;
+}
+
+status remove(context& c, const topic_settings& s) {
+  client depot = c.connect();
+  if (!s.yes) {
+    const auto topic = depot.describe_topic(s.name);
+    if (!confirmed_by_user("Topic " + s.name + " and its " +
+                           counted(held_messages(topic), "message") +
+                           " will be permanently deleted."))
+      throw client_error{{ec::not_allowed, "Topic " + s.name + " was not deleted."}};
+  }
+  answer(c, delete_topic(depot, s.name), "Topic " + s.name + " was deleted.\n");
+  return status::done;
+}
+
+} // namespace
+
+namespace {
+
+constexpr const char* on_retention =
+    "By default, a message is kept until every group has settled it, and forever if there is no "
+    "group. These options change that:\n"
+    "  --keep DURATION        minimum retention: keep settled messages, so\n"
+    "                         that groups can seek back to them and new\n"
+    "                         groups get them\n"
+    "  --retain-age DURATION  maximum retention: delete older messages, even\n"
+    "                         if unread\n"
+    "  --retain-bytes SIZE    delete a message, even if unread, once this\n"
+    "                         much was published after it in its partition\n"
+    "0 disables an option. The alarm `unread-dropped` is raised before unread messages are "
+    "deleted, and `waybill audit` counts them.\n";
+
+void add_retention(CLI::App& command, topic_settings& s) {
+  add_duration(command, "--keep", s.keep, "Minimum retention: keep settled messages this long");
+  add_duration(command, "--retain-age", s.retain_age,
+               "Maximum retention: delete older messages, even if unread");
+  add_size(command, "--retain-bytes", s.retain_bytes,
+           "Maximum size per partition: delete the oldest messages, even if unread (500000, 10GB, "
+           "4GiB)");
+}
+
+void add_set_command(CLI::App& topic, context& c, const std::shared_ptr<topic_settings>& s) {
+  auto* change = topic.add_subcommand("set", "Change a topic's replica count and retention");
+  change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
+  change
+      ->add_option("--replicas", s->kept.replicas,
+                   "Replicas per partition. New replicas catch up and join, and extra ones are "
+                   "removed. Cannot be less than the topic's --min-in-sync")
+      ->check(whole_number(1, 100));
+  change->add_flag("--allow-single-replica", s->kept.allow_single_replica,
+                   "Allow a single replica in a cluster; its data is lost with its node");
+  change
+      ->add_option("-p,--partitions", s->other_partitions,
+                   "Cannot be changed: use `waybill copy` to move the messages to a new topic")
+      ->check(whole_number(1, 100'000));
+  add_retention(*change, *s);
+  change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
+                 "Example: waybill topic set orders --replicas 3 --retain-age 30d");
+  change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
+}
+
+} // namespace
+
+void add_topic_commands(CLI::App& app, context& c) {
+  auto* topic = app.add_subcommand("topic", "Create, configure, inspect, purge and delete topics");
+  topic->require_subcommand(1);
+  topic->footer("Example: waybill topic create orders --partitions 4");
+  auto s = std::make_shared<topic_settings>();
+
+  auto* make = topic->add_subcommand("create", "Create a topic");
+  make->add_option("NAME", s->name, "1 to 128 of a-z A-Z 0-9 . _ -")
+      ->required()
+      ->check(name_of_something());
+  make->add_option(
+          "-p,--partitions", s->partitions,
+          "Number of partitions, the units of ordering and parallelism; cannot be changed later")
+      ->check(whole_number(1, 100'000))
+      ->capture_default_str();
+  make->add_option("--replicas", s->kept.replicas, "Replicas per partition (3; 1 on a single node)")
+      ->check(whole_number(1, 100));
+  make->add_option("--min-in-sync", s->kept.min_in_sync,
+                   "Minimum in-sync replicas needed to confirm a message (2)")
+      ->check(whole_number(1, 100));
+  make->add_option("--durability", s->durability,
+                   "When a message is confirmed: replicated (on the disk of every in-sync replica) "
+                   "or local (on the leader's disk; a failover can lose the latest messages)")
+      ->check(CLI::IsMember({"replicated", "local"}))
+      ->capture_default_str();
+  make->add_flag("--allow-single-replica", s->kept.allow_single_replica,
+                 "Allow a single replica in a cluster; its data is lost with its node");
+  add_retention(*make, *s);
+  make->footer(std::string{"Nodes that are down, but have replicas of other topics, get their "
+                           "replicas when they return.\n"} +
+               on_retention + "Example: waybill topic create orders --partitions 4 --keep 1d");
+  make->callback([s, &c] { c.run = [s, &c] { return create(c, *s); }; });
+
+  add_set_command(*topic, c, s);
+
+  auto* all = topic->add_subcommand("list", "List topics");
+  all->footer(
+      "LAG counts the messages that are ready for a consumer, in the group that has the most.\n\n"
+      "STORED counts the messages in the log, read or unread. It does not drop to 0 as soon as "
+      "everything is consumed: settled messages are deleted when nothing else in their part of the "
+      "journal is needed, and not before the topic's --keep has passed.\n"
+      "Example: waybill topic list --json");
+  all->callback([&c] { c.run = [&c] { return list(c); }; });
+
+  auto* one =
+      topic->add_subcommand("describe", "Show a topic's partitions with their leaders and offsets");
+  one->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
+  one->footer("Example: waybill topic describe orders");
+  one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
+
+  add_purge_command(*topic, c);
+
+  auto* gone =
+      topic->add_subcommand("delete", "Delete a topic and all its messages, after confirmation");
+  gone->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
+  gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
+  gone->footer("Example: waybill topic delete orders --yes");
+  gone->callback([s, &c] { c.run = [s, &c] { return remove(c, *s); }; });
+}
+
+} // namespace waybill::cli

@@ -1,0 +1,84 @@
+// `waybill topic purge`: empties a topic and keeps it. The command first says which messages would
+// go, and removes no more than those.
+#include "apps/waybill/command.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/table.hpp"
+#include "apps/waybill/common/text.hpp"
+#include "net/admin/purging.hpp"
+
+namespace waybill::cli {
+
+namespace {
+
+struct purge_settings : purge_wish {
+  bool yes = false;
+};
+
+std::string purged_text(const purge_settings& s, const purge_sums& all, const topic_info& topic) {
+  table t{
+      {{"GROUP"}, {s.dry_run ? "TO PURGE" : "PURGED", align::right}, {"UNACKED", align::right}}};
+  for (const auto& each : all.groups)
+    t.add({each.group.empty() ? "(none)" : each.group, grouped(each.messages),
+           grouped(each.in_hand)});
+  auto text = t.text() + "\nTopic " + s.topic + ": " + counted(all.messages, "message") +
+              (s.dry_run ? " would be purged; nothing was changed.\n" : " purged.\n");
+  if (all.skipped > 0)
+    text += (s.dry_run ? "So would " : "So were ") + counted(all.skipped, "message") +
+            " that `group seek` had skipped.\n";
+  if (const auto keep = topic.retention.keep.value_or(milliseconds{0}); keep > milliseconds{0})
+    text += "The topic keeps settled messages for " + to_string(keep) +
+            ": they stay on disk until then.\n";
+  return text;
+}
+
+/// The question for the user; empty: there is nothing to ask about.
+std::string purge_question(const purge_settings& s, const purge_sums& all) {
+  std::vector<std::string> parts;
+  for (const auto& each : all.groups)
+    if (each.messages + each.skipped > 0)
+      parts.push_back(counted(each.messages + each.skipped, "message") +
+                      (each.group.empty() ? " that no group has read" : " of group " + each.group));
+  if (parts.empty())
+    return {};
+  return "These will be permanently deleted from topic " + s.topic + ": " + joined(parts, ", ") +
+         ". (`waybill group seek` skips messages reversibly.)";
+}
+
+status purge(context& c, const purge_settings& s) {
+  client depot = c.connect();
+  const auto topic = depot.describe_topic(s.topic);
+  const auto all = purge_topic(depot, s, topic, [&s](const purge_sums& would_go) {
+    if (const auto question = purge_question(s, would_go);
+        !s.yes && !question.empty() && !confirmed_by_user(question))
+      throw client_error{{ec::not_allowed, "Nothing was purged."}};
+  });
+  answer(c, purged_json(s, all), purged_text(s, all, topic));
+  return status::done;
+}
+
+constexpr const char* purge_explanation =
+    R"(Deletes every message that a group has not settled, including delayed messages and those waiting for
+a retry. Unacked messages remain until they are acknowledged or fail. Dead letters remain (see
+`waybill dlq purge`), and so do messages published after the confirmation prompt. With --group,
+other groups keep their messages.
+Examples: waybill topic purge orders --dry-run
+          waybill topic purge orders --group billing --yes)";
+
+} // namespace
+
+void add_purge_command(CLI::App& topic, context& c) {
+  auto s = std::make_shared<purge_settings>();
+  auto* command =
+      topic.add_subcommand("purge", "Delete a topic's pending messages, after confirmation");
+  command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
+  command->add_option("-g,--group", s->group, "Purge only this group's messages")
+      ->type_name("GROUP")
+      ->check(name_of_something());
+  command->add_flag("--dry-run", s->dry_run,
+                    "Show what would be purged, without changing anything");
+  command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
+  command->footer(purge_explanation);
+  command->callback([s, &c] { c.run = [s, &c] { return purge(c, *s); }; });
+}
+
+} // namespace waybill::cli

@@ -1,0 +1,294 @@
+// Starts a user's command in a shell, feeds it, and waits for it.
+#include "apps/waybill/work/shell_command.hpp"
+
+#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/text.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <system_error>
+#include <thread>
+#include <unistd.h>
+
+extern "C" {
+#include <sys/pidfd.h> // glibc 2.36 forgets to say so itself
+}
+
+extern char** environ; // NOLINT: the name is POSIX's
+
+namespace waybill::cli {
+
+namespace {
+
+using cluster::descriptor;
+
+std::string words_of(int error) { return std::strerror(error); }
+
+/// A script may use the descriptors below ten as it likes.
+int out_of_the_way(int fd) {
+  const int high = fd < 0 ? -1 : ::fcntl(fd, F_DUPFD_CLOEXEC, 10);
+  if (high < 0)
+    return fd;
+  ::close(fd);
+  return high;
+}
+
+class memory_file {
+public:
+  explicit memory_file(const std::string& content)
+      : file_{out_of_the_way(::memfd_create("message", MFD_CLOEXEC))} {
+    if (file_.get() < 0)
+      throw not_started{"cannot create an in-memory file for its input: " + words_of(errno)};
+    const auto outcome = write_out(file_.get(), content, -1);
+    if (outcome.bytes != content.size())
+      throw not_started{"its input cannot be written: " + outcome.reason};
+    ::lseek(file_.get(), 0, SEEK_SET);
+  }
+  [[nodiscard]] int get() const { return file_.get(); }
+
+private:
+  descriptor file_;
+};
+
+/// Linux: the longest NAME=VALUE, with the NUL behind it.
+constexpr std::size_t setting_bytes_max = 128 * 1024;
+/// A value of up to so many bytes is never left out.
+constexpr std::size_t short_value_bytes = 1'024;
+
+bool fits(const std::pair<std::string, std::string>& setting) {
+  return setting.first.size() + setting.second.size() + 2 <= setting_bytes_max &&
+         setting.second.find('\0') == std::string::npos;
+}
+
+/// The settings that fit, and the variables of our own environment that they do not replace.
+std::vector<std::string> joined(const environment& more, std::size_t value_bytes_max) {
+  std::vector<std::string> all;
+  for (const auto& each : more)
+    if (fits(each) && each.second.size() <= value_bytes_max)
+      all.push_back(each.first + "=" + each.second);
+  for (char** each = environ; *each; ++each) {
+    const std::string_view known{*each};
+    const auto name = known.substr(0, known.find('='));
+    if (std::none_of(more.begin(), more.end(), [&](const auto& m) { return m.first == name; }))
+      all.emplace_back(known);
+  }
+  return all;
+}
+
+std::vector<char*> pointers(std::vector<std::string>& to) {
+  std::vector<char*> all;
+  for (auto& each : to)
+    all.push_back(each.data());
+  all.push_back(nullptr);
+  return all;
+}
+
+/// All that the child needs. `beside`, `errors`: -1: none. `told` gets the error's number if the
+/// shell cannot be started.
+struct beginning {
+  int input, beside, errors, told;
+  char* const* words;
+  char* const* environment;
+};
+
+/// Nothing here may allocate or lock: the fork stopped our other threads at arbitrary points.
+[[noreturn]] void become(const beginning& b) {
+  ::setpgid(0, 0);
+  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  ::signal(SIGPIPE, SIG_DFL);
+  ::signal(SIGINT, SIG_DFL);
+  ::signal(SIGTERM, SIG_DFL);
+  ::dup2(b.input, STDIN_FILENO);
+  if (b.errors >= 0)
+    ::dup2(b.errors, STDERR_FILENO);
+  if (b.beside >= 0)
+    ::fcntl(b.beside, F_SETFD, 0);
+  ::execve("/bin/sh", b.words, b.environment);
+  const int why = errno;
+  [[maybe_unused]] const auto n = ::write(b.told, &why, sizeof why);
+  ::_exit(127);
+}
+
+struct started {
+  pid_t child = -1;
+  int error = 0; ///< why there is no child
+};
+
+/// What a command gets from us besides its words.
+struct provision {
+  int input, beside, errors;
+};
+
+started start(const shell_command& what, const provision& with, std::vector<std::string> settings) {
+  int ends[2] = {-1, -1};
+  if (::pipe2(ends, O_CLOEXEC) != 0)
+    return {-1, errno};
+  const descriptor told{ends[0]};
+  std::vector<std::string> words{"sh", "-c", what.text};
+  const auto word_pointers = pointers(words);
+  const auto setting_pointers = pointers(settings);
+  const auto child = ::fork();
+  if (child == 0)
+    become({with.input, with.beside, with.errors, ends[1], word_pointers.data(),
+            setting_pointers.data()});
+  const int fork_error = errno;
+  ::close(ends[1]);
+  if (child < 0)
+    return {-1, fork_error};
+  int why = 0;
+  ssize_t bytes = 0;
+  while ((bytes = ::read(told.get(), &why, sizeof why)) < 0 && errno == EINTR) {
+  }
+  if (bytes != sizeof why)
+    return {child, 0}; // the exec of the shell has closed our pipe
+  while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
+  }
+  return {-1, why};
+}
+
+/// Starts the command with as many settings as the system takes. The longest are left out first.
+pid_t start(const shell_command& what, const provision& with, const environment& more) {
+  std::size_t longest = setting_bytes_max;
+  for (;;) {
+    const auto now = start(what, with, joined(more, longest));
+    if (now.child > 0)
+      return now.child;
+    std::size_t next = 0;
+    for (const auto& each : more)
+      if (fits(each) && each.second.size() <= longest)
+        next = std::max(next, each.second.size());
+    if (now.error != E2BIG || next <= short_value_bytes)
+      throw not_started{now.error == E2BIG
+                            ? "the command and its environment exceed the system's size limit"
+                            : words_of(now.error)};
+    longest = next - 1;
+  }
+}
+
+/// The read end of a command's standard error.
+class error_pipe {
+public:
+  explicit error_pipe(const error_reader& reader) : reader_{reader} {
+    int ends[2] = {-1, -1};
+    if (!reader)
+      return;
+    if (::pipe2(ends, O_CLOEXEC) != 0)
+      throw not_started{"cannot create a pipe for its standard error: " + words_of(errno)};
+    ours_ = descriptor{out_of_the_way(ends[0])};
+    theirs_ = descriptor{out_of_the_way(ends[1])};
+  }
+  [[nodiscard]] int theirs() const { return theirs_.get(); }
+  /// -1: nothing can come any more.
+  [[nodiscard]] int ours() const { return ours_.get(); }
+  void has_started() { theirs_ = descriptor{}; }
+
+  /// @pre the pipe has bytes to read, or has ended
+  void read_some() {
+    std::array<char, 16 * 1024> bytes{};
+    const auto count = ::read(ours_.get(), bytes.data(), bytes.size());
+    if (count > 0)
+      reader_({bytes.data(), static_cast<std::size_t>(count)});
+    else if (count == 0 || errno != EINTR)
+      ours_ = descriptor{};
+  }
+
+  /// Reads what is left when the command has ended. A process that the command left running must
+  /// not die of writing to a closed pipe.
+  void finish() {
+    pollfd asked{ours_.get(), POLLIN, 0};
+    for (int reads = 0; ours_ && reads<reads_of_a_pipe&& ::poll(&asked, 1, 0)> 0; ++reads)
+      read_some();
+    if (ours_)
+      pass_on(std::move(ours_));
+  }
+
+private:
+  static constexpr int reads_of_a_pipe = 64; ///< more than a pipe holds
+
+  static void pass_on(descriptor from) {
+    try {
+      std::thread{[from = std::move(from)] {
+        std::array<char, 4'096> bytes{};
+        for (ssize_t count = 0; (count = ::read(from.get(), bytes.data(), bytes.size())) > 0;)
+          (void)write_out(STDERR_FILENO, {bytes.data(), static_cast<std::size_t>(count)}, -1);
+      }}.detach();
+    } catch (const std::system_error&) {
+      // The system has no room for another thread: processes left running are on their own.
+    }
+  }
+
+  const error_reader& reader_;
+  descriptor ours_, theirs_;
+};
+
+/// @returns whether the child ended by itself in time
+bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, error_pipe& errors) {
+  const descriptor handle{::pidfd_open(child, 0)};
+  const auto until = std::chrono::steady_clock::now() + at_most.value_or(std::chrono::hours{0});
+  while (handle || errors.ours() >= 0) { // without both, `waitpid` waits
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
+    pollfd watched[2] = {{handle.get(), POLLIN, 0}, {errors.ours(), POLLIN, 0}};
+    const int found =
+        ::poll(watched, 2, at_most ? static_cast<int>(std::max<long long>(left.count(), 0)) : -1);
+    if (found > 0 && watched[1].revents != 0)
+      errors.read_some();
+    if (found > 0 && watched[0].revents != 0)
+      return true;
+    if (found == 0 && left.count() <= 0)
+      return false;
+  }
+  return true;
+}
+
+} // namespace
+
+std::optional<command_failure> failure_of(int status) {
+  if (WIFSIGNALED(status))
+    return command_failure{"ended by signal " + std::to_string(WTERMSIG(status)) + " (" +
+                           ::sigdescr_np(WTERMSIG(status)) + ")"};
+  if (WEXITSTATUS(status) != 0)
+    return command_failure{"exit status " + std::to_string(WEXITSTATUS(status)),
+                           WEXITSTATUS(status)};
+  return std::nullopt;
+}
+
+std::optional<command_failure> run(const shell_command& what, const std::string& input,
+                                   const environment& more,
+                                   const std::optional<attached_file>& beside,
+                                   const error_reader& errors) {
+  const memory_file file{input};
+  std::optional<memory_file> attached;
+  auto settings = more;
+  if (beside) {
+    attached.emplace(beside->content);
+    settings.emplace_back(beside->variable, "/dev/fd/" + std::to_string(attached->get()));
+  }
+  error_pipe said{errors};
+  const auto child =
+      start(what, {file.get(), attached ? attached->get() : -1, said.theirs()}, settings);
+  said.has_started();
+  const bool in_time = await(child, what.at_most, said);
+  if (!in_time) {
+    ::kill(-child, SIGKILL);
+    ::kill(child, SIGKILL); // the child may not have its own group yet
+  }
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  said.finish();
+  if (!in_time)
+    return command_failure{"took longer than " + to_string(*what.at_most)};
+  return failure_of(status);
+}
+
+} // namespace waybill::cli
