@@ -57,6 +57,7 @@ set(WAYBILL_WRITTEN_DIRECTORY ${PROJECT_BINARY_DIR}/written) # by apps/manual, t
 
 add_subdirectory(storage)
 add_subdirectory(config)
+add_subdirectory(tls)
 add_subdirectory(actors)
 add_subdirectory(net)
 add_subdirectory(apps)

@@ -1,8 +1,8 @@
 # What the actors decide by: no CAF, no KJ, no LevelDB, no clock.
 add_library(waybill_rules STATIC
-  rules/access/grants.cpp rules/access/ip_network.cpp rules/access/logins.cpp rules/access/users.cpp
+  rules/access/grants.cpp rules/access/logins.cpp rules/access/users.cpp
   rules/alarms/alarm_book.cpp rules/alarms/alarms.cpp rules/alarms/told_alarms.cpp
-  rules/books/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
+  rules/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
   rules/books/history.cpp rules/books/ledger.cpp rules/books/lost_list.cpp
   rules/books/message_filter.cpp rules/books/receipts.cpp rules/books/story.cpp
   rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp
@@ -13,7 +13,7 @@ add_library(waybill_rules STATIC
   rules/delivery/dispatch_silence.cpp rules/delivery/dispatch_times.cpp
   rules/delivery/dispatch_view.cpp rules/delivery/gathering.cpp rules/delivery/group.cpp
   rules/delivery/groups_state.cpp rules/delivery/groups_view.cpp rules/delivery/key_order.cpp
-  rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp rules/delivery/placement.cpp
+  rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp
   rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/request_keys.cpp
   rules/delivery/retention.cpp
   rules/delivery/transfers.cpp
@@ -101,10 +101,10 @@ waybill_units(waybill_rules
   COLD reports "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|letter_desk|record_recovery|spread|succession|upgrade)[.]"
-  COLD reports "/access/(ip_network|logins|users)"
+  COLD reports "/access/(logins|users)"
   HOT delivery "/delivery/"
   HOT replication "/(links|replication)/"
-  HOT serving "/(access|books|serving)/")
+  HOT serving "/(access|books|serving)/|/books_marks")
 waybill_units(waybill_amqp_rules HOT all .)
 waybill_units(waybill_figures
   HOT counters "/(edge_counters|figures_board|leader_tally|partition_figures|publish_times)[.]")

@@ -4,7 +4,7 @@
 
 #include "actors/bytes_in_hand.hpp"
 #include "actors/extensions.hpp"
-#include "actors/rules/delivery/placement.hpp"
+#include "config/placement.hpp"
 
 #include <atomic>
 #include <functional>

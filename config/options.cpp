@@ -1,11 +1,11 @@
 // The table of keys, and how values of each type are read and written.
 #include "config/options.hpp"
 
-#include "actors/rules/access/ip_network.hpp"
-#include "actors/rules/delivery/placement.hpp"
 #include "config/amounts.hpp"
+#include "config/ip_network.hpp"
 #include "config/nearest.hpp"
 #include "config/option_kinds.hpp"
+#include "config/placement.hpp"
 #include "storage/model/types.hpp"
 
 #include <algorithm>

@@ -3,7 +3,6 @@ add_library(waybill_wire STATIC ${WIRE_SOURCES})
 target_include_directories(waybill_wire SYSTEM PUBLIC $<BUILD_INTERFACE:${CAPNPC_OUTPUT_DIR}>)
 target_link_libraries(waybill_wire PUBLIC waybill_format CapnProto::capnp-rpc)
 
-add_subdirectory(tls)
 add_subdirectory(client)
 if(WAYBILL_SQLITE OR WAYBILL_POSTGRESQL)
   add_subdirectory(ends)

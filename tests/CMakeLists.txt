@@ -144,7 +144,7 @@ endfunction()
 # Gives `target` a test's optimisation level, and the precompiled headers that go with it.
 function(waybill_compile_as_test target optimised)
   get_target_property(libraries ${target} LINK_LIBRARIES)
-  list(FILTER libraries INCLUDE REGEX "^(CAF::core|waybill_(config|actors|rpc|node|hosted_node))$")
+  list(FILTER libraries INCLUDE REGEX "^(CAF::core|waybill_(node_config|actors|rpc|node|hosted_node))$")
   set(level ${WAYBILL_UNOPTIMISED})
   if(optimised)
     set(level ${WAYBILL_LIGHTLY_OPTIMISED})

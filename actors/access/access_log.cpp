@@ -4,8 +4,8 @@
 
 #include "actors/access/job_queue.hpp"
 #include "actors/context.hpp"
-#include "net/tls/authority.hpp"
 #include "storage/model/records_codec.hpp"
+#include "tls/authority.hpp"
 
 #include <nlohmann/json.hpp>
 

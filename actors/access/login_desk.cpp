@@ -3,7 +3,7 @@
 #include "actors/access/login_desk.hpp"
 
 #include "actors/rules/alarms/certificate_ends.hpp"
-#include "net/tls/certificate.hpp"
+#include "tls/certificate.hpp"
 
 namespace waybill {
 

@@ -1,7 +1,7 @@
 // Makes tokens, and hashes tokens and passwords with OpenSSL.
 #include "actors/access/secrets.hpp"
 
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

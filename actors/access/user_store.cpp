@@ -6,7 +6,7 @@
 #include "actors/access/job_queue.hpp"
 #include "actors/access/user_records.hpp"
 #include "actors/context.hpp"
-#include "net/tls/certificate.hpp"
+#include "tls/certificate.hpp"
 
 namespace waybill {
 

@@ -1,7 +1,7 @@
 // Filters, merges and truncates a node's connections and consumers.
 #include "actors/figures/client_lists.hpp"
 
-#include "actors/rules/delivery/placement.hpp"
+#include "config/placement.hpp"
 
 #include <algorithm>
 #include <tuple>

@@ -1,8 +1,8 @@
 // The sockets of links: dialling, listening, detecting TLS, reading and writing.
 #include "actors/links/link_stream.hpp"
 
-#include "net/tls/socket_peer.hpp"
-#include "net/tls/socket_session.hpp"
+#include "tls/socket_peer.hpp"
+#include "tls/socket_session.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,9 @@
 // Checks a link's peer by its system user, its certificate and the bans.
 #include "actors/links/link_terms.hpp"
 
-#include "net/tls/keys.hpp"
-#include "net/tls/socket_peer.hpp"
-#include "net/tls/socket_session.hpp"
+#include "tls/keys.hpp"
+#include "tls/socket_peer.hpp"
+#include "tls/socket_session.hpp"
 
 #include <unistd.h>
 

@@ -3,7 +3,7 @@
 
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/messages/storage.hpp"
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 #include "actors/rules/replication/adoption.hpp"
 #include "actors/rules/replication/election.hpp"
 

@@ -1,7 +1,7 @@
 # What is installed beside the programs, written at build time from the same text as their --help.
 add_library(waybill_described STATIC
   completion_bash.cpp completion_zsh.cpp describe_waybill.cpp describe_waybilld.cpp pages.cpp troff.cpp)
-target_link_libraries(waybill_described PUBLIC waybill_commands waybill_config)
+target_link_libraries(waybill_described PUBLIC waybill_commands waybill_node_config)
 
 add_executable(waybill_manual main.cpp)
 target_link_libraries(waybill_manual PRIVATE waybill_described)

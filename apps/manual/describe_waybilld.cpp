@@ -1,7 +1,7 @@
 // Walks the daemon's table of keys.
 #include "apps/manual/description.hpp"
 
-#include "config/node_config.hpp"
+#include "apps/node/node_config.hpp"
 
 namespace waybill::manual {
 

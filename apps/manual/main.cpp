@@ -3,7 +3,7 @@
 // tables of options.
 #include "apps/manual/completion.hpp"
 #include "apps/manual/pages.hpp"
-#include "config/node_config.hpp"
+#include "apps/node/node_config.hpp"
 
 #include <filesystem>
 #include <fstream>

@@ -3,8 +3,8 @@
 
 #include "actors/rules/alarms/certificate_ends.hpp"
 #include "config/advertised.hpp"
-#include "net/tls/authority.hpp"
-#include "net/tls/private_file.hpp"
+#include "tls/authority.hpp"
+#include "tls/private_file.hpp"
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 
 #include "actors/limit_gauge.hpp"
 #include "config/options.hpp"
-#include "net/tls/keys.hpp"
+#include "tls/keys.hpp"
 
 #include <memory>
 

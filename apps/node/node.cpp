@@ -14,8 +14,8 @@
 #include "config/memory_plan.hpp"
 #include "net/amqp/gateway.hpp"
 #include "net/rpc/rpc_server.hpp"
-#include "net/tls/keys.hpp"
 #include "storage/store.hpp"
+#include "tls/keys.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "config/node_config.hpp"
+#include "apps/node/node_config.hpp"
 
 #include <functional>
 #include <memory>

@@ -3,7 +3,7 @@
 
 #include "actors/access/login_desk.hpp"
 #include "apps/node/key_watch.hpp"
-#include "net/tls/private_file.hpp"
+#include "tls/private_file.hpp"
 
 namespace waybill {
 

@@ -1,8 +1,8 @@
 // Applies the coordinator's news, and makes sure of it when an answer depends on that.
 #include "net/amqp/catalog.hpp"
 
-#include "net/tls/authority.hpp"
 #include "storage/model/entry.hpp"
+#include "tls/authority.hpp"
 
 namespace waybill::amqp {
 

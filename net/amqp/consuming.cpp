@@ -3,7 +3,7 @@
 
 #include "actors/rules/amqp/deaths.hpp"
 #include "actors/rules/amqp/field_table.hpp"
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
 namespace waybill::amqp {
 

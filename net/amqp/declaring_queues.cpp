@@ -2,7 +2,7 @@
 #include "net/amqp/declaring.hpp"
 
 #include "actors/rules/amqp/arguments.hpp"
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
 namespace waybill::amqp {
 

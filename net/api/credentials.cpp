@@ -4,7 +4,7 @@
 #include "net/admin/text.hpp"
 #include "net/api/encodings.hpp"
 #include "net/api/problem.hpp"
-#include "net/tls/socket_peer.hpp"
+#include "tls/socket_peer.hpp"
 
 #include <strings.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 // Who the caller is; and a browser's login, which is a token in a cookie.
 #include "net/api/credentials.hpp"
 #include "net/api/endpoint.hpp"
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
 namespace waybill::api {
 

@@ -1,7 +1,7 @@
 // Parses server URLs, reads secrets and certificates, and begins a client's TLS sessions.
 #include "net/client/credentials.hpp"
 
-#include "net/tls/private_file.hpp"
+#include "tls/private_file.hpp"
 
 #include <charconv>
 #include <cstdlib>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/client/client.hpp"
-#include "net/tls/session.hpp"
+#include "tls/session.hpp"
 
 namespace waybill::client_parts {
 

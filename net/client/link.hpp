@@ -4,8 +4,8 @@
 
 #include "net/client/core.hpp"
 #include "net/client/traffic.hpp"
-#include "net/tls/stream.hpp"
 #include "net/waybill.capnp.h"
+#include "tls/stream.hpp"
 
 #include <capnp/rpc-twoparty.h>
 #include <kj/async-io.h>

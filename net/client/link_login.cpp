@@ -3,8 +3,8 @@
 
 #include "net/client/wire_values.hpp"
 #include "net/message_line.hpp"
-#include "net/tls/socket_peer.hpp"
 #include "net/watch_for_silence.hpp"
+#include "tls/socket_peer.hpp"
 
 #include <algorithm>
 

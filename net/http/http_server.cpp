@@ -4,7 +4,7 @@
 #include "net/http/served_peer.hpp"
 #include "net/listening.hpp"
 #include "net/rpc/outbox.hpp"
-#include "net/tls/keys.hpp"
+#include "tls/keys.hpp"
 
 #include <kj/async-io.h>
 

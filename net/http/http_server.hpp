@@ -4,9 +4,9 @@
 
 #include "config/limits.hpp"
 #include "net/http/exchange.hpp"
-#include "net/tls/client_origin.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/memory_pool.hpp"
+#include "tls/client_origin.hpp"
 
 #include <chrono>
 #include <cstdint>

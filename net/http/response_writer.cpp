@@ -1,7 +1,7 @@
 // The head of an answer, and the framing of its body. Sources: RFC 9112, 6455.
 #include "net/http/response_writer.hpp"
 
-#include "net/tls/sha1.hpp"
+#include "tls/sha1.hpp"
 
 #include <kj/debug.h>
 #include <kj/encoding.h>

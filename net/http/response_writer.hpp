@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/http/site.hpp"
-#include "net/tls/stream.hpp"
+#include "tls/stream.hpp"
 
 #include <kj/compat/http.h>
 

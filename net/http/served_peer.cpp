@@ -2,7 +2,7 @@
 #include "net/http/served_peer.hpp"
 
 #include "net/http/host_names.hpp"
-#include "net/tls/keys.hpp"
+#include "tls/keys.hpp"
 
 #include <kj/debug.h>
 

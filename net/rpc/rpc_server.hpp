@@ -6,8 +6,8 @@
 #include "actors/figures/edge_counters.hpp"
 #include "actors/messages.hpp"
 #include "config/limits.hpp"
-#include "net/tls/client_origin.hpp"
 #include "storage/model/memory_pool.hpp"
+#include "tls/client_origin.hpp"
 
 #include <chrono>
 #include <functional>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/rpc/visitor.hpp"
-#include "net/tls/keys.hpp"
+#include "tls/keys.hpp"
 
 namespace waybill::rpc {
 

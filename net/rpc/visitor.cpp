@@ -2,7 +2,7 @@
 #include "net/rpc/visitor.hpp"
 
 #include "net/rpc/needs.hpp"
-#include "net/tls/socket_peer.hpp"
+#include "tls/socket_peer.hpp"
 
 #include <unistd.h>
 

@@ -5,7 +5,7 @@
 #include "actors/access/login_desk.hpp"
 #include "net/rpc/caller.hpp"
 #include "net/rpc/gate.hpp"
-#include "net/tls/stream.hpp"
+#include "tls/stream.hpp"
 
 namespace waybill::rpc {
 

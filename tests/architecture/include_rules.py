@@ -12,7 +12,8 @@ import re
 import sys
 from pathlib import Path
 
-FOLDERS = ["apps", "actors", "config", "examples", "net", "storage", "tests"]
+# The layers, lowest first. None includes a later one, whatever PARTS allows.
+FOLDERS = ["storage", "config", "tls", "actors", "net", "apps", "examples", "tests"]
 
 # What everybody shares: plain values, no I/O.
 NOUNS = {"storage/model/"}
@@ -20,13 +21,14 @@ STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
 BOTH_ENDS = {"net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp", "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
-TLS = {f"net/tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
+TLS = {f"tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
 # What every room of actors/rules may include.
-RULES = STORE | {"config/limits.hpp", "actors/rules/cluster_version.hpp"}
+RULES = STORE | {"config/ip_network.hpp", "config/limits.hpp", "config/placement.hpp",
+                 "actors/rules/books_marks.hpp", "actors/rules/cluster_version.hpp"}
 
 
 def rooms(*names):
-    """What a room of actors/rules may include: these rooms, or single headers of them."""
+    """What a room of actors/rules may include: these rooms."""
     return RULES | {f"actors/rules/{name}" for name in names}
 
 
@@ -41,29 +43,26 @@ PARTS = {
     "actors/rules/amqp/": RULES,
     "actors/rules/books/": rooms("alarms/", "delivery/"),
     "actors/rules/alarms/": rooms("delivery/"),
-    "actors/rules/delivery/": rooms("books/books_marks.hpp"),  # a plain value that includes no other room
+    "actors/rules/delivery/": RULES,
     "actors/rules/links/": RULES,
     "actors/rules/": RULES,
     "actors/access/": STORE | TLS | {"actors/", "config/limits.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
-    "actors/": STORE | {"actors/", "config/limits.hpp", "config/link_limits.hpp", "config/lent_thread.hpp"},
-    "config/": NOUNS | {"actors/messages.hpp", "actors/extensions.hpp", "actors/extension_board.hpp",
-                        "actors/links/system_name.hpp", "actors/rules/delivery/placement.hpp",
-                        "actors/rules/access/ip_network.hpp"},
+    "actors/": RULES | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
+    "config/": NOUNS,
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/"},
     "net/admin/": NOUNS | {"net/client/client.hpp", "net/client/own_books.hpp", "actors/rules/", "config/"},
     "net/api/": STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/http/exchange.hpp", "actors/", "config/"},
-    "net/amqp/": STORE | SCHEMA | {"net/rpc/", "net/tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
+    "net/amqp/": STORE | SCHEMA | {"net/rpc/", "tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
                                    "actors/coordination/cluster_records.hpp",
                                    "actors/coordination/known_topics.hpp", "actors/rules/"},
-    "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"net/tls/"},
+    "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
-    "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "net/tls/", "config/"},
-    "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "net/tls/", "actors/messages.hpp",
+    "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "tls/", "config/"},
+    "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "tls/", "actors/messages.hpp",
                                               "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
                                               "actors/figures/edge_counters.hpp",
                                               "actors/figures/connection_registry.hpp", "config/"},
-    "net/tls/": NOUNS,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
     "net/message_line.hpp": set(),
     "net/plain_words.hpp": set(),
@@ -72,16 +71,17 @@ PARTS = {
     "storage/model/": {"storage/format.capnp.h"},
     "storage/": {"storage/"},
     "tests/": None,
+    "tls/": NOUNS,
 }
 
 # Library: the headers that it is known by, and who may include them.
 LIBRARIES = {
     "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http|amqp|api)/|tests/"),
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
-                    r"net/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
+                    r"net/|tls/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
     "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql(_connection|_values)?\.[ch]pp$|examples/|tests/"),
-    "OpenSSL": (r"openssl/", r"net/tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
+    "OpenSSL": (r"openssl/", r"tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
     "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite\.[ch]pp$|examples/|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
     "zstd": (r"zstd.*\.h$", r"storage/.*\.cpp$|tests/"),
@@ -161,9 +161,15 @@ def part_of(path):
     return next((part for part in PARTS if path.startswith(part)), None)
 
 
+def layer_of(path):
+    return FOLDERS.index(path.split("/")[0])
+
+
 def allowed(part, path):
+    if layer_of(path) > layer_of(part):
+        return False
     if PARTS[part] is None:
-        return not path.startswith("tests/") or part == "tests/"
+        return True
     if path.startswith(part):
         return part != "actors/rules/" or part_of(path) == part  # a room without a line gets no other room
     return any(path.startswith(each) if each.endswith("/") else path == each for each in PARTS[part])

@@ -4,8 +4,9 @@
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
-from include_rules import breaches
+from include_rules import PARTS, breaches
 
 CLEAN = {
     "actors/messages.hpp": '#include "actors/rules/a.hpp"\n#include <caf/all.hpp>\n',
@@ -47,6 +48,12 @@ class IncludeRules(unittest.TestCase):
     def test_storage_includes_nothing_else_of_ours(self):
         self.assert_one(breaches_with(storage__b_dot_cpp='#include "net/client/link.hpp"\n'),
                         "storage/ may not include net/client/link.hpp")
+
+    def test_no_line_of_the_table_lets_a_layer_include_a_later_one(self):
+        for lower, higher in (("config/", "actors/a.hpp"), ("actors/", "net/a.hpp"), ("tls/", "net/a.hpp")):
+            with mock.patch.dict(PARTS, {lower: {higher}}):
+                found = breaches_with(**{f"{lower}b.cpp": f'#include "{higher}"\n'})
+            self.assertIn(f"{lower}b.cpp:1: {lower} may not include {higher}", found)
 
     def test_actors_keep_to_the_store_and_the_limits(self):
         self.assert_one(breaches_with(actors__a_dot_cpp='#include "config/options.hpp"\n'),

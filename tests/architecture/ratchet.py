@@ -22,8 +22,8 @@ from typing import Any, NamedTuple
 from cpp_scanner import Function, Unreadable, code_lines, functions_of
 from include_rules import NOT_CODE, strip
 
-PRODUCTION = ["actors", "apps", "config", "net", "storage"]
-ASSERTING = ["actors/rules", "actors/partition", "actors/session", "storage", "net", "apps"]
+PRODUCTION = ["actors", "apps", "config", "net", "storage", "tls"]
+ASSERTING = ["actors/rules", "actors/partition", "actors/session", "storage", "tls", "net", "apps"]
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 500
 LIST = "tests/architecture/ratchet.txt"

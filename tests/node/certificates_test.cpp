@@ -1,8 +1,8 @@
 // Certificates at a whole node: what each side says of a refusal, and files that change.
 #include "tests/support/certificates.hpp"
 
-#include "net/tls/private_file.hpp"
 #include "tests/node/hosted_node.hpp"
+#include "tls/private_file.hpp"
 
 #include <catch2/catch.hpp>
 

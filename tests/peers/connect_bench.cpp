@@ -1,8 +1,8 @@
 // `waybill-connect-bench`: how long it takes until many clients are logged in that all come at
 // once. One thread stands for all of them, and shares the machine with the node.
-#include "net/tls/private_file.hpp"
-#include "net/tls/stream.hpp"
 #include "net/waybill.capnp.h"
+#include "tls/private_file.hpp"
+#include "tls/stream.hpp"
 
 #include <CLI/CLI.hpp>
 #include <capnp/rpc-twoparty.h>

@@ -1,8 +1,8 @@
 // CAs and certificates for tests, with whatever dates they want.
 #pragma once
 
-#include "net/tls/authority.hpp"
-#include "net/tls/keys.hpp"
+#include "tls/authority.hpp"
+#include "tls/keys.hpp"
 
 namespace waybill::test {
 

@@ -1,7 +1,7 @@
 // The logins that wait for a password check. Pure; times come from a steady clock.
 #pragma once
 
-#include "actors/rules/access/ip_network.hpp"
+#include "config/ip_network.hpp"
 
 #include <chrono>
 #include <deque>

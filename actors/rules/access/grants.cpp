@@ -1,7 +1,7 @@
 // Parses grants, checks calls against them, and words the refusals.
 #include "actors/rules/access/grants.hpp"
 
-#include "actors/rules/delivery/placement.hpp"
+#include "config/placement.hpp"
 #include "storage/model/types.hpp"
 
 #include <algorithm>

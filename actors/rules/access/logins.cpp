@@ -1,7 +1,7 @@
 // Judges logins by token, certificate, password and system user.
 #include "actors/rules/access/logins.hpp"
 
-#include "actors/rules/access/ip_network.hpp"
+#include "config/ip_network.hpp"
 
 #include <algorithm>
 

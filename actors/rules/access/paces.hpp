@@ -2,7 +2,7 @@
 // steady clock.
 #pragma once
 
-#include "actors/rules/access/ip_network.hpp"
+#include "config/ip_network.hpp"
 
 #include <algorithm>
 #include <chrono>

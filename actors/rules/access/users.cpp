@@ -1,7 +1,7 @@
 // The table of users, and the checks on each change to a user.
 #include "actors/rules/access/users.hpp"
 
-#include "actors/rules/access/ip_network.hpp"
+#include "config/ip_network.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 // two counts balance, or the audit names what is missing. Pure. Source: docs/internals/audit.md.
 #pragma once
 
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 #include "storage/model/records.hpp"
 #include "storage/model/tally.hpp"
 #include "storage/model/types.hpp"

@@ -1,7 +1,7 @@
 // Applies committed changes to one group's settled messages, attempts, dead letters and counts.
 #include "actors/rules/delivery/group.hpp"
 
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>

@@ -3,7 +3,7 @@
 // Source: docs/internals/delivery.md.
 #pragma once
 
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
 #include "storage/model/error.hpp"
 

@@ -3,7 +3,7 @@
 // call, so a follower can lead at once. Pure. Source: docs/internals/replication.md ("Follower").
 #pragma once
 
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/producers.hpp"
 #include "actors/rules/delivery/request_keys.hpp"

@@ -2,8 +2,8 @@
 #include "apps/waybill/cluster/directory.hpp"
 
 #include "net/admin/json.hpp"
-#include "net/tls/authority.hpp"
-#include "net/tls/private_file.hpp"
+#include "tls/authority.hpp"
+#include "tls/private_file.hpp"
 
 #include <cerrno>
 #include <chrono>

@@ -6,7 +6,7 @@
 #include "apps/waybill/common/signals.hpp"
 #include "net/client/credentials.hpp"
 #include "net/client/node_directory.hpp"
-#include "net/tls/private_file.hpp"
+#include "tls/private_file.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -5,7 +5,7 @@
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/user/certs_folder.hpp"
 #include "config/wrap.hpp"
-#include "net/tls/socket_session.hpp"
+#include "tls/socket_session.hpp"
 
 #include <netdb.h>
 #include <poll.h>

@@ -2,7 +2,7 @@
 #include "apps/waybill/user/certs_folder.hpp"
 
 #include "net/client/client.hpp"
-#include "net/tls/private_file.hpp"
+#include "tls/private_file.hpp"
 
 #include <algorithm>
 

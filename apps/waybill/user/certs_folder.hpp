@@ -2,7 +2,7 @@
 // node. A subfolder holds all that goes into the node's `tls.directory`.
 #pragma once
 
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
 #include <filesystem>
 #include <map>

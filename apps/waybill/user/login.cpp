@@ -1,7 +1,7 @@
 // `waybill login` and `logout`: a password once, and a token for the day.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/text.hpp"
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
 namespace waybill::cli {
 

@@ -3,8 +3,8 @@
 #include "net/admin/message_json.hpp"
 #include "net/api/messages/operations.hpp"
 #include "net/api/messages/session_line.hpp"
-#include "net/tls/authority.hpp"
 #include "storage/model/records_codec.hpp"
+#include "tls/authority.hpp"
 
 #include <thread>
 

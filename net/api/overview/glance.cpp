@@ -1,7 +1,7 @@
 // Asks the figures desk, and checks what the request names.
 #include "net/api/overview/glance.hpp"
 
-#include "actors/rules/delivery/placement.hpp"
+#include "config/placement.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/overview/rows.hpp"
 

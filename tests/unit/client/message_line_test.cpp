@@ -1,8 +1,8 @@
 // What both ends of a connection share: the line of RPC messages, over a socket and a clock of the
 // test's own, and the signal that wakes a loop.
 #include "net/message_line.hpp"
-#include "net/tls/stream.hpp"
 #include "net/wake_signal.hpp"
+#include "tls/stream.hpp"
 
 #include <catch2/catch.hpp>
 

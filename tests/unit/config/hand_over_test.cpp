@@ -1,7 +1,7 @@
 // The scheduling policy: everybody has a turn, nothing is forgotten, and a system ends whatever is
 // still under way.
+#include "apps/node/node_config.hpp"
 #include "config/hand_over.hpp"
-#include "config/node_config.hpp"
 
 #include <caf/all.hpp>
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 // A node's configuration as a whole: every key by file and by flag, every refusal, the sample.
-#include "config/node_config.hpp"
+#include "apps/node/node_config.hpp"
 #include "config/wrap.hpp"
 
 #include <caf/all.hpp>

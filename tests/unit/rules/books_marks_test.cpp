@@ -1,5 +1,5 @@
 // Marks of the books: what a replica says otherwise than its leader is named, and nothing else.
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 
 #include <catch2/catch.hpp>
 

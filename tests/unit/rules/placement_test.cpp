@@ -1,5 +1,5 @@
 // Where extensions serve, as a configuration says it.
-#include "actors/rules/delivery/placement.hpp"
+#include "config/placement.hpp"
 
 #include <catch2/catch.hpp>
 

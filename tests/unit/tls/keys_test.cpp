@@ -1,8 +1,8 @@
 // A node's folder of certificates, and files with secrets.
-#include "net/tls/keys.hpp"
+#include "tls/keys.hpp"
 
-#include "net/tls/private_file.hpp"
 #include "tests/support/certificates.hpp"
+#include "tls/private_file.hpp"
 
 #include <catch2/catch.hpp>
 

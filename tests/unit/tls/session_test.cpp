@@ -1,5 +1,5 @@
 // Two TLS sessions with nothing between them: who is taken, and what each side says of a refusal.
-#include "net/tls/session.hpp"
+#include "tls/session.hpp"
 
 #include "tests/support/certificates.hpp"
 

@@ -1,5 +1,5 @@
 // What the kernel says of the other end of a connection.
-#include "net/tls/socket_peer.hpp"
+#include "tls/socket_peer.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,9 +1,9 @@
 // Sets up OpenSSL's contexts for clients, servers and links between nodes.
-#include "net/tls/context.hpp"
+#include "tls/context.hpp"
 
-#include "net/tls/openssl.hpp"
-#include "net/tls/session.hpp"
 #include "storage/model/assert.hpp"
+#include "tls/openssl.hpp"
+#include "tls/session.hpp"
 
 #include <algorithm>
 

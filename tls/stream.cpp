@@ -1,9 +1,9 @@
 // Moves a TLS session's bytes over a KJ stream. KJ allows one write at a time, so reading never
 // writes: TLS's own replies go out with the next write.
-#include "net/tls/stream.hpp"
+#include "tls/stream.hpp"
 
-#include "net/tls/proxy_header.hpp"
-#include "net/tls/socket_peer.hpp"
+#include "tls/proxy_header.hpp"
+#include "tls/socket_peer.hpp"
 
 #include <kj/debug.h>
 

@@ -1,7 +1,7 @@
 // Reads a node's key files, checks them against each other, and makes its TLS contexts.
-#include "net/tls/keys.hpp"
+#include "tls/keys.hpp"
 
-#include "net/tls/private_file.hpp"
+#include "tls/private_file.hpp"
 
 #include <algorithm>
 

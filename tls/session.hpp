@@ -1,7 +1,7 @@
 // One TLS connection without its socket. The session's owner carries bytes to and from the line.
 #pragma once
 
-#include "net/tls/context.hpp"
+#include "tls/context.hpp"
 
 #include <cstdint>
 #include <span>

@@ -1,5 +1,5 @@
 // Parses and compares IPv4 and IPv6 networks.
-#include "actors/rules/access/ip_network.hpp"
+#include "config/ip_network.hpp"
 
 #include <algorithm>
 #include <charconv>

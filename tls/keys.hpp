@@ -2,8 +2,8 @@
 // part that makes connections. The files are in docs/certificates.md.
 #pragma once
 
-#include "net/tls/chain.hpp"
-#include "net/tls/context.hpp"
+#include "tls/chain.hpp"
+#include "tls/context.hpp"
 
 #include <filesystem>
 #include <map>

@@ -1,11 +1,11 @@
 // A TLS session over two buffers. OpenSSL's queue of errors belongs to the thread, which serves
 // many connections. The queue is emptied before each call, or one connection's error would end
 // another.
-#include "net/tls/session.hpp"
+#include "tls/session.hpp"
 
-#include "net/tls/openssl.hpp"
-#include "net/tls/reasons.hpp"
 #include "storage/model/assert.hpp"
+#include "tls/openssl.hpp"
+#include "tls/reasons.hpp"
 
 #include <algorithm>
 #include <array>

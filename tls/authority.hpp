@@ -1,7 +1,7 @@
 // A certificate authority (CA) of one's own, and the certificates that it signs. Keys are P-256.
 #pragma once
 
-#include "net/tls/certificate.hpp"
+#include "tls/certificate.hpp"
 
 namespace waybill::tls {
 

@@ -1,7 +1,7 @@
 // Why a TLS connection has failed, in words that say what to do.
 #pragma once
 
-#include "net/tls/session.hpp"
+#include "tls/session.hpp"
 
 namespace waybill::tls {
 

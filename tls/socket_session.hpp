@@ -1,7 +1,7 @@
 // TLS over a non-blocking socket, for callers that wait with poll(2) and not with KJ.
 #pragma once
 
-#include "net/tls/session.hpp"
+#include "tls/session.hpp"
 
 namespace waybill::tls {
 

@@ -1,5 +1,5 @@
 // Parses PEM certificates and keys, and extracts a certificate's facts.
-#include "net/tls/openssl.hpp"
+#include "tls/openssl.hpp"
 
 #include <algorithm>
 #include <array>

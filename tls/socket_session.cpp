@@ -1,5 +1,5 @@
 // Moves a TLS session's bytes to and from a non-blocking socket.
-#include "net/tls/socket_session.hpp"
+#include "tls/socket_session.hpp"
 
 #include <cerrno>
 

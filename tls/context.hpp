@@ -3,7 +3,7 @@
 // session is not checked again.
 #pragma once
 
-#include "net/tls/certificate.hpp"
+#include "tls/certificate.hpp"
 
 #include <memory>
 #include <optional>

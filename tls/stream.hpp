@@ -1,8 +1,8 @@
 // TLS over KJ's streams, and plain text and TLS on one port, told apart by their first bytes.
 #pragma once
 
-#include "net/tls/client_origin.hpp"
-#include "net/tls/session.hpp"
+#include "tls/client_origin.hpp"
+#include "tls/session.hpp"
 
 #include <kj/async-io.h>
 

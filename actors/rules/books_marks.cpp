@@ -1,5 +1,5 @@
 // Makes digests of the books, and compares the marks of two replicas.
-#include "actors/rules/books/books_marks.hpp"
+#include "actors/rules/books_marks.hpp"
 
 #include "storage/model/entry.hpp"
 

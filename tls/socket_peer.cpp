@@ -1,5 +1,5 @@
 // Asks the kernel for the address and the owner of a socket's other end.
-#include "net/tls/socket_peer.hpp"
+#include "tls/socket_peer.hpp"
 
 #include <algorithm>
 #include <array>

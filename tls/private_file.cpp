@@ -1,5 +1,5 @@
 // Reads small files with a check of their mode, and replaces them atomically.
-#include "net/tls/private_file.hpp"
+#include "tls/private_file.hpp"
 
 #include "storage/model/text_encoding.hpp"
 

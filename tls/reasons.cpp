@@ -1,7 +1,7 @@
 // Words for TLS alerts and for OpenSSL's errors.
-#include "net/tls/reasons.hpp"
+#include "tls/reasons.hpp"
 
-#include "net/tls/openssl.hpp"
+#include "tls/openssl.hpp"
 
 namespace waybill::tls {
 

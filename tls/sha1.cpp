@@ -1,5 +1,5 @@
 // SHA-1 by OpenSSL.
-#include "net/tls/sha1.hpp"
+#include "tls/sha1.hpp"
 
 #include <openssl/sha.h>
 

@@ -1,7 +1,7 @@
 // A node's own certificate chain, as a peer will see it in a handshake.
 #pragma once
 
-#include "net/tls/certificate.hpp"
+#include "tls/certificate.hpp"
 
 #include <cstdint>
 

@@ -1,8 +1,8 @@
 // Makes keys, CAs and certificates with OpenSSL. Source: RFC 5280, section 4.2.
-#include "net/tls/authority.hpp"
+#include "tls/authority.hpp"
 
-#include "net/tls/openssl.hpp"
 #include "storage/model/assert.hpp"
+#include "tls/openssl.hpp"
 
 #include <openssl/rand.h>
 

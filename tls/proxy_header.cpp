@@ -1,5 +1,5 @@
 // Recognises and parses PROXY protocol headers. Extensions behind the addresses are skipped.
-#include "net/tls/proxy_header.hpp"
+#include "tls/proxy_header.hpp"
 
 #include <array>
 #include <cstring>

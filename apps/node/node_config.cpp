@@ -1,5 +1,5 @@
 // Puts defaults, file and flags together, checks them, and hands CAF its settings.
-#include "config/node_config.hpp"
+#include "apps/node/node_config.hpp"
 
 #include "actors/extension_board.hpp"
 #include "actors/links/system_name.hpp"

@@ -1,7 +1,7 @@
 // Runs OpenSSL's verification to its end, past every error, to learn the whole path.
-#include "net/tls/chain.hpp"
+#include "tls/chain.hpp"
 
-#include "net/tls/openssl.hpp"
+#include "tls/openssl.hpp"
 
 #include <algorithm>
 #include <array>

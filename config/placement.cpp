@@ -1,5 +1,5 @@
 // Parses the placements of extensions, and matches names against patterns.
-#include "actors/rules/delivery/placement.hpp"
+#include "config/placement.hpp"
 
 #include "storage/model/types.hpp"
 

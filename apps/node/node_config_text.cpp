@@ -1,5 +1,5 @@
 // A node's texts about its configuration: the help, the version, and the configuration itself.
-#include "config/node_config.hpp"
+#include "apps/node/node_config.hpp"
 
 #include "config/wrap.hpp"
 

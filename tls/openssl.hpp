@@ -1,7 +1,7 @@
 // OpenSSL's objects with owners, for the sources of this folder alone.
 #pragma once
 
-#include "net/tls/certificate.hpp"
+#include "tls/certificate.hpp"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
