@@ -54,12 +54,16 @@ add_library(waybill_figures STATIC
   figures/client_lists.cpp figures/connection_registry.cpp figures/node_history.cpp)
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
+# The text of the coordinator's records, which the command line reads too: no CAF.
+add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp)
+target_link_libraries(waybill_records PUBLIC waybill_rules)
+
 # The actors: thin shells around the rules and the store.
 add_library(waybill_actors STATIC
   context.cpp crossing.cpp extension_board.cpp limit_gauge.cpp process_figures.cpp
   figures/stop_survey.cpp
-  coordination/cluster_records.cpp coordination/embedded_coordinator.cpp
-  coordination/known_topics.cpp coordination/record_mirror.cpp coordination/record_write.cpp
+  coordination/embedded_coordinator.cpp
+  coordination/record_mirror.cpp coordination/record_write.cpp
   coordination/zookeeper_closing.cpp coordination/zookeeper_coordinator.cpp
   coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
   coordination/zookeeper_session.cpp
@@ -89,7 +93,7 @@ add_library(waybill_actors STATIC
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp
   partition/leading/drop_counter.cpp session/edge_survey.cpp)
-target_link_libraries(waybill_actors PUBLIC waybill_rules waybill_figures waybill_storage CAF::core
+target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_storage CAF::core
                       PRIVATE waybill_tls zookeeper::zookeeper_mt)
 
 # Users, their logins, and the log of what they do.
@@ -106,6 +110,7 @@ waybill_units(waybill_rules
   HOT replication "/(links|replication)/"
   HOT serving "/(access|books|serving)/|/books_marks")
 waybill_units(waybill_amqp_rules HOT all .)
+waybill_units(waybill_records)
 waybill_units(waybill_figures
   HOT counters "/(edge_counters|figures_board|leader_tally|partition_figures|publish_times)[.]")
 waybill_units(waybill_actors PRECOMPILED caf
