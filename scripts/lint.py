@@ -18,7 +18,7 @@ EXEMPT = "scripts/lint-exempt.txt"
 # At the top of the tree, these folders hold what builds and nodes have written.
 NO_SOURCES = ("build*", "*-data", "waybill-cluster")
 # Programs in other folders import from these.
-IMPORTED = ["tests/system", "tests/chaos", "tests/peers", "tests/architecture", "tests/amqp/examples", "tests/api"]
+IMPORTED = ["tests/system", "tests/chaos", "tests/architecture", "tests/api"]
 # What clang-tidy reads in a tree whose history does not show the last change.
 WITHOUT_HISTORY = ("actors/rules/replication/", "net/rpc/convert_edges.cpp")
 CPP = "*.[ch]pp"

@@ -9,7 +9,7 @@ from typing import Any, Iterator, Mapping, Optional
 
 import jsonschema  # type: ignore[import]
 
-from programs import must
+from support.checks import must
 
 Query = Mapping[str, Any]
 

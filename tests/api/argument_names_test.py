@@ -3,7 +3,8 @@
 from typing import Any, Optional
 
 from commands import bury, dead_in, job_lines, publish, same
-from nodes import Served, a_node, must, parse_bin, say, until
+from nodes import Served, a_node, parse_bin
+from support.checks import must, say, until
 
 ORDERS = "/v1/topics/orders"
 BILLING = f"{ORDERS}/groups/billing"

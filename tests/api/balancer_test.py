@@ -17,8 +17,9 @@ from typing import Iterator
 
 import pika  # type: ignore[import]
 
-from nodes import Api, CommandLine, Served, a_node, must, parse_bin, say, until
-from programs import free_port, run
+from nodes import Api, CommandLine, Served, a_node, parse_bin
+from support.checks import must, say, until
+from support.programs import free_port, run
 
 CLIENT = "192.0.2.7"  # only ever written into headers: all connections stay on loopback
 SIGNATURE = b"\r\n\r\n\0\r\nQUIT\n"

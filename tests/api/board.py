@@ -3,8 +3,9 @@ import json
 import time
 from typing import Any
 
-from nodes import Api, must
-from programs import CommandLine
+from nodes import Api
+from support.checks import must
+from support.programs import CommandLine
 
 # A list, and the command whose objects its items begin with.
 COMMANDS = {"/v1/topics": ("topic", "list"), "/v1/groups": ("group", "list"), "/v1/partitions": ("partition", "list"),

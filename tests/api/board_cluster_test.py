@@ -8,8 +8,9 @@ import subprocess
 import time
 from typing import Any
 
-from nodes import Api, Three, a_cluster, must, parse_bin, say, until
+from nodes import Api, Three, a_cluster, parse_bin
 from board import LISTS, bury, equals_the_command_line, shapes
+from support.checks import must, say, until
 
 BILLING = "/v1/topics/orders/groups/billing"
 

@@ -7,8 +7,9 @@ import json
 import pathlib
 from typing import Any
 
-from nodes import Api, Served, a_node, must, parse_bin, say, until
+from nodes import Api, Served, a_node, parse_bin
 from board import LISTS, begins_with, bury, equals_the_command_line, shapes
+from support.checks import must, say, until
 
 FULL = "mailbox ‹id› is full"
 MARKUP = "=cmd|<b>x</b>"

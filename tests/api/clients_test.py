@@ -10,8 +10,9 @@ from typing import Any
 
 import pika  # type: ignore[import]
 
-from nodes import Api, Served, a_node, must, parse_bin, say, until
-from programs import free_port
+from nodes import Api, Served, a_node, parse_bin
+from support.checks import must, say, until
+from support.programs import free_port
 
 AMQP_PORT = free_port()
 TAKE = "/v1/topics/orders/groups/billing/take"

@@ -2,7 +2,8 @@
 import json
 from typing import Any, Optional
 
-from nodes import Api, CommandLine, must, until
+from nodes import Api, CommandLine
+from support.checks import must, until
 
 
 def publish(waybill: CommandLine, topic: str, messages: list[dict[str, Any]]) -> None:

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """A redrive goes on when its partition's leader is killed, and the books balance; moves, rebalance and drain are jobs."""
-from nodes import Api, Three, a_cluster, must, parse_bin, say, until
+from nodes import Api, Three, a_cluster, parse_bin
 from commands import bury, dead_in, ended, job_lines, publish, same
+from support.checks import must, say, until
 
 GROUP = "/v1/topics/orders/groups/billing"
 LETTERS = 400

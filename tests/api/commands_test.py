@@ -6,9 +6,10 @@ import json
 import pathlib
 from typing import Any, Optional
 
-from nodes import Api, Served, a_node, must, parse_bin, say, until
+from nodes import Api, Served, a_node, parse_bin
 from api_client import Description
 from commands import bury, dead_in, ended, job_lines, publish, publish_expired, same
+from support.checks import must, say, until
 
 PARTS = pathlib.Path(__file__).resolve().parents[2] / "net" / "api" / "openapi"
 ORDERS = "/v1/topics/orders"

@@ -13,8 +13,9 @@ import socket
 import struct
 from typing import Any, Iterator
 
-from nodes import Api, Served, a_node, must, parse_bin, say, until
-from programs import run
+from nodes import Api, Served, a_node, parse_bin
+from support.checks import must, say, until
+from support.programs import run
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs" / "http.md"
 PASSWORD = "a password: of anna's"

@@ -5,7 +5,8 @@ import json
 import time
 from typing import Any
 
-from nodes import Api, Served, a_node, must, parse_bin, say, until
+from nodes import Api, Served, a_node, parse_bin
+from support.checks import must, say, until
 
 
 class Group:

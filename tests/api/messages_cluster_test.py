@@ -8,7 +8,8 @@ import threading
 import time
 from typing import Any, Callable, Optional
 
-from nodes import Api, Three, a_cluster, must, parse_bin, say, until
+from nodes import Api, Three, a_cluster, parse_bin
+from support.checks import must, say, until
 
 ORDERS = "/v1/topics/orders/"
 

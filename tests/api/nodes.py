@@ -7,25 +7,14 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
-from typing import Any, Callable, Iterator, TypeVar
+from typing import Any, Iterator
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "system"))
 from api_client import Api  # noqa: E402
-from programs import CommandLine, Node, free_port, must, parse_bin, run, say  # noqa: E402
+from support.checks import say, until  # noqa: E402
+from support.programs import CommandLine, Node, Word, free_port, parse_bin, run  # noqa: E402
 
-__all__ = ["Api", "CommandLine", "Served", "Three", "a_cluster", "a_node", "must", "parse_bin", "say", "until"]
-Found = TypeVar("Found")
-
-
-def until(what: str, found: Callable[[], Found], seconds: float = 60) -> Found:
-    """@returns the first true value of `found`"""
-    deadline = time.monotonic() + seconds
-    while not (value := found()):
-        must(what, time.monotonic() < deadline)
-        time.sleep(0.05)
-    return value
+__all__ = ["Api", "CommandLine", "Served", "Three", "a_cluster", "a_node", "parse_bin"]
 
 
 def ready(address: str) -> Api:
@@ -91,8 +80,8 @@ def a_cluster(binaries: pathlib.Path, *options: str) -> Iterator[Three]:
     """`options`: of `waybill cluster up`."""
     with tempfile.TemporaryDirectory(prefix="waybill-api-") as directory:
         three = Three(binaries, pathlib.Path(directory))
-        words = [three.waybill.program, "cluster", "up", "--json", "--dir", three.work / "cluster",
-                 "--waybilld", binaries / "waybilld" / "waybilld", *options]
+        words: list[Word] = [three.waybill.program, "cluster", "up", "--json", "--dir", three.work / "cluster",
+                             "--waybilld", binaries / "waybilld" / "waybilld", *options]
         with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=os.environ) as process:
             try:
                 assert process.stdout

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """What a node answers outside of /v1, with pages or without: the sanitizers' build has none. tests/console has the rest."""
-from nodes import a_node, must, parse_bin, say
+from nodes import a_node, parse_bin
+from support.checks import must, say
 
 
 def main() -> None:

@@ -10,7 +10,8 @@ import select
 import socket
 import urllib.request
 
-from nodes import Served, a_node, must, parse_bin, say, until
+from nodes import Served, a_node, parse_bin
+from support.checks import must, say, until
 
 PUBLISH = b"POST /v1/topics/orders/messages HTTP/1.1\r\nHost: localhost\r\n"
 CHUNKED = PUBLISH + b"Transfer-Encoding: chunked\r\n\r\n"

@@ -8,7 +8,8 @@ import subprocess
 import time
 from typing import Any, Optional
 
-from nodes import Api, Served, a_node, must, parse_bin, say, until
+from nodes import Api, Served, a_node, parse_bin
+from support.checks import must, say, until
 
 MANUAL = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "http.md"
 

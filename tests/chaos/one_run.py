@@ -17,11 +17,11 @@ from cluster import ZOOKEEPER, Cluster
 from faults import FAULTS, IN_SYNC_PATIENCE
 from findings import Findings
 from load import Load, Progress
-from main_job import real_input
 from network import Loopback, Namespaces
-from programs import say
 from scene import Scene
 from stalls import dead_ends, stalls
+from support.checks import say
+from support.inputs import real_input
 
 TOPIC = "chaos"
 PARTITIONS = 6

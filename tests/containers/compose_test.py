@@ -8,8 +8,9 @@ from typing import Any
 
 import yaml  # type: ignore[import]
 
-from engine import Container, Engine, Spec, attempt, check, http, main, run, until
+from engine import Container, Engine, Spec, attempt, http, main, run, until
 from images import SOURCE
+from support.checks import must
 
 
 def spec_of(engine: Engine, name: str, service: dict[str, Any]) -> Spec:
@@ -37,15 +38,15 @@ def check_addresses(node: Container, services: dict[str, Any], names: list[str])
     until("the console knows every node", lambda: all(rows().get(name, {}).get("http_address") for name in names))
     for name in names:
         row = rows()[name]
-        check("nodes and clients are told the service's name",
-              (row["nodes"], row["clients"]) == (f"{name}:7412", f"{name}:7411"), row)
-        check("the console links to the published port", f"{row['http_address']}:7413" in services[name]["ports"], row)
+        must("nodes and clients are told the service's name",
+             (row["nodes"], row["clients"]) == (f"{name}:7412", f"{name}:7411"), row)
+        must("the console links to the published port", f"{row['http_address']}:7413" in services[name]["ports"], row)
 
 
 def test(engine: Engine) -> None:
     services = yaml.safe_load((SOURCE / "compose.yaml").read_text())["services"]
-    check("ports are published on loopback only",
-          all(port.startswith("127.0.0.1:") for each in services.values() for port in each.get("ports", [])))
+    must("ports are published on loopback only",
+         all(port.startswith("127.0.0.1:") for each in services.values() for port in each.get("ports", [])))
     specs = {name: spec_of(engine, name, service) for name, service in services.items()}
     current = [name for name in specs if name != "zookeeper"]
     if engine.options.previous:
@@ -68,18 +69,18 @@ def test(engine: Engine) -> None:
     lines = "".join(f"{number}\n" for number in range(30))
     run(*client, "publish", "orders", "--key-field", 1, given=lines)
     consumed = run(*nodes["waybill-3"].inside("waybill", "consume", "orders", "--group", "billing", "--max", 30))
-    check("every message arrives", sorted(consumed.split()) == sorted(lines.split()), consumed)
+    must("every message arrives", sorted(consumed.split()) == sorted(lines.split()), consumed)
     check_addresses(first, services, current)
-    check("the log has the published AMQP port", "amqp://127.0.0.1:5673" in nodes["waybill-2"].log())
+    must("the log has the published AMQP port", "amqp://127.0.0.1:5673" in nodes["waybill-2"].log())
 
     run(*first.inside("waybill", "node", "can-stop", "--wait", "2m"))
     second = nodes["waybill-2"]
     status, output = attempt(*second.inside("waybill", "node", "can-stop", "--wait", "0", "--json"))
-    check("a second node is told to wait for the first",
-          status == 1 and "waybill-1" in json.loads(output.splitlines()[0])["says"], output)
-    check("the first stops cleanly", first.stop() == 0)
+    must("a second node is told to wait for the first",
+         status == 1 and "waybill-1" in json.loads(output.splitlines()[0])["says"], output)
+    must("the first stops cleanly", first.stop() == 0)
     status, output = attempt(*second.inside("waybill", "node", "can-stop"))
-    check("and is then missed", status == 1 and "orders/0" in output, output)
+    must("and is then missed", status == 1 and "orders/0" in output, output)
     first = Container(engine, first.spec)
     run(*second.inside("waybill", "node", "can-stop", "--wait", "100s"))  # before the reservation would expire
     run(engine.waybill, "--server", first.address, "audit")

@@ -3,6 +3,7 @@
 All of it is in namespaces that end with the test. Needs root."""
 import argparse
 import dataclasses
+import functools
 import itertools
 import os
 import shlex
@@ -11,28 +12,18 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from images import Image, built_image, imitated_image
+from support import checks
+from support.checks import must
 
 DEADLINE = 180  # seconds
 WORK = "CONTAINER_TEST_FOLDER"
-
-
-def check(what: str, holds: object, found: object = "") -> None:
-    if not holds:
-        raise AssertionError(f"not true: {what}\n{found}")
-
-
-def until(what: str, holds: Callable[[], object]) -> None:
-    deadline = time.monotonic() + DEADLINE
-    while not holds():
-        check(f"{what}, within {DEADLINE} s", time.monotonic() < deadline)
-        time.sleep(0.1)
+until = functools.partial(checks.until, timeout=DEADLINE)
 
 
 def attempt(*command: object, given: str = "") -> tuple[int, str]:
@@ -43,7 +34,7 @@ def attempt(*command: object, given: str = "") -> tuple[int, str]:
 
 def run(*command: object, given: str = "") -> str:
     status, output = attempt(*command, given=given)
-    check(f"`{shlex.join(map(str, command))}` succeeds", status == 0, output)
+    must(f"`{shlex.join(map(str, command))}` succeeds", status == 0, output)
     return output
 
 
@@ -85,7 +76,7 @@ class Container:
                 cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log)
         assert self.process.stdin and self.process.stdout
         self.pid = int(self.process.stdout.readline() or 0)
-        check("the container's root is mounted", self.pid, self.log())
+        must("the container's root is mounted", self.pid, self.log())
         run("ip", "-batch", "-", given=f"link add to{number} type veth peer name eth0 netns {self.pid}\n"
                                        f"link set to{number} master lan up\n")
         run("nsenter", "-t", self.pid, "-n", "ip", "-batch", "-",
@@ -132,7 +123,7 @@ class Container:
 
     def wait_until_ready(self, port: int = 7413, path: str = "/health/ready") -> None:
         def is_ready() -> bool:
-            check(f"{self.spec.hostname} runs", self.process.poll() is None)
+            must(f"{self.spec.hostname} runs", self.process.poll() is None)
             return http(f"http://{self.address}:{port}{path}")[0] == 200
         until(f"{self.spec.hostname} is ready", is_ready)
 

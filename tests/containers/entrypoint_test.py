@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pika  # type: ignore[import]
 
-from engine import Container, Engine, Spec, attempt, check, http, main, run
+from engine import Container, Engine, Spec, attempt, http, main, run
+from support.checks import must
 
 DATA = "/var/lib/waybill"
 SINGLE = {"WAYBILLD_NODE_ALLOW_SINGLE": "true"}
@@ -20,24 +21,24 @@ def serves_from_a_volume(engine: Engine) -> None:
     node = Container(engine, spec)
     node.wait_until_ready()
     status = Path(f"/proc/{node.pid}/status").read_text()
-    check("the node is process 1, and not root",
-          re.search(r"Name:\twaybilld\n.*\nUid:\t10001\t.*\nNSpid:[^\n]*\t1\n", status, re.DOTALL), status)
-    check("its root is read-only", "Read-only file system" in attempt(*node.inside("touch", "/tmp/file"))[1])
+    must("the node is process 1, and not root",
+         re.search(r"Name:\twaybilld\n.*\nUid:\t10001\t.*\nNSpid:[^\n]*\t1\n", status, re.DOTALL), status)
+    must("its root is read-only", "Read-only file system" in attempt(*node.inside("touch", "/tmp/file"))[1])
     run(*node.inside("waybill", "topic", "create", "orders"))
     code, output = attempt(engine.waybill, "--server", node.address, "topic", "list")
-    check("a client without a login is refused", code == 1 and "orders" not in output, output)
+    must("a client without a login is refused", code == 1 and "orders" not in output, output)
 
     url = run(*node.inside("waybill", "user", "add", "shop", "--publish", "*", "--consume", "*/*", "--url", "broker"))
     client = ("env", f"WAYBILL_URL={url.strip()}", engine.waybill)
     run(*client, "publish", "orders", "--body", "two boxes")
     code, output = attempt(*node.inside("waybill", "node", "can-stop", "--wait", "1h"))
-    check("a hook does not wait for replicas that do not exist", code == 1 and "only replica" in output, output)
-    check("SIGTERM stops the node cleanly", node.stop() == 0)
+    must("a hook does not wait for replicas that do not exist", code == 1 and "only replica" in output, output)
+    must("SIGTERM stops the node cleanly", node.stop() == 0)
 
     node = Container(engine, spec)
     node.wait_until_ready()
-    check("a new container has the message, and the CA",
-          run(*client, "consume", "orders", "--group", "billing", "--max", "1") == "two boxes\n")
+    must("a new container has the message, and the CA",
+         run(*client, "consume", "orders", "--group", "billing", "--max", "1") == "two boxes\n")
     node.stop()
 
 
@@ -46,45 +47,45 @@ def refuses_volatile_data(engine: Engine) -> None:
     on_tmpfs = dataclasses.replace(on_overlay, volumes={DATA: "tmpfs"}, read_only=True)
     for spec, file_system, alarm in (on_overlay, "overlayfs", "data-in-container"), (on_tmpfs, "tmpfs", "data-in-memory"):
         node = Container(engine, spec)
-        check(f"{file_system} is refused, with a remedy", node.wait() == 1 and all(
+        must(f"{file_system} is refused, with a remedy", node.wait() == 1 and all(
             each in node.log() for each in (DATA, file_system, "Mount a volume", "node.allow-volatile")))
-        check("nothing was written", not (node.folder / "upper" / DATA[1:]).exists())
+        must("nothing was written", not (node.folder / "upper" / DATA[1:]).exists())
         node = Container(engine, dataclasses.replace(spec, arguments=["--node.allow-volatile"]))
         node.wait_until_ready()
         alarms = attempt(*node.inside("waybill", "alarms"))[1]
-        check(f"when it is allowed, {alarm} is raised", alarm in alarms, alarms)
+        must(f"when it is allowed, {alarm} is raised", alarm in alarms, alarms)
         node.stop()
 
 
 def trial_is_open(engine: Engine) -> None:
     node = Container(engine, Spec("trial", engine.images["waybill"], ["trial"], read_only=False))
     node.wait_until_ready()
-    check("the trial says what it allows",
-          all(each in node.log() for each in ("net.allow-insecure", "node.allow-single", "node.allow-volatile")))
+    must("the trial says what it allows",
+         all(each in node.log() for each in ("net.allow-insecure", "node.allow-single", "node.allow-volatile")))
     with pika.BlockingConnection(pika.ConnectionParameters(node.address)) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         channel.queue_declare("jobs", durable=True)
         channel.basic_publish("", "jobs", b"paint", mandatory=True)
-        check("an AMQP client gets its message", next(channel.consume("jobs", inactivity_timeout=60))[2] == b"paint")
+        must("an AMQP client gets its message", next(channel.consume("jobs", inactivity_timeout=60))[2] == b"paint")
     run(engine.waybill, "--server", node.address, "topic", "create", "orders")
-    check("the API is open", "orders" in http(f"http://{node.address}:7413/v1/topics")[1])
-    check("other machines cannot reserve a stop", http(f"http://{node.address}:7413/health/reserve-stop", "POST")[0] == 403)
+    must("the API is open", "orders" in http(f"http://{node.address}:7413/v1/topics")[1])
+    must("other machines cannot reserve a stop", http(f"http://{node.address}:7413/health/reserve-stop", "POST")[0] == 403)
     node.stop()
 
 
 def other_arguments(engine: Engine) -> None:
     image = engine.images["waybill"]
     node = Container(engine, Spec("broker", image))
-    check("without settings no node starts", node.wait() == 2 and "node.allow-single" in node.log())
+    must("without settings no node starts", node.wait() == 2 and "node.allow-single" in node.log())
     node = Container(engine, Spec("broker", image, ["waybill", "--version"]))
-    check("another command runs instead of a node", node.wait() == 0 and node.log().startswith("waybill "))
+    must("another command runs instead of a node", node.wait() == 0 and node.log().startswith("waybill "))
     node = Container(engine, Spec("broker", image, ["--config-file=/dev/null", "--dump-config"]))
-    check("another file replaces the image's, but does not allow volatile data",
-          node.wait() == 0 and '"*:7411"' not in node.log() and "allow-volatile = false" in node.log())
+    must("another file replaces the image's, but does not allow volatile data",
+         node.wait() == 0 and '"*:7411"' not in node.log() and "allow-volatile = false" in node.log())
     server = Container(engine, Spec("zk-9", engine.images["zookeeper"], environment={"ZOOKEEPER_SERVERS": "zk-0,zk-1"},
                                     read_only=False))
-    check("a ZooKeeper server that is not listed says so", server.wait() == 1 and "zk-9" in server.log())
+    must("a ZooKeeper server that is not listed says so", server.wait() == 1 and "zk-9" in server.log())
 
 
 def test(engine: Engine) -> None:

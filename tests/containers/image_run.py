@@ -13,8 +13,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from engine import check, folder_on_disk
+from engine import folder_on_disk
 from images import SOURCE, built_image
+from support.checks import must
 
 
 def call(*command: object) -> str:
@@ -42,10 +43,10 @@ def build_images(options: argparse.Namespace, work: Path) -> None:
         Path(call(*buildah, "mount", call(*buildah, "from", "--pull-never", stage))).rename(root)
         config = json.loads(call(*buildah, "inspect", "--type", "image", stage))["OCIv1"]["config"]
         image = built_image(stage, root)
-        check("the tests read the Dockerfile as buildah does",
-              (config["User"], config["Entrypoint"]) == (f"{image.user}:{image.user}", image.entrypoint)
-              and {**image.environment, **dict(each.split("=", 1) for each in config.get("Env", []))} == image.environment,
-              config)
+        must("the tests read the Dockerfile as buildah does",
+             (config["User"], config["Entrypoint"]) == (f"{image.user}:{image.user}", image.entrypoint)
+             and {**image.environment, **dict(each.split("=", 1) for each in config.get("Env", []))} == image.environment,
+             config)
         print(f"built {stage}: {call('du', '-sm', root).split()[0]} MiB", flush=True)
 
 

@@ -8,8 +8,9 @@ import subprocess
 import threading
 import time
 
-from engine import DEADLINE, Container, Engine, attempt, check, http, main, run, until
+from engine import DEADLINE, Container, Engine, attempt, http, main, run, until
 from manifests import Manifests
+from support.checks import must
 
 
 class Traffic:
@@ -39,11 +40,11 @@ class Traffic:
     def finish(self) -> None:
         self.finished.set()
         self.feeder.join()
-        check("every message is confirmed", self.process.wait(DEADLINE) == 0)
-        check("each has a receipt", len(self.receipts.read_text().splitlines()) == self.sent)
+        must("every message is confirmed", self.process.wait(DEADLINE) == 0)
+        must("each has a receipt", len(self.receipts.read_text().splitlines()) == self.sent)
         run(*self.client, "verify", "--file", self.receipts, "--quiet")
         consumed = run(*self.client, "consume", "orders", "--group", "billing", "--max", self.sent)
-        check("each is delivered", sorted(map(int, consumed.split())) == list(range(self.sent)))
+        must("each is delivered", sorted(map(int, consumed.split())) == list(range(self.sent)))
         print(f"{self.sent} receipts are proved")
 
 
@@ -82,9 +83,9 @@ class Cluster:
         node = self.nodes[number]
         run(*node.inside(*self.manifests.container("waybill")["lifecycle"]["preStop"]["exec"]["command"]))
         self.down.add(number)
-        check("one node stops at a time", len(self.down) == 1, self.down)
-        check("it stops cleanly", node.stop() == 0)
-        check("no other was let go meanwhile", len(self.down) == 1, self.down)
+        must("one node stops at a time", len(self.down) == 1, self.down)
+        must("it stops cleanly", node.stop() == 0)
+        must("no other was let go meanwhile", len(self.down) == 1, self.down)
         self.down.remove(number)
         self.replace(number)
 
@@ -121,7 +122,7 @@ def test(engine: Engine) -> None:
     token.write_text(run(*cluster.waybill("user", "add", "shop", "--administer", "--token")))
     status, output = attempt("nsenter", "-t", cluster.nodes[0].pid, "-n", engine.waybill, "--server", "127.0.0.1",
                              "topic", "list")
-    check("a forwarded port needs a login", status == 1 and "orders" not in output, output)
+    must("a forwarded port needs a login", status == 1 and "orders" not in output, output)
     engine.register(["waybill.waybill.svc"], cluster.nodes[0].address)  # the client must learn the other names
     traffic = Traffic(engine, [str(engine.waybill), "--server", "waybill.waybill.svc", "--secret-file", str(token),
                                "--ca", str(cluster.manifests.folder / "certs/ca.crt")])

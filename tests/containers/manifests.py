@@ -7,8 +7,9 @@ from typing import Any
 
 import yaml  # type: ignore[import]
 
-from engine import Engine, Spec, check, run
+from engine import Engine, Spec, run
 from images import SOURCE
+from support.checks import must
 
 FOLDER = "packaging/kubernetes"
 
@@ -47,13 +48,13 @@ class Manifests:
         stateful_set = self.objects["StatefulSet", name]["spec"]
         template, container = stateful_set["template"], self.container(name)
         service = self.objects["Service", stateful_set["serviceName"]]["spec"]
-        check("pods have names before they are ready",
-              service["clusterIP"] == "None" and service["publishNotReadyAddresses"]
-              and service["selector"] == template["metadata"]["labels"])
-        check("pods start together", stateful_set["podManagementPolicy"] == "Parallel")
+        must("pods have names before they are ready",
+             service["clusterIP"] == "None" and service["publishNotReadyAddresses"]
+             and service["selector"] == template["metadata"]["labels"])
+        must("pods start together", stateful_set["podManagementPolicy"] == "Parallel")
         image = self.engine.images[container["image"].removeprefix("waybill-")]
         security = template["spec"]["securityContext"]
-        check("the pod has the image's user", security["runAsUser"] == security["fsGroup"] == image.user)
+        must("the pod has the image's user", security["runAsUser"] == security["fsGroup"] == image.user)
         volumes = {each["name"]: each for each in template["spec"].get("volumes", [])}
         mounts: dict[str, Path | str] = {
             each["mountPath"]: self.volume(pod, volumes.get(each["name"], {}), image.user)
@@ -79,7 +80,7 @@ class Manifests:
         secret = volume["secret"]
         generator = next(each for each in self.kustomization["secretGenerator"] if each["name"] == secret["secretName"])
         sources = {each.rpartition("=")[0] or Path(each).name: each.rpartition("=")[2] for each in generator["files"]}
-        check("the CA's key stays out of the cluster", not any(each.endswith("ca.key") for each in sources.values()))
+        must("the CA's key stays out of the cluster", not any(each.endswith("ca.key") for each in sources.values()))
         folder = self.engine.folder / f"secret-{pod}"
         for item in secret["items"]:
             file = folder / item["path"]

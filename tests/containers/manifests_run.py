@@ -17,9 +17,10 @@ from pathlib import Path
 
 import yaml  # type: ignore[import]
 
-from engine import WORK, attempt, check, run, until
+from engine import WORK, attempt, run, until
 from images import SOURCE
 from manifests import copy_with_certificates
+from support.checks import must
 
 
 def start_api_server(work: Path) -> list[str]:
@@ -61,9 +62,9 @@ def check_manifests(work: Path, waybill: Path) -> None:
 def check_compose() -> None:
     project = json.loads(run("docker-compose", "-f", SOURCE / "compose.yaml", "config", "--format", "json"))
     services = yaml.safe_load((SOURCE / "compose.yaml").read_text())["services"]
-    check("Compose reads the settings that compose_test.py uses",
-          {name: each.get("environment") for name, each in project["services"].items()}
-          == {name: each.get("environment") for name, each in services.items()}, project)
+    must("Compose reads the settings that compose_test.py uses",
+         {name: each.get("environment") for name, each in project["services"].items()}
+         == {name: each.get("environment") for name, each in services.items()}, project)
     print("docker-compose accepts", ", ".join(project["services"]))
 
 

@@ -7,7 +7,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from engine import attempt, check, http, run, until
+from engine import attempt, http, run, until
+from support.checks import must
 
 SERVICE_LINKS = ("WAYBILLD_SERVICE_HOST=10.0.0.1", "WAYBILLD_SERVICE_PORT=7411", "WAYBILLD_SERVICE_PORT_RPC=7411",
                  "WAYBILLD_PORT=tcp://10.0.0.1:7411", "WAYBILLD_PORT_7411_TCP=tcp://10.0.0.1:7411",
@@ -21,16 +22,16 @@ def environment(waybilld: Path, work: Path) -> None:
     for group, lines in re.findall(r"^\[(\w+)\]\n(.*?)(?=^\[|\Z)", defaults, re.MULTILINE | re.DOTALL):
         for name, value in re.findall(r'^([\w-]+) = "?(.*?)"?$', lines, re.MULTILINE):
             variables.append(f"WAYBILLD_{group}_{name}".upper().replace("-", "_") + f"={value}")
-    check("every key has a variable", len(variables) > 100 and run("env", *variables, waybilld, "--dump-config") == defaults)
-    check("other variables are ignored",
-          run("env", "WAYBILLD=/usr/bin/waybilld", *SERVICE_LINKS, waybilld, "--dump-config") == defaults)
+    must("every key has a variable", len(variables) > 100 and run("env", *variables, waybilld, "--dump-config") == defaults)
+    must("other variables are ignored",
+         run("env", "WAYBILLD=/usr/bin/waybilld", *SERVICE_LINKS, waybilld, "--dump-config") == defaults)
 
     file = work / "node.ini"
     file.write_text("[node]\nid = file\nrack = file\ndata-dir = file\n")
     settings = run("env", "WAYBILLD_NODE_ID=variable", "WAYBILLD_NODE_RACK=variable\r", waybilld, f"--config-file={file}",
                    "--node.id=flag", "--dump-config")
-    check("a variable overrides the file, and a flag overrides both",
-          all(f"\n{each}\n" in settings for each in ('id = "flag"', 'rack = "variable"', 'data-dir = "file"')), settings)
+    must("a variable overrides the file, and a flag overrides both",
+         all(f"\n{each}\n" in settings for each in ('id = "flag"', 'rack = "variable"', 'data-dir = "file"')), settings)
 
     for variable, *words in (("WAYBILLD_NODE_DATADIR=/srv", "did you mean WAYBILLD_NODE_DATA_DIR?"),
                              ("WAYBILLD_DATA_DIR=/srv", "did you mean WAYBILLD_NODE_DATA_DIR?"),
@@ -42,10 +43,10 @@ def environment(waybilld: Path, work: Path) -> None:
                              ("WAYBILLD_HTTP_ADVERTISE=*:7413", "HOST or HOST:PORT"),
                              ("WAYBILLD_NODE_ACTOR_ADVERTISE=broker:0", "HOST or HOST:PORT")):
         status, output = attempt("env", variable, waybilld, "--dump-config")
-        check(f"{variable} is refused by name", status == 2 and "hunter2" not in output
-              and all(each in output for each in (variable.split("=")[0], *words)), output)
+        must(f"{variable} is refused by name", status == 2 and "hunter2" not in output
+             and all(each in output for each in (variable.split("=")[0], *words)), output)
     status, output = attempt(waybilld, "--coordinator.servers=127.0.0.1:2181", "--node.actor-listen=*:7412", "--dump-config")
-    check("a wildcard needs an advertised address", status == 2 and "node.actor-advertise" in output, output)
+    must("a wildcard needs an advertised address", status == 2 and "node.actor-advertise" in output, output)
 
 
 def can_stop(waybill: Path, waybilld: Path, work: Path) -> None:
@@ -56,22 +57,22 @@ def can_stop(waybill: Path, waybilld: Path, work: Path) -> None:
     try:
         until("the node serves", lambda: " with its data in " in log.read_text())
         address = re.findall(r"metrics .* http://(127\.0\.0\.1:\d+)", log.read_text())[0]
-        check("the advertised name is accepted",
-              http(f"http://{address}/health/live", headers={"Host": "broker.example.org"})[0] == 200)
-        check("a node without topics can stop",
-              '"can_stop":true' in run(waybill, "node", "can-stop", "--http", address, "--json"))
+        must("the advertised name is accepted",
+             http(f"http://{address}/health/live", headers={"Host": "broker.example.org"})[0] == 200)
+        must("a node without topics can stop",
+             '"can_stop":true' in run(waybill, "node", "can-stop", "--http", address, "--json"))
         run(waybill, "node", "can-stop", "--http", address, "--wait", "1m")
         reserve = f"http://{address}/health/reserve-stop"
-        check("GET reserves nothing", http(reserve)[0] == 405)
-        check("nor does a web page", http(reserve, "POST", {"Origin": "http://example.org"})[0] == 403)
+        must("GET reserves nothing", http(reserve)[0] == 405)
+        must("nor does a web page", http(reserve, "POST", {"Origin": "http://example.org"})[0] == 403)
     finally:
         node.kill()
         node.wait()
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
         status, text = attempt(waybill, "node", "can-stop", "--http", f"127.0.0.1:{unused.getsockname()[1]}", "--wait", "100ms")
-    check("the wait ends, and says why", status == 1 and "does not answer" in text, text)
-    check("a URL is wrong usage", attempt(waybill, "node", "can-stop", "--http", f"http://{address}")[0] == 2)
+    must("the wait ends, and says why", status == 1 and "does not answer" in text, text)
+    must("a URL is wrong usage", attempt(waybill, "node", "can-stop", "--http", f"http://{address}")[0] == 2)
 
 
 def main() -> None:

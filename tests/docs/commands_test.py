@@ -9,8 +9,8 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests" / "system"))
-from programs import must, parse_bin, run, say  # noqa: E402
+from support.checks import must, say  # noqa: E402
+from support.programs import parse_bin, run  # noqa: E402
 
 
 def commands(program: Path, *words: str) -> set[str]:

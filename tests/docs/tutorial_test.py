@@ -13,9 +13,9 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "tests" / "system"), str(ROOT / "tests" / "peers")]
-from local_cluster import LocalCluster  # noqa: E402
-from programs import in_one_line, must, parse_bin, say  # noqa: E402
+from support.checks import must, say  # noqa: E402
+from support.local_cluster import LocalCluster  # noqa: E402
+from support.programs import in_one_line, parse_bin  # noqa: E402
 
 PAGE = ROOT / "docs" / "tutorial.md"
 KILL = "waybill cluster kill 1"

@@ -18,9 +18,10 @@ sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "system"))
 import extending_test  # noqa: E402
-import programs  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must, run, try_run = programs.say, programs.must, programs.run, programs.try_run
+run, try_run = programs.run, programs.try_run
 
 
 def install(build, prefix, *words):

@@ -23,10 +23,10 @@ import termios
 import time
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "system"))
-import programs  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must, run = programs.say, programs.must, programs.run
+run = programs.run
 PATIENCE = 60  # seconds for what a shell will say
 
 

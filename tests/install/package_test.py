@@ -20,10 +20,10 @@ import tempfile
 
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "system"))
-import programs  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must, run = programs.say, programs.must, programs.run
+run = programs.run
 
 
 class Package:

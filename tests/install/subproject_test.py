@@ -18,10 +18,10 @@ import tempfile
 sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-sys.path.insert(0, str(HERE.parent / "system"))
-import programs  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must, run = programs.say, programs.must, programs.run
+run = programs.run
 NOT_NEEDED = ("CAF", "leveldb", "zookeeper", "spdlog", "CLI11", "nlohmann_json", "Catch2")
 CARELESS = """#include <waybill/net/client/client.hpp>
 bool careless(int unused) { return waybill::outgoing_message{}.has_times(); }

@@ -10,11 +10,12 @@ import json
 import os
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 from pathlib import Path
 from typing import Any, Optional
+
+from support.checks import must
 
 RUN = Path(__file__).resolve().parents[2] / "examples/orders/run"
 PATIENCE_SECONDS = 240
@@ -51,11 +52,6 @@ class Trial:
             with contextlib.suppress(OSError):
                 found.append(each.read_text(errors="replace").replace("\0", " "))
         return [each for each in found if str(self.folder) in each]
-
-
-def must(what: str, is_so: object) -> None:
-    if not is_so:
-        sys.exit(f"FAILED: {what}")
 
 
 def passes(trial: Trial, orders: int, *words: str) -> list[dict[str, Any]]:

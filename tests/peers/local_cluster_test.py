@@ -4,7 +4,7 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from local_cluster import busiest  # noqa: E402
+from support.local_cluster import busiest  # noqa: E402
 
 
 class Busiest(unittest.TestCase):

@@ -11,9 +11,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 ODD = b"odd\x1b[2J\xff"  # would clear a terminal, and is no UTF-8
 
 

@@ -11,10 +11,8 @@ from collections.abc import Iterator
 from typing import Any
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import until  # noqa: E402
-
-say, must = programs.say, programs.must
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
 
 def group_of(cli: Any, topic: str, group: str) -> dict[str, int]:

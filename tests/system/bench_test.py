@@ -11,9 +11,9 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 
 # What the rows of tests/peers have, from its driver and from its script.
 PEERS_FIELDS = {"peer", "version", "nodes", "durability", "fsync_before_confirm", "workload", "message_bytes",

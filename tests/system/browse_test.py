@@ -14,10 +14,10 @@ import tempfile
 from typing import Any, Iterable
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import Cluster, until  # noqa: E402  (likewise)
+from cluster_command_test import Cluster  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 Message = dict[str, Any]
 SMALL_LOG = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0",
              "--storage.write-buffer-bytes=64KiB", "--partitions.checkpoint-interval=50ms"]

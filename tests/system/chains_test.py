@@ -8,11 +8,11 @@ import pathlib
 import signal
 import sys
 import tempfile
-import time
 from collections.abc import Callable
 
 sys.dont_write_bytecode = True
-from programs import CommandLine, Node, free_port, must, parse_bin, run, say, try_run  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.programs import CommandLine, Node, free_port, parse_bin, run, try_run  # noqa: E402
 
 IS_CA = "basicConstraints=critical,CA:TRUE"
 IS_NODE = "subjectAltName=DNS:waybill-1,DNS:localhost"
@@ -43,10 +43,7 @@ class Watched:
         self.waybill = CommandLine(binaries, self.port)
 
     def until(self, what: str, is_so: Callable[[], bool]) -> None:
-        deadline = time.monotonic() + 60
-        while not is_so():
-            must(what, time.monotonic() < deadline, pathlib.Path("node.log").read_text()[-2000:])
-            time.sleep(0.05)
+        until(what, is_so, details=lambda: pathlib.Path("node.log").read_text()[-2000:])
 
     def alarms(self) -> list[str]:
         said = self.waybill.try_call("alarms", "--json")[1]

@@ -10,11 +10,10 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
 import zookeeper_stranger  # noqa: E402
 from machines import ROOT, ZOOKEEPERS, World, in_a_world, until  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 PASSWORD = "a few words in a row\n"
 AS_SHOP = "--ca certs/ca.crt --secret-file shop.token"
 

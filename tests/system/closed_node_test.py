@@ -16,10 +16,9 @@ import time
 import warnings
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
 from machines import ROOT, World, in_a_world, until  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 NODE = ("10.0.0.1", 7411)
 SAMPLE = ROOT / "tests" / "format" / "samples" / "single-1"
 PASSWORD = "canary-password-of-anna"

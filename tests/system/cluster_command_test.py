@@ -14,24 +14,13 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 PATIENCE = 120  # seconds for what will come
 EVERYBODY = ["zookeeper", "1", "2", "3"]
-
-
-def until(what, found):
-    """Waits for `found()` to be true. @returns what it was"""
-    deadline = time.monotonic() + PATIENCE
-    while time.monotonic() < deadline:
-        if now := found():
-            return now
-        time.sleep(0.02)
-    sys.exit(f"not true within {PATIENCE} s: {what}")
 
 
 def letter_of(pid):

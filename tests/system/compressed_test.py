@@ -11,9 +11,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 
 LINES = [f"2026-01-31T08:{n // 60 % 60:02}:{n % 60:02}Z order {n * 7919} taken: {n % 9} lamps for customer {n % 1_000}"
          for n in range(30_000)]

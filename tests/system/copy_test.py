@@ -15,10 +15,9 @@ import tempfile
 from typing import Any
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import until  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 ROUND = 1_500  # messages between two kills
 
 

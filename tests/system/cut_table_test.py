@@ -13,10 +13,10 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import Cluster, until  # noqa: E402
+from cluster_command_test import Cluster  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 LINES = [f"{number:05} " + 1_000 * "." for number in range(5_000)]
 SETTINGS = ["storage.generation-bytes=1MiB", "storage.tail-bytes-max=0"]
 

@@ -14,9 +14,9 @@ import tempfile
 import threading
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 COUNTER = re.compile(r"\x1b\[K|\d/s")
 
 

@@ -9,10 +9,9 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import until  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 LINES = [f"order {n}" for n in range(500)]
 BY_NUMBER = ("--key-field", "2", "--separator", " ")  # so that some are in each partition
 

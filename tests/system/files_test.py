@@ -11,9 +11,9 @@ import subprocess
 import sys
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 
 CSV = 'id,customer,note\n1,"shop-7","two\nboxes"\n2,shop-7,"one, blue"\n3,"Meyer, Karl",x\n'
 RECORDS = ['1,"shop-7","two\nboxes"', '2,shop-7,"one, blue"', '3,"Meyer, Karl",x']
@@ -53,7 +53,7 @@ def spreadsheets(cli: programs.CommandLine, work: pathlib.Path) -> None:
     for words, wanted in (((source, "--csv", "--key-field", "shop"),
                            "no column `shop`; its columns are `id`, `customer`, `note`"),
                           ((source, "--key-field", "customer"), "--csv")):
-        status, told = cli.try_call("publish", "sheet-0", *words)
+        status, told = cli.try_call("publish", "sheet-0", *map(str, words))
         must("what cannot be found is named", status != 0 and wanted in told, told)
     source.write_text('id,shop\n1,a\n2,"b" c\n')
     status, told = cli.try_call("publish", "sheet-0", source, "--csv", "--key-field", "shop")

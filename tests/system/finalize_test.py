@@ -20,11 +20,11 @@ import types
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
 import rolling_restart_test as traffic  # noqa: E402
-from cluster_command_test import Cluster, until  # noqa: E402
+from cluster_command_test import Cluster  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 SAMPLES = programs.READER.parent / "samples"
 NODES = traffic.NODES
 # `cluster up` starts one program for all nodes. This one runs the build that is linked beside the node's directory.

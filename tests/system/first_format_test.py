@@ -11,9 +11,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 SAMPLE = programs.READER.parent / "samples" / "single-1"
 NEW = [f"new {number}" for number in range(100)]
 

@@ -1,4 +1,4 @@
-// Ports for the servers that tests start. tests/system/programs.py keeps the same rules.
+// Ports for the servers that tests start. tests/support/programs.py keeps the same rules.
 #pragma once
 
 #include <cstddef>

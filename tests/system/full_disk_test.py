@@ -13,10 +13,9 @@ import tempfile
 from typing import Any
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import until  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 
 MIB = 1 << 20
 FLAGS = ("--storage.disk-free-min=32MiB", "--storage.write-buffer-bytes=2MiB",

@@ -12,9 +12,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 LINES = [f"{number} " + 4_000 * "." for number in range(30)]
 # No checkpoint tells how far the journal went.
 FLAGS = ("--storage.disk-free-min=0", "--partitions.checkpoint-interval=1h")

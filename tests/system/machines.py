@@ -1,5 +1,6 @@
 """A small network of machines for a test, each with its own addresses, /etc, /run and /var/lib, and with the
 package's service as its unit describes it. All of it lives in namespaces that end with the test. Needs root."""
+import functools
 import os
 import pathlib
 import shlex
@@ -8,11 +9,10 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Callable
-from typing import Any
 
-import programs
+from support import checks, programs
+from support.checks import must
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 UNIT = ROOT / "packaging" / "waybilld.service.in"
@@ -38,12 +38,7 @@ def logs() -> str:
                    for file in sorted(pathlib.Path(os.environ["WORLD"]).glob("10.*/lib/log")))
 
 
-def until(what: str, found: Callable[[], Any], patience: int = PATIENCE) -> Any:
-    deadline = time.monotonic() + patience
-    while not (now := found()):
-        programs.must(f"{what}, within {patience} s", time.monotonic() < deadline, logs())
-        time.sleep(0.1)
-    return now
+until = functools.partial(checks.until, timeout=PATIENCE, details=logs)
 
 
 def unit_lines(key: str, programs_at: pathlib.Path) -> list[str]:
@@ -82,13 +77,13 @@ class World:
 
     def sh(self, commands: str, given: str = "") -> str:
         status, said = self.try_sh(commands, given)
-        programs.must(f"`{commands}` succeeds", status == 0, said + logs())
+        must(f"`{commands}` succeeds", status == 0, said + logs())
         return said
 
     def refused(self, commands: str, *words: str) -> None:
         status, said = self.try_sh(commands)
-        programs.must(f"`{commands}` is refused with {words}",
-                      status != 0 and all(each in said for each in words), said)
+        must(f"`{commands}` is refused with {words}",
+             status != 0 and all(each in said for each in words), said)
 
     @staticmethod
     def on(number: int, commands: str, user: str = "root") -> str:
@@ -122,7 +117,7 @@ class World:
             ["unshare", "--net", "--mount", "sh", "-ec",
              f"mount --bind {etc} /etc; mount --bind {lib} /var/lib; mount -t tmpfs none /run; echo; exec sleep 9999"],
             stdout=subprocess.PIPE)
-        programs.must("a machine begins", holder.stdout and holder.stdout.readline())
+        must("a machine begins", holder.stdout and holder.stdout.readline())
         (self.files(number) / "holder").write_text(str(holder.pid))
         self.sh(f"ip link add to{number} type veth peer name eth0 netns {holder.pid}\n"
                 f"ip link set to{number} master lan up\n" + self.on(

@@ -19,27 +19,9 @@ import sys
 import tempfile
 import time
 
-from programs import Node, free_port, say
-
-
-def real_input(path, lines):
-    """Debian's package index as apt keeps it; updated when apt has none yet."""
-    for attempt in range(2):
-        with open(path, "wb") as out:
-            dump = subprocess.Popen(["apt-cache", "dumpavail"], stdout=subprocess.PIPE)
-            count = 0
-            for line in dump.stdout:
-                if count == lines:
-                    break
-                out.write(line)
-                count += 1
-            dump.stdout.close()
-            dump.wait()
-        if count == lines:
-            return
-        if attempt == 0:
-            subprocess.run(["apt-get", "update", "-qq"], check=True)
-    sys.exit(f"apt's package index has only {count} lines, {lines} were asked for")
+from support.checks import say
+from support.inputs import real_input
+from support.programs import Node, free_port
 
 
 def count_lines(path):

@@ -17,11 +17,10 @@ from collections.abc import Iterator
 from typing import Any
 
 sys.dont_write_bytecode = True
-import cluster_command_test  # noqa: E402  (beside this file)
-import programs  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must, ask_http = programs.say, programs.must, programs.ask_http
-until = cluster_command_test.until
+ask_http = programs.ask_http
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "packaging" / "prometheus" / "waybill.rules.yml"
 BOARD = ROOT / "packaging" / "grafana" / "waybill.json"

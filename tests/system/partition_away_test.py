@@ -13,9 +13,9 @@ import tempfile
 
 sys.dont_write_bytecode = True
 import cluster_command_test  # noqa: E402  (beside this file)
-import programs  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must, until = programs.say, programs.must, cluster_command_test.until
 TOPIC, BULK = "orders", "bulk"
 PARTITIONS = 6
 

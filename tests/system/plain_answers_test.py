@@ -13,9 +13,9 @@ import sys
 from typing import Any
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 # Each has a usual term: duration, timeout, metrics, active, at most, permanently, requeued, replica, log in.
 UNUSUAL_WORDS = re.compile(
     r"\b(spans?|patience|figures|stands?|at the (most|least)|for good|so (many|long)|given back|uncounted|"

@@ -24,8 +24,8 @@ import sys
 import tempfile
 import time
 
-import programs
-from programs import say
+from support import programs
+from support.checks import say
 
 TOPIC, GROUP = "jobs", "workers"
 LOST_MAX = 2  # attempts that a neighbour in its partition may lose to one that kills (docs/internals/delivery.md)

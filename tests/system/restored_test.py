@@ -13,10 +13,10 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import Cluster, until  # noqa: E402
+from cluster_command_test import Cluster  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 # So that what is settled is soon dropped, and only epochs can tell whose place it was.
 FLAGS = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.tail-bytes-max=0",
          "--partitions.checkpoint-interval=100ms", "--storage.disk-free-min=0"]

@@ -18,9 +18,8 @@ import time
 
 sys.dont_write_bytecode = True
 import cluster_command_test  # noqa: E402  (beside this file)
-import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must, until = programs.say, programs.must, cluster_command_test.until
 PRODUCERS = 3
 LINES_AT_ONCE = 20  # every 10 ms, for each producer
 TOPIC = "jobs"

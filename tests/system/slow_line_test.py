@@ -11,10 +11,9 @@ import time
 from typing import Any
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
 from machines import PATIENCE, ZOOKEEPERS, World, in_a_world, until  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 ENTRY, CHECKPOINT = map(int, os.environ.get("WAYBILL_SLOW_LINE", "4,6").split(","))
 
 

@@ -15,9 +15,8 @@ import tempfile
 import time
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-
-say, must = programs.say, programs.must
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
 
 def summary_of(told):

@@ -16,10 +16,10 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
-from cluster_command_test import Cluster, until  # noqa: E402
+from cluster_command_test import Cluster  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
-say, must = programs.say, programs.must
 NODES = ["1", "2", "3"]
 
 

@@ -19,8 +19,8 @@ import sys
 import tempfile
 import time
 
-import programs
-from programs import say
+from support import programs
+from support.checks import say
 
 KEPT, DRAINED, GROUP = "kept", "drained", "readers"
 PARTITIONS = 3

@@ -14,11 +14,11 @@ import threading
 from typing import Any
 
 sys.dont_write_bytecode = True
-import programs  # noqa: E402  (beside this file)
 import zookeeper_stranger  # noqa: E402
 from machines import ROOT, ZOOKEEPERS, World, in_a_world, until  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say  # noqa: E402
 
-say, must = programs.say, programs.must
 SAMPLE = ROOT / "tests" / "format" / "samples" / "cluster-1"
 SERVERS = "--server 10.0.0.1,10.0.0.2,10.0.0.3"
 AS_ANNA = f"{SERVERS} --ca certs/ca.crt --secret-file anna.token"

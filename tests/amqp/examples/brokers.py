@@ -4,9 +4,8 @@ from typing import Protocol
 
 import pika  # type: ignore[import]
 
-from local_cluster import LocalCluster
-from programs import must, say
-from terminal import until
+from support.checks import must, say, until
+from support.local_cluster import LocalCluster
 
 
 class Broker(Protocol):

@@ -19,13 +19,12 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests" / "system"), str(ROOT / "tests" / "peers")]
-import page  # noqa: E402
 from brokers import Broker, Given, ThreeNodes  # noqa: E402
-from local_cluster import LocalCluster  # noqa: E402
-from programs import must, say  # noqa: E402
 from scenes import SCENES  # noqa: E402
 from stage import Stage  # noqa: E402
+from support import page  # noqa: E402
+from support.checks import must, say  # noqa: E402
+from support.local_cluster import LocalCluster  # noqa: E402
 
 
 def parse() -> argparse.Namespace:

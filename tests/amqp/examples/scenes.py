@@ -2,9 +2,9 @@
 from collections.abc import Callable
 
 from brokers import imitate_topic
-from programs import say
 from stage import Stage
-from terminal import Terminal
+from support.checks import say
+from support.terminal import Terminal
 
 
 def orders_outlive_the_leader(stage: Stage, queue: str, send: str, work: str) -> None:

@@ -5,9 +5,9 @@ from collections.abc import Callable
 from pathlib import Path
 
 from brokers import Broker
-from page import Section
-from programs import must, say
-from terminal import Terminal, until
+from support.checks import must, say, until
+from support.page import Section
+from support.terminal import Terminal
 
 ORDERS = 20  # which each sender has confirmed before the leader is killed, and as many of those typed afterwards
 AHEAD = 5  # orders that a sender is given beyond those that are confirmed

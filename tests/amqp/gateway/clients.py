@@ -2,17 +2,14 @@
 import contextlib
 import pathlib
 import sys
-import time
-from typing import Any, Callable, Iterator, TypeVar
+from typing import Any, Iterator
 
 import pika  # type: ignore[import]
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests" / "system"), str(ROOT / "tests" / "peers")]
-from programs import CommandLine, Node, free_port, must  # noqa: E402
+from support.checks import must, until
+from support.programs import CommandLine, Node, free_port
 
 PATIENCE = 60  # seconds
-Found = TypeVar("Found")
 Channel = Any
 
 
@@ -25,15 +22,6 @@ def confirming(connection: Any) -> Channel:
     channel = connection.channel()
     channel.confirm_delivery()
     return channel
-
-
-def until(what: str, look: Callable[[], Found | None]) -> Found:
-    """@returns the first true value"""
-    deadline = time.monotonic() + PATIENCE
-    while not (found := look()):
-        must(f"{what}, within {PATIENCE} s", time.monotonic() < deadline)
-        time.sleep(0.01)
-    return found
 
 
 def next_message(channel: Channel, queue: str, auto_ack: bool = False) -> Any:

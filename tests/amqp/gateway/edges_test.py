@@ -10,8 +10,9 @@ from typing import Any, Callable, Iterator
 
 import pika  # type: ignore[import]
 
-from clients import AmqpNode, Channel, confirming, connect, next_message, ready_in, until
-from programs import ask_http, free_port, must, say
+from clients import AmqpNode, Channel, confirming, connect, next_message, ready_in
+from support.checks import must, say, until
+from support.programs import ask_http, free_port
 
 
 class EdgeNode(AmqpNode):

@@ -16,10 +16,11 @@ import tempfile
 from typing import Iterator
 
 sys.dont_write_bytecode = True
-from clients import PATIENCE, AmqpNode, confirming, connect, ready_in, until  # noqa: E402
-import bare_amqp  # noqa: E402
-from bare_amqp import ACK, BODY, DELIVER, HEADER, METHOD, NO_TABLE, frame, short  # noqa: E402
-from programs import ask_http, free_port, must, parse_bin, say  # noqa: E402
+from clients import PATIENCE, AmqpNode, confirming, connect, ready_in  # noqa: E402
+from support import bare_amqp  # noqa: E402
+from support.bare_amqp import ACK, BODY, DELIVER, HEADER, METHOD, NO_TABLE, frame, short  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.programs import ask_http, free_port, parse_bin  # noqa: E402
 
 MIB = 1 << 20
 BOUND = 128 * MIB
@@ -156,6 +157,7 @@ def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> Non
             web.request("POST", "/v1/topics/q2/messages", MESSAGE)
             must("a request over HTTP is refused", b"memory.bytes-max" in web.getresponse().read())
         native = node.waybill.begin("publish", "q2", "--attempts", "1", stdin=subprocess.PIPE)
+        assert native.stdin
         native.stdin.write(b"x" * len(MESSAGE))
         native.stdin.close()
         connection = stack.enter_context(connect(node.address, heartbeat=2))

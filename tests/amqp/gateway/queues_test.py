@@ -12,8 +12,9 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, exists, next_message, ready_in, refused, until  # noqa: E402
-from programs import must, parse_bin, say  # noqa: E402
+from clients import AmqpNode, bodies_of, confirming, connect, exists, next_message, ready_in, refused  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.programs import parse_bin  # noqa: E402
 
 
 def topics_are_open_to_both_sides(node: AmqpNode, connection: Any) -> None:

@@ -13,9 +13,10 @@ from typing import Any, Callable, Iterable
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import bodies_of, confirming, connect, exists, refused, until  # noqa: E402
-from local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
-from programs import must, parse_bin, say  # noqa: E402
+from clients import bodies_of, confirming, connect, exists, refused  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from support.programs import parse_bin  # noqa: E402
 
 SHARDED = 270  # bindings: more than lie below one parent
 

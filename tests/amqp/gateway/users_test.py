@@ -13,8 +13,9 @@ from typing import Any, Callable
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, refused, until  # noqa: E402
-from programs import free_port, must, parse_bin, run, say  # noqa: E402
+from clients import AmqpNode, bodies_of, confirming, connect, refused  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.programs import free_port, parse_bin, run  # noqa: E402
 
 
 def is_turned_away(words: str, attempt: Callable[[], Any]) -> None:

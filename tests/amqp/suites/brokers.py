@@ -9,8 +9,7 @@ import sys
 import time
 from collections.abc import Callable
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "system"))
-import programs  # noqa: E402
+from support import programs
 
 AMQP_PORT = 5672
 EPMD_PORT = 4369

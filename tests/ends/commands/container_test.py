@@ -13,7 +13,8 @@ import sys
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from desk import Desk, must, parse_bin, play, until  # noqa: E402
+from desk import Desk, parse_bin, play  # noqa: E402
+from support.checks import must, until  # noqa: E402
 
 
 def in_container(desk: Desk, host: str, script: str, machine_id: str = "") -> str:

@@ -11,13 +11,13 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests" / "system"), str(ROOT / "tests" / "amqp" / "examples")]
-import page  # noqa: E402
-from programs import Node, free_port, must, parse_bin, say  # noqa: E402
-from terminal import Terminal, until  # noqa: E402
+from support import page
+from support.checks import must, say
+from support.programs import Node, free_port, parse_bin
+from support.terminal import Terminal
 
-__all__ = ["Desk", "ROOT", "Terminal", "a_desk", "free_port", "must", "page", "parse_bin", "play", "say", "until"]
+ROOT = Path(__file__).resolve().parents[3]
+__all__ = ["Desk", "ROOT", "Terminal", "a_desk", "free_port", "page", "parse_bin", "play"]
 
 
 class Desk:

@@ -15,7 +15,8 @@ from typing import Any, NamedTuple
 from urllib.parse import parse_qsl, unquote_to_bytes
 
 sys.dont_write_bytecode = True
-from desk import Desk, free_port, must, parse_bin, play, until  # noqa: E402
+from desk import Desk, free_port, parse_bin, play  # noqa: E402
+from support.checks import must, until  # noqa: E402
 
 
 class Request(NamedTuple):

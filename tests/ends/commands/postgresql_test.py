@@ -13,9 +13,10 @@ from typing import Any
 import psycopg2  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from desk import Desk, must, parse_bin, play, until  # noqa: E402
+from desk import Desk, parse_bin, play  # noqa: E402
 from freezing_proxy import a_proxy  # noqa: E402
 from private_postgresql import Postgresql, a_postgresql  # noqa: E402
+from support.checks import must, until  # noqa: E402
 
 CHARGE = "INSERT INTO charges VALUES (:body)"
 

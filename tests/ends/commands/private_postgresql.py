@@ -12,7 +12,8 @@ from typing import Any
 
 import psycopg2  # type: ignore[import]
 
-from desk import free_port, must, until
+from desk import free_port
+from support.checks import must, until
 
 USER = "me"
 

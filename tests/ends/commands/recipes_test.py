@@ -16,8 +16,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from desk import ROOT, Desk, Terminal, a_desk, free_port, must, page, say, until  # noqa: E402
+from desk import ROOT, Desk, Terminal, a_desk, free_port, page  # noqa: E402
 from private_postgresql import USER, Postgresql, a_postgresql  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
 PAGE = ROOT / "docs" / "outbox.md"
 ORDERS = [("order-1",), ("order-2",), ("order-3",)]

@@ -9,7 +9,8 @@ import sys
 from typing import Any
 
 sys.dont_write_bytecode = True
-from desk import Desk, must, parse_bin, play, until  # noqa: E402
+from desk import Desk, parse_bin, play  # noqa: E402
+from support.checks import must, until  # noqa: E402
 
 CHARGE = "INSERT INTO charges (no) VALUES (:body ->> 'no')"
 RECORDING = """

@@ -11,7 +11,8 @@ import select
 import sys
 
 sys.dont_write_bytecode = True
-from desk import Desk, must, parse_bin, play, until  # noqa: E402
+from desk import Desk, parse_bin, play  # noqa: E402
+from support.checks import must, until  # noqa: E402
 
 # Does what each body says.
 OBEDIENT = """

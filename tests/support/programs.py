@@ -1,9 +1,8 @@
-"""The programs of Waybill as processes, for the tests: a node, the command line; and what tests say."""
+"""The programs of Waybill as processes, for the tests: a node, the command line."""
 import argparse
 import contextlib
 import json
 import os
-import pathlib
 import signal
 import socket
 import subprocess
@@ -12,46 +11,42 @@ import tempfile
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Any
 
-READER = pathlib.Path(__file__).resolve().parent.parent / "format" / "read_data_directory.py"
+from support.checks import must
+
+READER = Path(__file__).resolve().parent.parent / "format" / "read_data_directory.py"
 TAMPER = READER.with_name("tamper.py")
 PORTS = range(20_000, 30_000)
+Word = str | Path  # of a command
+ByPartition = dict[tuple[str, int], Any]  # JSON objects by topic and partition
 
 
-def say(text):
-    print(text, flush=True)
-
-
-def must(what, condition, found=None):
-    """Ends the test unless it is so. `found`: what was there instead."""
-    if not condition:
-        sys.exit(f"not true: {what}" + ("" if found is None else
-                                        f"; found: {found if isinstance(found, str) else repr(found)}"))
-
-
-def in_one_line(text):
+def in_one_line(text: str) -> str:
     """What is broken into lines for a terminal, to look for words in it."""
     return " ".join(text.split())
 
 
-def try_run(*words, **options):
+def try_run(*words: object, **options: Any) -> tuple[int, str]:
     """@returns the exit status, and all that it said"""
     done = subprocess.run(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           timeout=300, **options)
     return done.returncode, done.stdout
 
 
-def run(*words, **options):
+def run(*words: object, **options: Any) -> str:
     """@returns all that it said. It must succeed."""
     status, said = try_run(*words, **options)
     must(f"{' '.join(map(str, words))} succeeds", status == 0, said)
     return said
 
 
-def parse_bin(about):
+def parse_bin(about: str | None) -> Path:
     """The one option of a test of built programs: @returns the folder of `--bin`"""
     parser = argparse.ArgumentParser(description=about, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
+    parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
     return parser.parse_args().bin
 
 
@@ -67,7 +62,7 @@ def free_port() -> int:
     sys.exit("there is no free port on 127.0.0.1")
 
 
-def ask_http(address, path, accept="*/*"):
+def ask_http(address: str, path: str, accept: str = "*/*") -> tuple[int, str]:
     """@returns the status, and the text"""
     request = urllib.request.Request(f"http://{address}{path}", headers={"Accept": accept})
     try:
@@ -80,17 +75,17 @@ def ask_http(address, path, accept="*/*"):
 class Node:
     """`waybilld` with its data in `directory`; its log is appended to the file `log`."""
 
-    def __init__(self, binaries, directory, port, log, *flags):
+    def __init__(self, binaries: Path, directory: Word, port: int, log: Word, *flags: str) -> None:
         if not any(each.startswith("--http.listen=") for each in flags):
             flags += ("--http.listen=",)  # the usual port may be that of the machine's node
-        self.command = [binaries / "waybilld" / "waybilld", f"--node.data-dir={directory}",
-                        f"--net.listen=127.0.0.1:{port}", *flags]
+        self.command: list[Word] = [binaries / "waybilld" / "waybilld", f"--node.data-dir={directory}",
+                                    f"--net.listen=127.0.0.1:{port}", *flags]
         self.port = port
         self.log = open(log, "ab")
-        self.process = None
-        self.directory = None  # where it works; None: here
+        self.process: Any = None  # a subprocess.Popen, once started
+        self.directory: Path | None = None  # where it works; None: here
 
-    def start(self):
+    def start(self) -> None:
         self.process = subprocess.Popen(self.command, stdout=self.log, stderr=self.log, cwd=self.directory)
         deadline = time.monotonic() + 60
         while time.monotonic() < deadline:
@@ -103,15 +98,15 @@ class Node:
                 time.sleep(0.02)
         sys.exit("the node does not listen after 60 s")
 
-    def kill(self):
+    def kill(self) -> None:
         self.process.send_signal(signal.SIGKILL)
         self.process.wait()
 
-    def kill_if_alive(self):
+    def kill_if_alive(self) -> None:
         if self.process and self.process.poll() is None:
             self.kill()
 
-    def stop(self):
+    def stop(self) -> None:
         self.process.send_signal(signal.SIGTERM)
         if self.process.wait(60) != 0:
             sys.exit(f"the node did not stop cleanly: status {self.process.returncode}")
@@ -120,14 +115,14 @@ class Node:
 class CommandLine:
     """`waybill`, as a user calls it."""
 
-    def __init__(self, binaries, port):
+    def __init__(self, binaries: Path, port: int) -> None:
         self.program = binaries / "waybill" / "waybill"
         self.environment = dict(os.environ, WAYBILL_SERVERS=f"127.0.0.1:{port}")
 
-    def begin(self, *words, **options):
+    def begin(self, *words: Word, **options: Any) -> subprocess.Popen[Any]:
         return subprocess.Popen([self.program, *words], env=self.environment, **options)
 
-    def call(self, *words, lines=None):
+    def call(self, *words: Word, lines: Iterable[object] | None = None) -> str:
         """@returns what it printed. It must succeed. `lines`: its standard input."""
         done = subprocess.run([self.program, *words], env=self.environment, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, text=True,
@@ -136,7 +131,7 @@ class CommandLine:
             sys.exit(f"waybill {' '.join(map(str, words))} ended with {done.returncode}: {done.stderr}")
         return done.stdout
 
-    def try_call(self, *words, lines=()):
+    def try_call(self, *words: Word, lines: Iterable[object] = ()) -> tuple[int, str]:
         """@returns the exit status, and what it said, errors behind the rest. It has no terminal. `lines`: its
         standard input"""
         done = subprocess.run([self.program, *words], env=self.environment, stdout=subprocess.PIPE,
@@ -144,10 +139,10 @@ class CommandLine:
                               input="".join(f"{line}\n" for line in lines))
         return done.returncode, done.stdout + done.stderr
 
-    def objects(self, *words):
+    def objects(self, *words: Word) -> list[Any]:
         return [json.loads(line) for line in self.call(*words, "--json").splitlines()]
 
-    def audit(self):
+    def audit(self) -> tuple[int, ByPartition]:
         """@returns the exit status, and the books by (topic, partition)"""
         done = subprocess.run([self.program, "--timeout", "5s", "audit", "--json"], env=self.environment,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
@@ -157,11 +152,11 @@ class CommandLine:
 
 
 @contextlib.contextmanager
-def a_node(binaries, name):
+def a_node(binaries: Path, name: str) -> Iterator[tuple[CommandLine, Path]]:
     """A node with an empty directory of its own, stopped cleanly afterwards. Gives the command line for it, and
     the folder, in which a test may keep files."""
     with tempfile.TemporaryDirectory(prefix=f"waybill-{name}-") as directory:
-        work = pathlib.Path(directory)
+        work = Path(directory)
         port = free_port()
         node = Node(binaries, work / "data", port, work / "node.log")
         node.start()
@@ -172,7 +167,7 @@ def a_node(binaries, name):
             node.kill_if_alive()
 
 
-def read_directory(directory):
+def read_directory(directory: Path) -> tuple[int, ByPartition, list[Any]]:
     """What the second reader says of a directory that no node uses. It may rewrite logs of LevelDB:
     give it a copy. @returns its exit status, its totals by (topic, partition), and its faults"""
     done = subprocess.run([READER, "--json", directory], stdout=subprocess.PIPE, text=True)
@@ -183,22 +178,22 @@ def read_directory(directory):
             found["faults"])
 
 
-def tamper(directory, kind, how, *words):
+def tamper(directory: Path, kind: str, how: str, *words: object) -> Any:
     """Damages a `sealed` or the `active` generation, as tests/format/tamper.py says. @returns what it tells"""
     return json.loads(run(TAMPER, directory, "--from", kind, "--how", how, *words))
 
 
-def generations(directory):
+def generations(directory: Path) -> list[Path]:
     """The folders of a node's journal, the oldest first. The last one may be only prepared."""
     return sorted((directory / "journal").glob("[0-9]*"))
 
 
-def written_generations(directory):
+def written_generations(directory: Path) -> list[Path]:
     """Those that have a segment."""
     return [each for each in generations(directory) if any(each.glob("entries/*"))]
 
 
-def differences(books, totals):
+def differences(books: ByPartition, totals: ByPartition) -> list[str]:
     """Where the broker's books and the second reader's totals say different things. What the node
     dropped after the audit is live in the one and dropped in the other."""
     found = [] if books.keys() == totals.keys() else [f"{sorted(books)} and {sorted(totals)}"]

@@ -5,20 +5,11 @@ import re
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from pathlib import Path
 
-PATIENCE = 90  # seconds for what will come; longer than the lease of a message that a dead node had
+from support.checks import until
+
 LINES_SHOWN = 25
-
-
-def until(what: str, is_so: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while not is_so():
-        if time.monotonic() > deadline:
-            sys.exit(f"not true within {PATIENCE} s: {what}")
-        time.sleep(0.05)
 
 
 class Terminal:

@@ -3,12 +3,12 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 import threading
 import time
+from collections.abc import Iterable
+from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
-from programs import CommandLine  # noqa: E402
+from support.programs import ByPartition, CommandLine
 
 START_PATIENCE = 120  # seconds
 SYNC_PATIENCE = 120
@@ -19,7 +19,7 @@ class LocalCluster(CommandLine):
     """`binaries`: the build's apps folder. In `work` go its log and its directory. It is the command line for itself,
     once `await_answer` has returned."""
 
-    def __init__(self, binaries, work, nodes=3):
+    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, nodes: int = 3) -> None:
         self.program = binaries / "waybill" / "waybill"
         self.environment = dict(os.environ)
         self.directory = work / "cluster"
@@ -29,7 +29,7 @@ class LocalCluster(CommandLine):
                 [self.program, "cluster", "up", "--dir", self.directory, "--nodes", str(nodes), "--waybilld",
                  binaries / "waybilld" / "waybilld"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def await_answer(self):
+    def await_answer(self) -> None:
         deadline = time.monotonic() + START_PATIENCE
         while time.monotonic() < deadline and self.process.poll() is None:
             for line in self.log.read_text().splitlines():
@@ -40,7 +40,7 @@ class LocalCluster(CommandLine):
             time.sleep(0.1)
         raise RuntimeError(f"the cluster did not start: {self.log.read_text()}")
 
-    def __enter__(self):
+    def __enter__(self) -> "LocalCluster":
         try:
             self.await_answer()
         except BaseException:
@@ -48,32 +48,32 @@ class LocalCluster(CommandLine):
             raise
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def stop(self):
+    def stop(self) -> None:
         if self.process.poll() is None:
             self.process.send_signal(signal.SIGINT)
         self.process.wait(120)
 
-    def act(self, what, node):
+    def act(self, what: str, node: str) -> None:
         """`kill`, `pause`, `resume`, `stop` or `start`: returns when it has happened"""
         self.call("cluster", what, node, "--dir", self.directory)
 
-    def processes(self):
+    def processes(self) -> dict[str, int]:
         """@returns process ids by name: the nodes' numbers, and `ZOOKEEPER`"""
         return {each["name"]: each["pid"] for each in self.objects("cluster", "list", "--dir", self.directory)}
 
-    def amqp_addresses(self):
+    def amqp_addresses(self) -> dict[str, str]:
         """@returns HOST:PORT by the nodes' numbers"""
         return {each["name"]: each["amqp"] for each in self.objects("cluster", "list", "--dir", self.directory)
                 if each["name"] != ZOOKEEPER}
 
-    def partitions(self):
+    def partitions(self) -> ByPartition:
         """@returns all of them by (topic, number)"""
         return {(each["topic"], each["partition"]): each for each in self.objects("partition", "list")}
 
-    def await_in_sync(self):
+    def await_in_sync(self) -> ByPartition:
         """@returns the partitions, each with a leader and all its replicas in sync"""
         deadline = time.monotonic() + SYNC_PATIENCE
         while True:
@@ -90,19 +90,19 @@ class LocalCluster(CommandLine):
 
 
 # ------------------------------------------------------------------ cost
-def status_mb(pid, field):
+def status_mb(pid: int, field: str) -> float:
     """`VmRSS`: what is resident; `VmHWM`: the most that was, since `Costs` began"""
     with open(f"/proc/{pid}/status") as lines:
         return next(int(line.split()[1]) for line in lines if line.startswith(field)) / 1024
 
 
-def processor_seconds(pid):
+def processor_seconds(pid: int) -> float:
     with open(f"/proc/{pid}/stat") as stat:
         fields = stat.read().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-def bytes_written(pid):
+def bytes_written(pid: int) -> int:
     """What a process has handed to the disk so far, without what it deleted before that was written."""
     with open(f"/proc/{pid}/io") as lines:
         counts = {name: int(value) for name, value in (line.split(":") for line in lines)}
@@ -114,44 +114,44 @@ class Costs:
     `with Costs(pids) as costs: row = …`, then `costs.put_into(row)`."""
     INTERVAL = 0.05  # seconds between two looks
 
-    def __init__(self, pids):
+    def __init__(self, pids: Iterable[int]) -> None:
         self.pids = list(pids)
-        self.looks = []  # (time, processor seconds of all)
+        self.looks: list[tuple[float, float]] = []  # (time, processor seconds of all)
         self.over = threading.Event()
         self.thread = threading.Thread(target=self.watch, daemon=True)
 
-    def __enter__(self):
+    def __enter__(self) -> "Costs":
         for pid in self.pids:
             pathlib.Path(f"/proc/{pid}/clear_refs").write_text("5")
         self.thread.start()
         return self
 
-    def watch(self):
+    def watch(self) -> None:
         while True:
             self.looks.append((time.monotonic(), sum(map(processor_seconds, self.pids))))
             if self.over.wait(self.INTERVAL):
                 return
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.over.set()
         self.thread.join()
 
-    def put_into(self, row):
+    def put_into(self, row: dict[str, Any]) -> None:
         """Only while they run: their peaks are read now."""
         asked = row["cpu_s_server"]
         row["cpu_s_server"] = round(busiest(self.looks, row["seconds"]), 2)
         # What the bench took for others were the other nodes as well.
         row["cpu_s_other"] = round(max(0.0, row["cpu_s_other"] + asked - row["cpu_s_server"]), 2)
-        row["noise"] = round((row["cpu_s_other"] + row["cpu_s_stolen"]) / (row["seconds"] * os.cpu_count()), 3)
+        row["noise"] = round((row["cpu_s_other"] + row["cpu_s_stolen"]) / (row["seconds"] * (os.cpu_count() or 1)), 3)
         row["peak_rss_mb_server"] = round(sum(status_mb(pid, "VmHWM") for pid in self.pids), 1)
         row["server_us_per_message"] = round(row["cpu_s_server"] / row["messages"] * 1e6, 2) if row["messages"] else None
         row["syncs"] = row["syncs_per_message"] = None  # of one node alone
 
 
-def busiest(looks, seconds):
+def busiest(looks: list[tuple[float, float]], seconds: float) -> float:
     """@returns the most processor time that was used within so many seconds: before and after what it measures a
     bench leaves the nodes alone, but for a warm-up that is like it"""
-    most = end = 0
+    most, end = 0.0, 0
     for begin, (at, used) in enumerate(looks):
         while end + 1 < len(looks) and looks[end][0] < at + seconds:
             end += 1
