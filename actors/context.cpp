@@ -8,6 +8,7 @@ node_record with_versions(node_record record, const node_context& node) {
   record.protocol_max = newest_cluster_version;
   record.format = static_cast<std::uint32_t>(node.data->format_version());
   record.release = node.label.version;
+  record.bootstrapping = node.is_bootstrapping;
   return record;
 }
 

@@ -72,6 +72,8 @@ struct node_context {
 
   /// Only ever rises; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};
+  /// The data directory is new, and the node does not know yet whether its cluster is new too.
+  std::atomic<bool> is_bootstrapping{false};
   /// Whether the node may send and store what the previous release cannot read.
   [[nodiscard]] bool is_finalized() const { return cluster_version >= newest_cluster_version; }
 };

@@ -60,15 +60,11 @@ std::string to_text(const topic_record& r) {
 }
 
 std::string to_text(const node_record& r) {
-  return json{{"process", r.process.value},
-              {"actors", r.actors},
-              {"clients", r.clients},
-              {"rack", r.rack},
-              {"protocol", r.protocol},
-              {"started", r.started.time_since_epoch().count()},
-              {"protocol_max", r.protocol_max},
-              {"format", r.format},
-              {"release", r.release}}
+  return json{{"process", r.process.value},     {"actors", r.actors},
+              {"clients", r.clients},           {"rack", r.rack},
+              {"protocol", r.protocol},         {"started", r.started.time_since_epoch().count()},
+              {"protocol_max", r.protocol_max}, {"format", r.format},
+              {"release", r.release},           {"bootstrapping", r.bootstrapping}}
       .dump();
 }
 
@@ -121,7 +117,8 @@ result<node_record> parse_node_record(std::string_view text) {
                        wall_time{milliseconds{from.at("started").get<std::int64_t>()}},
                        from.value("protocol_max", from.at("protocol").get<std::uint32_t>()),
                        from.value("format", std::uint32_t{0}),
-                       from.value("release", std::string{})};
+                       from.value("release", std::string{}),
+                       from.value("bootstrapping", false)};
   });
 }
 

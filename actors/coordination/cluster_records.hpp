@@ -41,11 +41,12 @@ struct node_record {
   std::uint32_t protocol_max = 0; ///< the highest version that its release can run
   std::uint32_t format = 0;       ///< of its data directory; 0: not announced
   std::string release{};          ///< empty: not announced
+  bool bootstrapping = false;     ///< see `node_versions`
   friend bool operator==(const node_record&, const node_record&) = default;
 };
 
 [[nodiscard]] inline node_versions versions_of(const node_record& r) {
-  return {r.protocol, r.protocol_max, r.format};
+  return {r.protocol, r.protocol_max, r.format, r.bootstrapping};
 }
 
 /// Key: `cluster/version`. A cluster without this record has the oldest version.

@@ -26,7 +26,6 @@ public:
       : self_{self}, node_{std::move(node)} {
     if (const auto stored = node_->data->record(own_version_key); stored && *stored)
       saved_ = **stored;
-    is_undecided_ = saved_.empty() && !node_->is_finalized();
   }
 
   void tick() {
@@ -101,31 +100,38 @@ private:
     return all;
   }
 
-  /// Answers with the nodes that have replicas, or with what stops the upgrade.
-  void survey(const answer_to<node_names>& answer) {
+  /// Answers with the nodes that have replicas.
+  void list_replicas(const answer_to<node_names>& answer) {
     if (!node_->cluster.is_clustered)
       return answer(node_names{});
     if (!running_ || !node_->coordinator_up)
       return answer(failure{ec::overloaded, "ZooKeeper cannot be reached; try again"});
     when_answered<versioned_list>(
         self_->request(coordinator_, timeout(), atom::list_v, std::string{"partitions/"}),
-        [this, answer](const result<versioned_list>& listed) {
+        [answer](const result<versioned_list>& listed) {
           if (!listed)
             return answer(listed.error());
           node_names nodes;
           for (const auto& [key, stored] : *listed)
             if (const auto record = parse_partition_record(stored.value))
               nodes.insert(record->replicas.begin(), record->replicas.end());
-          const auto obstacle = finalize_obstacle(running(), nodes);
-          answer(obstacle ? result<node_names>{*obstacle} : nodes);
+          answer(nodes);
         });
+  }
+
+  /// Answers with the nodes that have replicas, or with what stops the upgrade.
+  void survey(const answer_to<node_names>& answer) {
+    list_replicas([this, answer](const result<node_names>& found) {
+      const auto obstacle = found ? finalize_obstacle(running(), *found) : std::nullopt;
+      answer(obstacle ? result<node_names>{*obstacle} : found);
+    });
   }
 
   void step() {
     const auto record = record_ ? parse_version_record(record_->value) : failure{};
     if (record && running_) {
       follow(*record);
-      if (is_undecided_)
+      if (node_->is_bootstrapping)
         decide_if_new();
     }
     answer_requests();
@@ -141,24 +147,24 @@ private:
     format_ = node_->data->raise_format();
     if (format_ && record.version >= newest_cluster_version) {
       node_->cluster_version = newest_cluster_version;
-      is_undecided_ = false;
+      node_->is_bootstrapping = false;
     }
   }
 
-  /// A cluster is new if no node of it could go back. A node decides this once, when it first sees
-  /// its cluster: later, an emptied coordinator would make an old cluster look new.
+  /// A node decides this once: later, an emptied coordinator would make an old cluster look new.
   void decide_if_new() {
-    if (!nodes_that_can_go_back(running()).empty() || !node_->cluster.is_clustered) {
-      is_undecided_ = false;
-    } else if (!is_new_ && !std::exchange(is_surveying_, true)) {
-      survey([this](const result<node_names>& found) {
-        is_surveying_ = false;
-        if (!found && retry_can_help(found.error().code))
-          return;
-        is_undecided_ = is_new_ = found && nodes_that_can_go_back(running()).empty();
-        step();
-      });
-    }
+    if (is_new_ || std::exchange(is_surveying_, true))
+      return;
+    list_replicas([this](const result<node_names>& found) {
+      is_surveying_ = false;
+      const auto age = found && running_ ? age_of_cluster(running(), *found) : cluster_age::unknown;
+      if (age == cluster_age::unknown)
+        return;
+      is_new_ = age == cluster_age::created;
+      if (!is_new_)
+        node_->is_bootstrapping = false;
+      step();
+    });
   }
 
   void answer_requests() {
@@ -197,7 +203,7 @@ private:
   void save() {
     const auto text =
         std::string{own_version_head} + to_text(version_record{node_->cluster_version});
-    if (is_undecided_ || saved_ == text || !has_room())
+    if (node_->is_bootstrapping || saved_ == text || !has_room())
       return;
     saved_ = text;
     caf::anon_send(find_role<storage_writer_actor>(self_->system(), role::storage_writer),
@@ -208,7 +214,7 @@ private:
   void write(const version_record& record) {
     auto wanted = record;
     const bool is_ready = !requests_.empty() && nodes_that_can_go_back(running()).empty();
-    if (node_->is_finalized() || is_ready || (is_undecided_ && is_new_))
+    if (node_->is_finalized() || is_ready || is_new_)
       wanted.version = std::max(wanted.version, newest_cluster_version);
     else if (!requests_.empty())
       wanted.target = std::max(wanted.target, newest_cluster_version);
@@ -229,8 +235,7 @@ private:
   std::string saved_;                       ///< in the node's store
   result<void> format_;                     ///< of the last attempt to raise it
   std::vector<finalize_request> requests_;
-  bool is_undecided_ = false; ///< whether the cluster is new
-  bool is_new_ = false;
+  bool is_new_ = false; ///< the cluster was created with this release
   bool is_surveying_ = false;
   bool is_writing_ = false;
 };
@@ -257,7 +262,7 @@ keep_version(version_keeper_actor::stateful_pointer<state_holder<version_keeper>
 
 } // namespace
 
-result<std::uint32_t> stored_cluster_version(const node_context& node) {
+result<void> load_cluster_version(node_context& node) {
   const auto stored = node.data->record(own_version_key);
   if (!stored)
     return stored.error();
@@ -269,8 +274,11 @@ result<std::uint32_t> stored_cluster_version(const node_context& node) {
   const auto format = static_cast<std::uint32_t>(node.data->format_version());
   const bool is_new =
       format == 1 ? !*stored && node.data->recovered().empty() : is_newest_format(format);
-  return !node.cluster.is_clustered && is_new ? newest_cluster_version
-                                              : std::min(record->version, newest_cluster_version);
+  node.cluster_version = !node.cluster.is_clustered && is_new
+                             ? newest_cluster_version
+                             : std::min(record->version, newest_cluster_version);
+  node.is_bootstrapping = node.cluster.is_clustered && is_new && !*stored;
+  return {};
 }
 
 version_keeper_actor spawn_version_keeper(caf::actor_system& system, context_ptr node) {

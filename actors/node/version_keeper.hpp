@@ -16,8 +16,8 @@ using version_keeper_actor = record_follower_actor::extend<
     // To itself.
     caf::reacts_to<atom::tick>>;
 
-/// The cluster version that a node starts with, from its store alone.
-[[nodiscard]] result<std::uint32_t> stored_cluster_version(const node_context& node);
+/// Sets the `cluster_version` and `is_bootstrapping` that a node starts with, from its store alone.
+[[nodiscard]] result<void> load_cluster_version(node_context& node);
 
 [[nodiscard]] version_keeper_actor spawn_version_keeper(caf::actor_system& system,
                                                         context_ptr node);

@@ -169,10 +169,8 @@ struct node::impl {
     context->cluster = {.is_clustered = !settings.coordinator.servers.empty(),
                         .session_timeout = settings.coordinator.session_timeout,
                         .replica_lag = settings.node.replica_lag};
-    const auto version = stored_cluster_version(*context);
-    if (!version)
-      return version.error();
-    context->cluster_version = *version;
+    if (auto loaded = load_cluster_version(*context); !loaded)
+      return loaded;
     context->extensions.fill(config.extensions(), places_of(settings));
     if (auto read = closed->read_users(context); !read)
       return read;

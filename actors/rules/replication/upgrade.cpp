@@ -33,6 +33,15 @@ std::optional<failure> finalize_obstacle(const versions_by_node& running,
                                       *absent + "`, then try again"};
 }
 
+cluster_age age_of_cluster(const versions_by_node& running,
+                           const std::set<std::string>& with_replicas) {
+  const bool all_bootstrap =
+      std::ranges::all_of(running, [](const auto& each) { return each.second.is_bootstrapping; });
+  if (!all_bootstrap || finalize_obstacle(running, with_replicas))
+    return cluster_age::existing;
+  return running.size() > 1 || !with_replicas.empty() ? cluster_age::created : cluster_age::unknown;
+}
+
 bool is_newest_format(std::uint32_t format) { return format > previous_release_format; }
 
 std::vector<std::string> nodes_that_can_go_back(const versions_by_node& running) {

@@ -18,6 +18,7 @@ struct node_versions {
   std::uint32_t cluster = oldest_cluster_version; ///< as far as the node knows
   std::uint32_t highest = oldest_cluster_version; ///< that its release can run
   std::uint32_t format = 0;                       ///< of its data directory; 0: not announced
+  bool is_bootstrapping = false; ///< its directory is new, and it has no cluster version of its own
 };
 using versions_by_node = std::map<std::string, node_versions>;
 
@@ -30,6 +31,13 @@ using versions_by_node = std::map<std::string, node_versions>;
 /// @param with_replicas nodes that some partition's record names
 [[nodiscard]] std::optional<failure> finalize_obstacle(const versions_by_node& running,
                                                        const std::set<std::string>& with_replicas);
+
+enum class cluster_age : std::uint8_t { unknown, created, existing };
+/// Whether a bootstrapping node is part of a new cluster, which starts at the newest version.
+/// A node that is alone cannot tell: it may have lost its disk while the coordinator lost its
+/// records. So it waits for a second node, or until it is given a replica.
+[[nodiscard]] cluster_age age_of_cluster(const versions_by_node& running,
+                                         const std::set<std::string>& with_replicas);
 
 /// Whether a data directory is new or finalized, so that the previous release refuses it.
 [[nodiscard]] bool is_newest_format(std::uint32_t format);

@@ -39,3 +39,14 @@ TEST_CASE("a node can go back until its directory has the new format", "[upgrade
   CHECK(nodes_that_can_go_back({{"a", previous_release}, {"b", upgraded}, {"c", marked}}) ==
         std::vector<std::string>{"a", "b"});
 }
+
+TEST_CASE("a cluster is new only if all its nodes are, and one node alone cannot tell",
+          "[upgrade]") {
+  constexpr node_versions empty{9, 10, 3, true};
+  CHECK(age_of_cluster({{"a", empty}}, {}) == cluster_age::unknown);
+  CHECK(age_of_cluster({{"a", empty}}, {"a"}) == cluster_age::created);
+  CHECK(age_of_cluster({{"a", empty}, {"b", empty}}, {}) == cluster_age::created);
+  CHECK(age_of_cluster({{"a", empty}, {"b", empty}}, {"c"}) == cluster_age::existing);
+  for (const auto& other : {previous_release, upgraded, marked})
+    CHECK(age_of_cluster({{"a", empty}, {"b", other}}, {}) == cluster_age::existing);
+}
