@@ -29,6 +29,8 @@ struct cluster_terms {
   milliseconds session_timeout{4'000};
   /// A replica that stores nothing that it was sent for so long leaves the in-sync set.
   milliseconds replica_lag{3'000};
+  /// A cluster that is not finalized for so long raises `upgrade-unfinished`.
+  milliseconds upgrade_alarm_after{86'400'000};
 };
 
 /// What a node tells people about itself.

@@ -405,6 +405,12 @@ std::vector<option> make_options() {
       "confirms no longer wait for it.",
       milliseconds{100}, milliseconds{60'000},
       [](auto& in) -> auto& { return in.node.replica_lag; }));
+  all.push_back(span(
+      "node.upgrade-alarm-after", "24h",
+      "How long an upgrade may wait for `waybill cluster finalize` before the alarm "
+      "upgrade-unfinished is raised.",
+      milliseconds{1'000}, std::chrono::hours{8'760},
+      [](auto& in) -> auto& { return in.node.upgrade_alarm_after; }));
   add_coordinator(all);
   add_net(all);
   for (const auto& limit : limit_keys()) {

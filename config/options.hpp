@@ -43,6 +43,7 @@ struct node_settings {
     milliseconds replica_lag{3'000};
     std::string actor_advertise{}; ///< HOST or HOST:PORT, like all advertised addresses; or empty
     bool allow_volatile = true;    ///< false: `data_dir` on tmpfs or overlayfs is refused
+    milliseconds upgrade_alarm_after{86'400'000};
   } node;
   struct {
     std::string servers; ///< of ZooKeeper: HOST:PORT, with commas between; empty: none, one node

@@ -69,7 +69,10 @@ std::string to_text(const node_record& r) {
 }
 
 std::string to_text(const version_record& r) {
-  return json{{"version", r.version}, {"target", r.target}}.dump();
+  json text{{"version", r.version}, {"target", r.target}};
+  if (r.upgraded != wall_time{})
+    text["upgraded"] = r.upgraded.time_since_epoch().count();
+  return text.dump();
 }
 
 std::string to_text(const partition_record& r) {
@@ -142,7 +145,8 @@ result<version_record> parse_version_record(std::string_view text) {
     return version_record{};
   return parse<version_record>(text, "version record", [](const json& from) {
     return version_record{from.at("version").get<std::uint32_t>(),
-                          from.value("target", std::uint32_t{0})};
+                          from.value("target", std::uint32_t{0}),
+                          wall_time{milliseconds{from.value("upgraded", std::int64_t{0})}}};
   });
 }
 

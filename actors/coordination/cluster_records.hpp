@@ -53,6 +53,8 @@ struct node_record {
 struct version_record {
   std::uint32_t version = oldest_cluster_version;
   std::uint32_t target = 0; ///< the nodes are to raise their directories' format for this version
+  /// Only in a node's own store: when it first ran a release with a higher version; 0: it has not.
+  wall_time upgraded{};
   friend bool operator==(const version_record&, const version_record&) = default;
 };
 

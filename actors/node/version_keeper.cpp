@@ -3,6 +3,7 @@
 // version. After a crash between them the new features are still off, and the request is repeated.
 #include "actors/node/version_keeper.hpp"
 
+#include "actors/limit_gauge.hpp"
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 
@@ -18,14 +19,21 @@ constexpr const char* own_version_key = "cluster-version";
 constexpr std::string_view own_version_head = "1\n";
 constexpr milliseconds version_check_interval{1'000};
 
+result<version_record> parse_own_version(const std::string& text) {
+  return parse_version_record(text.substr(text.find('\n') + 1));
+}
+
 class version_keeper {
 public:
   static inline const char* name = "version-keeper";
 
   version_keeper(version_keeper_actor::pointer self, context_ptr node)
-      : self_{self}, node_{std::move(node)} {
+      : self_{self}, node_{std::move(node)},
+        unfinished_(alarms_of(*self), "upgrade-unfinished", "", alarm_level::notice) {
     if (const auto stored = node_->data->record(own_version_key); stored && *stored)
       saved_ = **stored;
+    const auto own = parse_own_version(saved_);
+    upgraded_ = own && own->upgraded != wall_time{} ? own->upgraded : node_->started;
   }
 
   void tick() {
@@ -136,6 +144,7 @@ private:
     }
     answer_requests();
     save();
+    check_unfinished();
     if (record && running_)
       write(*record);
   }
@@ -194,6 +203,17 @@ private:
                                             "its log and its free space, then try again"};
   }
 
+  void check_unfinished() {
+    const bool is_overdue = !node_->is_finalized() && !node_->is_bootstrapping &&
+                            now_of(*self_).wall - upgraded_ >= node_->cluster.upgrade_alarm_after;
+    if (is_overdue && !unfinished_.is_raised())
+      unfinished_.raise("this node runs release " + node_->label.version +
+                        ", but the cluster still has version " +
+                        std::to_string(node_->cluster_version) + ", so the new features are off");
+    else if (node_->is_finalized() && unfinished_.is_raised())
+      unfinished_.take_back("the upgrade is finalized");
+  }
+
   /// A record that finds no room on the disk stops the node.
   [[nodiscard]] bool has_room() const {
     const auto free = node_->data->disk_free();
@@ -201,8 +221,9 @@ private:
   }
 
   void save() {
-    const auto text =
-        std::string{own_version_head} + to_text(version_record{node_->cluster_version});
+    const version_record own{.version = node_->cluster_version,
+                             .upgraded = node_->is_finalized() ? wall_time{} : upgraded_};
+    const auto text = std::string{own_version_head} + to_text(own);
     if (node_->is_bootstrapping || saved_ == text || !has_room())
       return;
     saved_ = text;
@@ -229,6 +250,8 @@ private:
 
   const version_keeper_actor::pointer self_;
   const context_ptr node_;
+  standing_alarm unfinished_;
+  wall_time upgraded_; ///< when this node first ran this release
   coordinator_actor coordinator_;
   std::optional<versioned_record> record_;  ///< none: not read yet
   std::optional<versions_by_node> running_; ///< likewise
@@ -266,8 +289,7 @@ result<void> load_cluster_version(node_context& node) {
   const auto stored = node.data->record(own_version_key);
   if (!stored)
     return stored.error();
-  const auto text = stored->value_or("");
-  const auto record = parse_version_record(text.substr(text.find('\n') + 1));
+  const auto record = parse_own_version(stored->value_or(""));
   if (!record)
     return record.error();
   // A single node is its own cluster. Under an Env of its own its format never changes.

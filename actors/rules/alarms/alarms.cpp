@@ -89,6 +89,11 @@ constexpr std::array kinds{
                "refused or banned, or another node answers at the address.",
                "Compare their releases with `waybilld --version`, and give each node its own "
                "node.id, node.actor-listen and certificate."},
+    alarm_kind{"upgrade-unfinished",
+               "A node has run a new release for longer than node.upgrade-alarm-after, and the "
+               "cluster is not finalized.",
+               "Upgrade the other nodes (`waybill node list`), and run `waybill cluster finalize`. "
+               "Or go back to the previous release."},
     alarm_kind{"link-refused",
                "A connection between nodes was closed or delayed: it did not come from a node, "
                "exceeded a `links` limit, or needed more file descriptors.",
