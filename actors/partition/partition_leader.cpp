@@ -146,6 +146,7 @@ private:
   void hear(const peer_news& news) {
     replicas_.hear(news);
     lead().hear({news.node, news.process, news.now}, now());
+    alarms_.check_racks();
   }
 
   void lose(const caf::down_msg& down) {

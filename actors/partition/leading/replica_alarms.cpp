@@ -14,7 +14,17 @@ replica_alarms::replica_alarms(const leader_scope& scope, const leader& lead)
     : scope_{scope}, leader_{lead}, under_replicated_(alarms_of(*scope.self), "under-replicated",
                                                       scope.name(), alarm_level::warning),
       at_minimum_(alarms_of(*scope.self), "set-at-minimum", scope.name(), alarm_level::critical),
-      waits_(alarms_of(*scope.self), "partition-waits", scope.name(), alarm_level::critical) {}
+      waits_(alarms_of(*scope.self), "partition-waits", scope.name(), alarm_level::critical),
+      one_rack_(alarms_of(*scope.self), "set-in-one-rack", scope.name(), alarm_level::warning) {}
+
+void replica_alarms::check_racks() {
+  const auto racks = scope_.node->racks.load();
+  const auto rack = only_rack(*racks, leader_.in_sync().record().replicas, in_sync_);
+  if (rack && !one_rack_.is_raised())
+    one_rack_.raise("all in-sync replicas of " + leader_.subject() + " are in rack " + *rack);
+  else if (!rack && one_rack_.is_raised())
+    one_rack_.take_back(leader_.subject() + " no longer depends on one rack");
+}
 
 void replica_alarms::set_changed(const set_health& health) {
   const auto subject = leader_.subject();
@@ -36,6 +46,10 @@ void replica_alarms::set_changed(const set_health& health) {
                       " are required to confirm messages: one more failure stops " + subject);
   else if (!is_at_minimum && at_minimum_.is_raised())
     at_minimum_.take_back(count);
+  in_sync_.clear();
+  for (const auto& each : leader_.in_sync().record().in_sync)
+    in_sync_.push_back(each.node);
+  check_racks();
 }
 
 void replica_alarms::held_up(const std::string& why) {

@@ -1,10 +1,12 @@
-// The alarms of a led partition's replicas: too few are in sync, or commits wait for one.
+// The alarms of a led partition's replicas: too few are in sync, all of them are in one rack, or
+// commits wait for one.
 #pragma once
 
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/replication/leader.hpp"
 
 #include <string>
+#include <vector>
 
 namespace waybill {
 
@@ -14,6 +16,8 @@ public:
 
   [[nodiscard]] bool is_under_replicated() const { return under_replicated_.is_raised(); }
   [[nodiscard]] bool is_at_minimum() const { return at_minimum_.is_raised(); }
+  /// Call when a node's rack may have changed.
+  void check_racks();
 
 private:
   void set_changed(const set_health& health) override;
@@ -22,7 +26,8 @@ private:
 
   const leader_scope& scope_;
   const leader& leader_;
-  standing_alarm under_replicated_, at_minimum_, waits_;
+  standing_alarm under_replicated_, at_minimum_, waits_, one_rack_;
+  std::vector<std::string> in_sync_; ///< nodes, as of the last `set_changed`
 };
 
 /// Whom the leader's commits wait for, and what a person can do; empty: they go on.

@@ -28,6 +28,10 @@ std::vector<std::string> peer_table::take(const versioned_list& records, bool is
     else if (listed_.erase(node) > 0)
       gone.push_back(node);
   }
+  auto racks = *scope_.node->racks.load();
+  for (const auto& [node, record] : listed_)
+    racks.insert_or_assign(node, record.rack);
+  scope_.node->racks = std::make_shared<const racks_by_node>(std::move(racks));
   const auto names = std::views::keys(listed_);
   view_.list({names.begin(), names.end()});
   return gone;

@@ -73,6 +73,12 @@ constexpr std::array kinds{
                "A partition has only min_in_sync replicas in sync, so one more failure stops it.",
                "Run `waybill cluster status`, and start the node that is down."},
     alarm_kind{
+        "set-in-one-rack",
+        "All in-sync replicas of a partition are in one rack, so that rack alone holds its "
+        "newest confirmed messages.",
+        "Run `waybill cluster status`, and start the nodes of the other racks. If no replica "
+        "is assigned to another rack, run `waybill rebalance`."},
+    alarm_kind{
         "replica-differs",
         "A replica has a committed entry that its leader lacks, so one of them has lost messages.",
         "Keep both data directories unchanged, and run `waybill audit --deep`."},

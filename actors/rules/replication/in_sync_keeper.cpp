@@ -251,10 +251,12 @@ void in_sync_keeper::look_at_wait() {
 
 /// A shortage is told after `replica_lag`: new replicas and restarted nodes are back sooner.
 void in_sync_keeper::tell_health() {
-  const set_health health{.members = set_.known().in_sync.size(),
-                          .wanted = std::max<std::size_t>(record_.replicas.size(), replicas_),
-                          .placed = record_.replicas.size(),
-                          .is_held_up = held_up_.has_value()};
+  set_health health{.members = set_.known().in_sync.size(),
+                    .wanted = std::max<std::size_t>(record_.replicas.size(), replicas_),
+                    .placed = record_.replicas.size(),
+                    .is_held_up = held_up_.has_value()};
+  for (const auto& each : set_.known().in_sync)
+    health.member_sum += each.node;
   const auto now = leader_.time().steady();
   const auto grace = leader_.pace().replica_lag;
   if (health.members >= health.wanted)

@@ -47,6 +47,7 @@ struct set_health {
   std::size_t wanted = 0; ///< replicas that were asked for
   std::size_t placed = 0; ///< nodes that are to have one
   bool is_held_up = false;
+  std::uint64_t member_sum = 0; ///< of their `node_number`s: changes when a member is replaced
   friend bool operator==(const set_health&, const set_health&) = default;
 };
 

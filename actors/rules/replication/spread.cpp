@@ -270,4 +270,22 @@ bool may_leave(const replica_nodes& replicas, const std::vector<std::string>& in
   });
 }
 
+std::optional<std::string> only_rack(const racks_by_node& racks, const replica_nodes& replicas,
+                                     const std::vector<std::string>& in_sync) {
+  const auto first = in_sync.empty() ? racks.end() : racks.find(in_sync.front());
+  if (replicas.size() < 2 || first == racks.end() || first->second.empty())
+    return std::nullopt;
+  const auto& rack = first->second;
+  const auto is_inside = [&](const std::string& node) {
+    const auto found = racks.find(node);
+    return found != racks.end() && found->second == rack;
+  };
+  const bool has_other_rack =
+      !std::ranges::all_of(replicas, is_inside) ||
+      std::ranges::any_of(racks, [&rack](const auto& each) { return each.second != rack; });
+  if (!has_other_rack || !std::ranges::all_of(in_sync, is_inside))
+    return std::nullopt;
+  return rack;
+}
+
 } // namespace waybill

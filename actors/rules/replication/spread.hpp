@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -59,5 +60,13 @@ spread_replicas(std::vector<roomy_node> nodes, std::uint32_t partitions, std::si
 /// They may once all wanted replicas are in the set, except those that cannot join now (`absent`).
 [[nodiscard]] bool may_leave(const replica_nodes& replicas, const std::vector<std::string>& in_sync,
                              const std::vector<std::string>& absent);
+
+/// Each node's `node.rack`.
+using racks_by_node = std::map<std::string, std::string>;
+/// The rack that all of `in_sync` are in, although the cluster has another one. None for a
+/// partition with a single replica. A replica whose node's rack is not known counts as elsewhere.
+[[nodiscard]] std::optional<std::string> only_rack(const racks_by_node& racks,
+                                                   const replica_nodes& replicas,
+                                                   const std::vector<std::string>& in_sync);
 
 } // namespace waybill

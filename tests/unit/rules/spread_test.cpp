@@ -177,3 +177,15 @@ TEST_CASE("who moves away stays in the set until the others have joined", "[spre
 
 } // namespace
 } // namespace waybill::test
+
+TEST_CASE("an in-sync set is in one rack only if the cluster has another", "[spread]") {
+  const racks_by_node two{{"a", "north"}, {"b", "north"}, {"c", "south"}};
+  CHECK(only_rack(two, {"a", "b", "c"}, {"a", "b"}) == "north");
+  CHECK(only_rack(two, {"a", "b"}, {"a", "b"}) == "north");
+  CHECK_FALSE(only_rack(two, {"a", "b", "c"}, {"a", "c"}));
+  CHECK_FALSE(only_rack(two, {"a"}, {"a"}));
+  const racks_by_node one{{"a", "north"}, {"b", "north"}};
+  CHECK_FALSE(only_rack(one, {"a", "b"}, {"a", "b"}));
+  CHECK(only_rack(one, {"a", "b", "never-seen"}, {"a", "b"}) == "north");
+  CHECK_FALSE(only_rack({{"a", ""}, {"b", ""}, {"c", "south"}}, {"a", "b", "c"}, {"a", "b"}));
+}
