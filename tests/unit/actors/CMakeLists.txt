@@ -28,3 +28,5 @@ waybill_test(actors_alone_test PROGRAM single_actor_tests
           supervisor_alone_test.cpp
   LIBRARIES waybill_actors waybill_fault_env LABELS sanitize)
 waybill_test(crossing_test PROGRAM single_actor_tests SOURCES crossing_test.cpp LABELS sanitize)
+target_compile_definitions(single_actor_tests PRIVATE
+  WAYBILL_SAMPLES="${PROJECT_SOURCE_DIR}/tests/format/samples")

@@ -1,10 +1,13 @@
 // What crosses between nodes arrives whole: every message type through CAF's own writer and reader.
 #include "actors/figures/summary.hpp"
+#include "actors/links/far_messages.hpp"
 #include "actors/messages.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "actors/tie_members.hpp"
 
 #include <catch2/catch.hpp>
 
+#include <fstream>
 #include <random>
 
 #include <sys/resource.h>
@@ -35,9 +38,13 @@ template <>
 constexpr std::size_t member_count<offset_range> = 2;
 template <>
 constexpr std::size_t member_count<tally> = 2;
+template <class T>
+constexpr std::size_t oldest_member_count = member_count<T>;
 #define COUNT(type, count, ...)                                                                    \
   template <>                                                                                      \
-  constexpr std::size_t member_count<type> = count;
+  constexpr std::size_t member_count<type> = count;                                                \
+  template <>                                                                                      \
+  constexpr std::size_t oldest_member_count<type> = std::min({count, __VA_ARGS__});
 WAYBILL_CROSSING_STRUCTS(COUNT)
 WAYBILL_CROSSING_FIGURES(COUNT)
 #undef COUNT
@@ -78,6 +85,8 @@ bool same(const T& a, const T& b) {
 class filler {
 public:
   explicit filler(caf::strong_actor_ptr someone) : someone_{std::move(someone)} {}
+  /// Fills only the members of that version, and no handles: their bytes differ in each process.
+  explicit filler(std::uint32_t version) : version_{version} {}
 
   template <class T>
   void fill(T& x) {
@@ -107,9 +116,12 @@ private:
     const T plain{};
     auto members = tie_members<member_count<T>>(x);
     const auto before = tie_members<member_count<T>>(plain);
+    const auto count =
+        version_ == oldest_cluster_version ? oldest_member_count<T> : member_count<T>;
     [&]<std::size_t... I>(std::index_sequence<I...>) {
-      (fill(std::get<I>(members)), ...);
-      CHECK((!same(std::as_const(std::get<I>(members)), std::get<I>(before)) && ...));
+      ((I < count ? fill(std::get<I>(members)) : void()), ...);
+      if (someone_)
+        CHECK((!same(std::as_const(std::get<I>(members)), std::get<I>(before)) && ...));
     }
     (std::make_index_sequence<member_count<T>>{});
   }
@@ -154,6 +166,7 @@ private:
   }
 
   caf::strong_actor_ptr someone_;
+  std::uint32_t version_ = newest_cluster_version;
   std::int64_t last_ = 1'000;
 };
 
@@ -207,6 +220,30 @@ struct node {
   filler fill{caf::actor_cast<caf::strong_actor_ptr>(someone)};
 };
 
+/// The type's name and, in hexadecimal, a message of it on a link of that version.
+std::string sample_line(node& here, const crossing_type& type, std::uint32_t version) {
+  filler fill{version};
+  link_message sent;
+  far_writer writer{here.system.dummy_execution_unit(), sent, version};
+  REQUIRE(type.filled(fill).save(writer) == caf::none);
+  constexpr std::string_view digits = "0123456789abcdef";
+  auto line = std::string{type.name} + " ";
+  for (const char each : sent.bytes) {
+    line += digits[static_cast<unsigned char>(each) / 16];
+    line += digits[static_cast<unsigned char>(each) % 16];
+  }
+  return line;
+}
+
+/// The lines of a version's sample, by the name of their type.
+std::map<std::string, std::string> sample_lines(std::uint32_t version) {
+  std::ifstream file{WAYBILL_SAMPLES "/links-" + std::to_string(version) + ".txt"};
+  std::map<std::string, std::string> lines;
+  for (std::string line; std::getline(file, line);)
+    lines[line.substr(0, line.find(' '))] = line;
+  return lines;
+}
+
 // ---- Interfaces
 
 template <class T>
@@ -248,6 +285,24 @@ TEST_CASE("a message that crosses arrives with every member as it was") {
       REQUIRE(here.read(here.write(sent), arrived) == caf::none);
       CHECK(type.same(arrived, sent));
     }
+  }
+}
+
+TEST_CASE("every message has the bytes that are checked in for each cluster version") {
+  node here;
+  for (auto version = oldest_cluster_version; version <= newest_cluster_version; ++version) {
+    INFO("cluster version " << version);
+    auto samples = sample_lines(version);
+    CHECK_FALSE(samples.empty());
+    for (const auto& type : crossing_types()) {
+      const auto sample = samples.extract(type.name);
+      if (!sample && version < newest_cluster_version)
+        continue; // the type is newer than that version
+      if (const auto line = sample_line(here, type, version); !sample || sample.mapped() != line)
+        FAIL_CHECK("the sample lacks this line:\n" << line);
+    }
+    for (const auto& [name, line] : samples)
+      FAIL_CHECK(name << " no longer crosses");
   }
 }
 
