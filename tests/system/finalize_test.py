@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Data of format version 2 opens whole and keeps that version until `waybill cluster finalize`, which runs under
-traffic. The cluster's version survives a ZooKeeper that loses its data.
+traffic on every protocol. The cluster's version survives a ZooKeeper that loses its data.
 
 With --previous, the three nodes first go from that build to this one, back, and up again, one at a time.
 
@@ -20,6 +20,7 @@ import types
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
+import protocol_traffic  # noqa: E402
 import rolling_restart_test as traffic  # noqa: E402
 from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
@@ -27,6 +28,7 @@ from support.checks import must, say, until  # noqa: E402
 
 SAMPLES = programs.READER.parent / "samples"
 NODES = traffic.NODES
+Clients = list[traffic.Producer | protocol_traffic.Client]
 # `cluster up` starts one program for all nodes. This one runs the build that is linked beside the node's directory.
 CHOOSER = '#!/bin/sh\nexec "${2#--node.data-dir=}.build" "$@"\n'
 
@@ -60,7 +62,11 @@ def single_node(binaries: pathlib.Path, previous: pathlib.Path | None, work: pat
     cli = programs.CommandLine(binaries, port)
 
     def node_of(build: pathlib.Path) -> programs.Node:
-        return programs.Node(build, data, port, work / "single.log", "--storage.disk-free-min=0", f"--amqp.listen={amqp}")
+        flags = ["--node.upgrade-alarm-after=1s"] if build == binaries else []
+        return programs.Node(build, data, port, work / "single.log", "--storage.disk-free-min=0", f"--amqp.listen={amqp}", *flags)
+
+    def is_reminded() -> bool:
+        return "upgrade-unfinished" in cli.try_call("alarms")[1]
 
     with contextlib.ExitStack() as stack:
         for build in (binaries, previous, binaries) if previous else (binaries,):
@@ -72,7 +78,9 @@ def single_node(binaries: pathlib.Path, previous: pathlib.Path | None, work: pat
         cli.call("cluster", "finalize", "--dry-run")
         must("nothing has changed yet", versions(cli) == [(9, 2)] and format_of(data) == 2, versions(cli))
         must("`node list` names the next step", "waybill cluster finalize" in cli.call("node", "list"))
+        until("an alarm reminds of it", is_reminded)
         done = cli.objects("cluster", "finalize")[0]
+        until("the alarm clears", lambda: not is_reminded())
         must("it has audited, and raised the version", (done["was"], done["cluster_version"]) == (9, 10) and done["audit"], done)
         node.kill()
         node.start()
@@ -96,7 +104,7 @@ def choose_build(cluster: Cluster, node: str, build: pathlib.Path) -> None:
     link.symlink_to((build / "waybilld" / "waybilld").resolve())
 
 
-def start_sample(cluster: Cluster, build: pathlib.Path) -> None:
+def start_sample(cluster: Cluster, build: pathlib.Path, *words: str) -> None:
     sample, directory = SAMPLES / "cluster-2", cluster.directory
     shutil.copytree(sample / "zookeeper", directory / "zookeeper" / "data")
     pathlib.Path(shutil.copy(sample / "zookeeper.secret", directory)).chmod(0o600)
@@ -106,7 +114,7 @@ def start_sample(cluster: Cluster, build: pathlib.Path) -> None:
     chooser = directory / "waybilld"
     chooser.write_text(CHOOSER)
     chooser.chmod(0o755)
-    cluster.up("--waybilld", chooser)
+    cluster.up("--waybilld", chooser, *words)
 
 
 def await_whole(cluster: Cluster) -> None:
@@ -114,9 +122,9 @@ def await_whole(cluster: Cluster) -> None:
           lambda: all(len(each["in_sync"]) == 3 for each in cluster.cli.objects("partition", "list")))
 
 
-def await_confirms(producers: list[traffic.Producer]) -> None:
-    before = [each.confirmed() for each in producers]
-    until("every producer gets confirms", lambda: all(each.confirmed() > seen for each, seen in zip(producers, before)))
+def await_confirms(clients: Clients) -> None:
+    before = [each.confirmed() for each in clients]
+    until("every client makes progress", lambda: all(each.confirmed() > seen for each, seen in zip(clients, before)))
 
 
 def lone_node_routes_nothing(cluster: Cluster) -> None:
@@ -141,12 +149,12 @@ def lone_node_routes_nothing(cluster: Cluster) -> None:
     await_whole(cluster)
 
 
-def roll(cluster: Cluster, producers: list[traffic.Producer], build: pathlib.Path, kills: bool) -> None:
+def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -> None:
     for node in NODES:
         choose_build(cluster, node, build)
         for action in ("kill",) if kills else ("stop", "start"):
             cluster.do(action, node)
-            await_confirms(producers)
+            await_confirms(clients)
         cluster.running(node)
         await_whole(cluster)
         cluster.cli.call("audit", "--deep")
@@ -157,7 +165,7 @@ def roll(cluster: Cluster, producers: list[traffic.Producer], build: pathlib.Pat
     say(f"all nodes run {build}")
 
 
-def finalize(cluster: Cluster, producers: list[traffic.Producer]) -> None:
+def finalize(cluster: Cluster, clients: Clients) -> None:
     cli, directories = cluster.cli, [cluster.directory / f"node-{node}" for node in NODES]
     cluster.do("stop", "3")
     status, said = cli.try_call("cluster", "finalize")
@@ -171,7 +179,7 @@ def finalize(cluster: Cluster, producers: list[traffic.Producer]) -> None:
     cli.call("cluster", "finalize")
     must("every directory has the new format", {*map(format_of, directories)} == {3})
     until("every node has the new version", lambda: versions(cli) == [(10, 3)] * 3)
-    await_confirms(producers)
+    await_confirms(clients)
     must("no leader has changed", epochs == [each["epoch"] for each in cli.objects("partition", "list")])
     check_sample(cli, "cluster-2", cluster.amqp[0])
     say("finalized under traffic")
@@ -206,11 +214,14 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     consumers = [traffic.Consumer(client, work, "workers", number) for number, client in enumerate((cluster, older))]
     for process in [each.process for each in producers] + [each.process for each in consumers]:
         stack.callback(process.kill)
-    await_confirms(producers)
+    other_protocols = protocol_traffic.Traffic(cluster, stack)
+    clients: Clients = [*producers, *other_protocols.clients]
+    await_confirms(clients)
     if previous:
         for build, kills in ((binaries, False), (previous, True), (binaries, True)):
-            roll(cluster, producers, build, kills)
-    finalize(cluster, producers)
+            roll(cluster, clients, build, kills)
+    finalize(cluster, clients)
+    say(f"{other_protocols.end(work)} messages over AMQP and HTTP meanwhile: each confirmed and consumed")
     for producer in producers:
         producer.end()
         cli.call("verify", "--file", producer.receipts, "--quiet")

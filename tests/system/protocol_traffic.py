@@ -1,0 +1,120 @@
+"""A publisher and a consumer for AMQP and for HTTP. Each runs in a thread, and turns to the next node after an error."""
+import contextlib
+import http.client
+import itertools
+import json
+import pathlib
+import threading
+from typing import Any, Callable
+
+import pika  # type: ignore[import]
+
+from cluster_command_test import Cluster
+from support.checks import must, until
+
+QUEUE, EXCHANGE, TOPIC = "amqp-jobs", "amqp-work", "http-jobs"
+PAUSE = 0.02  # seconds between two messages, and before the next node is tried
+
+
+class Client:
+    """Calls `session(client, address)` with one node after the other, until `end`."""
+
+    def __init__(self, addresses: list[str], session: Callable[["Client", str], None]) -> None:
+        self.bodies: list[str] = []  # confirmed, or received
+        self.is_ending = threading.Event()
+        self.thread = threading.Thread(target=self.run, args=(addresses, session), daemon=True)
+        self.thread.start()
+
+    def run(self, addresses: list[str], session: Callable[["Client", str], None]) -> None:
+        for address in itertools.cycle(addresses):
+            if self.is_ending.wait(PAUSE):
+                return
+            with contextlib.suppress(OSError, http.client.HTTPException, pika.exceptions.AMQPError):
+                session(self, address)
+
+    def confirmed(self) -> int:
+        must("a client goes on", self.thread.is_alive())
+        return len(self.bodies)
+
+    def end(self) -> None:
+        self.is_ending.set()
+        self.thread.join()
+
+
+def connect(address: str) -> Any:
+    return pika.BlockingConnection(pika.URLParameters(f"amqp://{address}"))
+
+
+def publish_amqp(client: Client, address: str) -> None:
+    with connect(address) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        while not client.is_ending.wait(PAUSE):
+            body = f"amqp {len(client.bodies)}"
+            channel.basic_publish(EXCHANGE, "job", body, mandatory=True)
+            client.bodies.append(body)
+
+
+def consume_amqp(client: Client, address: str) -> None:
+    with connect(address) as connection:
+        channel = connection.channel()
+        for method, _, body in channel.consume(QUEUE, inactivity_timeout=0.1):
+            if client.is_ending.is_set():
+                return
+            if method:
+                client.bodies.append(body.decode())
+                channel.basic_ack(method.delivery_tag)
+
+
+def post(address: str, path: str, body: str = "", key: str = "") -> Any:
+    with contextlib.closing(http.client.HTTPConnection(address, timeout=60)) as connection:
+        connection.request("POST", f"/v1/topics/{TOPIC}/{path}", body, {"Idempotency-Key": key} if key else {})
+        answer = connection.getresponse()
+        if answer.status != 200:
+            raise http.client.HTTPException(answer.read())
+        return json.load(answer)
+
+
+def consume_http(client: Client, address: str) -> None:
+    messages = post(address, "groups/workers/take?max=100&wait=200ms")["messages"]
+    client.bodies += [each["body"] for each in messages]
+    if messages:
+        post(address, "groups/workers/ack", "\n".join(each["lease"] for each in messages))
+
+
+class Traffic:
+    def __init__(self, cluster: Cluster, stack: contextlib.ExitStack) -> None:
+        self.cli = cluster.cli
+        self.receipts: list[str] = []
+        self.cli.call("topic", "create", TOPIC, "--partitions", "3")
+        self.cli.call("group", "set", TOPIC, "workers", "--lease", "3s", "--attempts", "1000")
+        with connect(cluster.amqp[0]) as connection:
+            channel = connection.channel()
+            channel.exchange_declare(EXCHANGE, "direct", durable=True)
+            channel.queue_declare(QUEUE, durable=True)
+            channel.queue_bind(QUEUE, EXCHANGE, "job")
+        consoles = [each["http_address"] for each in cluster.processes().values() if each["http_address"]]
+        self.publishers = [Client(cluster.amqp, publish_amqp), Client(consoles, self.publish_http)]
+        self.consumers = [Client(cluster.amqp[::-1], consume_amqp), Client(consoles[::-1], consume_http)]
+        self.clients = self.publishers + self.consumers
+        for each in self.clients:
+            stack.callback(each.is_ending.set)
+
+    def publish_http(self, client: Client, address: str) -> None:
+        body = f"http {len(client.bodies)}"
+        self.receipts += post(address, "messages", body, key=f"request-{len(client.bodies)}")["receipts"]
+        client.bodies.append(body)
+
+    def end(self, work: pathlib.Path) -> int:
+        """Every confirmed message has arrived, and every receipt is proved. @returns how many were confirmed"""
+        for publisher, consumer in zip(self.publishers, self.consumers):
+            publisher.end()
+            until("every confirmed message is consumed", lambda: set(publisher.bodies) <= set(consumer.bodies))
+            consumer.end()
+        receipts = work / "http.receipts"
+        receipts.write_text("".join(f"{each}\n" for each in self.receipts))
+        self.cli.call("verify", "--file", receipts, "--quiet")
+        stored = self.cli.objects("audit", TOPIC, "--deep")[-1]["confirmed"]
+        # The last request may be stored although its answer was lost.
+        must("no repeated request is stored twice", stored - len(self.receipts) in (0, 1), (stored, len(self.receipts)))
+        return sum(len(each.bodies) for each in self.publishers)
