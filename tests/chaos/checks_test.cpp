@@ -174,6 +174,7 @@ TEST_CASE("an attempt that is made twice is found, unless a change of leader for
           "[chaos]") {
   auto h = correct();
   h.deliveries.back().attempt = 1;
+  h.confirmed[1].epoch = 4;
   h.leaders.pop_back();
   CHECK(broken_by(h) == names{"uncounted"});
   h.leaders.push_back({0, 5, 5s, 7s, "2", "1,2"});
@@ -184,6 +185,15 @@ TEST_CASE("an attempt that is made twice is found, unless a change of leader for
   CHECK(broken_by(h) == names{"uncounted"});
   h.deliveries[4].how = ending::returned;
   CHECK(broken_by(h) == names{});
+}
+
+TEST_CASE("a receipt shows a change of leader that the watcher has missed", "[chaos]") {
+  auto h = correct();
+  h.deliveries.back().attempt = 1;
+  h.leaders.back().first = h.leaders.back().last = 30s;
+  CHECK(broken_by(h) == names{});
+  h.confirmed[1].epoch = 4;
+  CHECK(broken_by(h) == names{"uncounted"});
 }
 
 TEST_CASE("an ordered group that gets a key's next message too soon is found", "[chaos]") {

@@ -20,14 +20,20 @@ constexpr moment recovery_max = 30s;
 /// A message that is due waits for a consumer with room, on a machine that has much to do.
 constexpr moment delivery_slack = 10s;
 
-/// Which epoch each partition was in, as far as somebody saw it.
+/// Which epoch each partition was in, as far as somebody saw it. Receipts count too, because the
+/// watcher gets no answers while a node waits for a leader that is cut off.
 class epochs_seen {
 public:
   explicit epochs_seen(const history& h) {
     for (const auto& each : h.leaders)
       all_[each.partition].emplace_back(each.first, each.epoch);
-    for (auto& [partition, seen] : all_)
+    for (const auto& each : h.confirmed)
+      all_[each.where.partition].emplace_back(each.answered, each.epoch);
+    for (auto& [partition, seen] : all_) {
       std::ranges::sort(seen);
+      for (std::size_t i = 1; i < seen.size(); ++i) // a receipt may arrive late
+        seen[i].second = std::max(seen[i].second, seen[i - 1].second);
+    }
   }
 
   /// How often the leader may have changed from one moment to the other.

@@ -67,8 +67,12 @@ void watch_leaders(workload& work) {
   std::vector<std::thread> watchers;
   for (const auto& server : work.options.servers)
     watchers.emplace_back([&work, &seen, server] {
+      // Each stays with its node. Otherwise all could move to one node, which is then cut off.
       client depot{server,
-                   {.name = "watch", .call_timeout = look_timeout, .log = [](const auto&) {}}};
+                   {.name = "watch",
+                    .call_timeout = look_timeout,
+                    .log = [](const auto&) {},
+                    .learns_nodes = false}};
       while (!work.consumers_over) {
         try {
           for (const auto& each : depot.describe_topic(work.options.topic).partitions)
