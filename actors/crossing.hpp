@@ -43,7 +43,7 @@
   X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
   X(taken_message, 3)                                                                              \
-  X(settle_request, 7)                                                                             \
+  X(settle_request, 8, 7)                                                                          \
   X(settle_outcome, 3)                                                                             \
   /* administration */                                                                             \
   X(group_policy, 7)                                                                               \

@@ -522,8 +522,10 @@ interface Subscription {
   extend @2 (partition :UInt32, ranges :List(Range), leaseMs :UInt64) -> (outcome :SettleOutcome);
   # The lease runs for so long from now on; 0: the group's lease again. As with the delay of a nack,
   # longer than `delivery.lease-max`: badArgument.
-  giveBack @3 (partition :UInt32, ranges :List(Range)) -> (outcome :SettleOutcome);
-  # Not worked on: deliver to somebody else, no attempt is counted.
+  giveBack @3 (partition :UInt32, ranges :List(Range), attempt :UInt32 = 0) -> (outcome :SettleOutcome);
+  # Not worked on: deliver to somebody else, no attempt is counted. `attempt`: that of the deliveries, so that a
+  # call that crosses a redelivery does not end the new lease; 0: any. An older node ignores it, which at worst
+  # repeats a delivery.
   setCredit @4 (messages :UInt32, bytes :UInt64) -> ();
   # From now on so much, as in `subscribe`. More than the node gives: an exception, and it stays as it
   # was.

@@ -295,11 +295,17 @@ void consumer::impl::extend(const message& m, milliseconds lease) {
 
 void consumer::impl::give_back(const message& m) {
   const std::lock_guard lock{mutex_};
+  auto attempt = m.attempt();
+  queue_.filter(m.partition(), {just(m.offset())}, [&attempt](const queued& redelivered) {
+    attempt = redelivered.content.attempt();
+    return false;
+  });
   forget(m);
   order({.kind = settling::give_back,
          .partition = m.partition(),
          .ranges = {just(m.offset())},
-         .reason = {}});
+         .reason = {},
+         .attempt = attempt});
 }
 
 void consumer::impl::wait_for_acks(std::unique_lock<std::mutex>& lock, steady_time until) {

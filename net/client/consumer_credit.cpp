@@ -84,15 +84,13 @@ void consumer::impl::send_credit() {
 
 /// Gives back messages that wait for a long-busy worker, the newest first.
 void consumer::impl::look_at_pace(steady_time now) {
-  std::map<std::uint32_t, std::vector<offset_range>> back;
+  order_ranges back;
   credit_pace::advice what;
   {
     const std::lock_guard lock{mutex_};
     what = pace_.look(queue_.size(), std::exchange(taken_, 0), in_hand_.size());
-    for (; what.back > 0; --what.back) {
-      const auto last = queue_.pop_last();
-      back[last.content.partition()].push_back(just(last.content.offset()));
-    }
+    for (; what.back > 0; --what.back)
+      add_delivery(back, queue_.pop_last().content);
     looks_at_pace_at_.reset();
     if (!queue_.empty())
       looks_at_pace_at_ = now + credit_pace::span;

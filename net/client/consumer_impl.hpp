@@ -116,8 +116,11 @@ private:
     std::string reason;
     std::int64_t delay_ms = -1;
     std::uint64_t lease_ms = 0;
+    std::uint32_t attempt = 0; ///< of the deliveries that are given back
     std::uint32_t tries = 0;
   };
+  /// By partition and attempt; attempt 0: any.
+  using order_ranges = std::map<std::pair<std::uint32_t, std::uint32_t>, std::vector<offset_range>>;
 
   // consumer.cpp: callers
   std::optional<message> pop(steady_time now);
@@ -183,7 +186,8 @@ private:
   void order_failed(settle_order o, const failure& why, bool retry);
   void renewed(const settle_order& o, steady_time sent, const std::vector<offset_range>& lost);
   void keep_leases();
-  void send_orders(std::map<std::uint32_t, std::vector<offset_range>>& by_partition, settling kind);
+  void send_orders(order_ranges& all, settling kind);
+  static void add_delivery(order_ranges& to, const message& m);
   void tick();
 
   // consumer_credit.cpp

@@ -295,6 +295,7 @@ void consumer::impl::send_order(settle_order o) {
   case settling::give_back: {
     auto request = subscription_->giveBackRequest();
     fill(request);
+    request.setAttempt(o.attempt);
     net->tasks().add(request.send().then(kj::cp(on_answer), kj::cp(on_fault)));
     break;
   }
@@ -330,8 +331,8 @@ void consumer::impl::renewed(const settle_order& o, steady_time sent,
 }
 
 void consumer::impl::keep_leases() {
-  std::map<std::uint32_t, std::vector<offset_range>> longer;
-  std::map<std::uint32_t, std::vector<offset_range>> back;
+  order_ranges longer;
+  order_ranges back;
   bool asks_for_less = false;
   {
     const std::lock_guard lock{mutex_};
@@ -340,15 +341,14 @@ void consumer::impl::keep_leases() {
     queue_.filter([&](const queued& each) {
       if (now - each.renewed_at < lease_ / 3)
         return true;
-      const auto at = each.content.offset();
-      (is_used ? longer : back)[each.content.partition()].push_back(just(at));
+      add_delivery(is_used ? longer : back, each.content);
       return is_used;
     });
     for (auto& [where, renewed_at] : worked_on_) {
       if (now - renewed_at < lease_ / 3)
         continue;
       renewed_at = now;
-      longer[where.first].push_back(just(where.second));
+      longer[{where.first, 0}].push_back(just(where.second));
     }
     keep_at_ = now + std::max<steady_clock::duration>(lease_ / 4, keep_interval_min);
     asks_for_less = !back.empty() && pace_.rests();
@@ -359,17 +359,21 @@ void consumer::impl::keep_leases() {
   send_orders(back, settling::give_back);
 }
 
-void consumer::impl::send_orders(std::map<std::uint32_t, std::vector<offset_range>>& by_partition,
-                                 settling kind) {
-  for (auto& [partition, ranges] : by_partition) {
+void consumer::impl::add_delivery(order_ranges& to, const message& m) {
+  to[{m.partition(), m.attempt()}].push_back(just(m.offset()));
+}
+
+void consumer::impl::send_orders(order_ranges& all, settling kind) {
+  for (auto& [key, ranges] : all) {
     client_parts::merge_ranges(ranges);
     for (std::size_t at = 0; at < ranges.size(); at += ranges_of_a_call) {
       const auto end = std::min(at + ranges_of_a_call, ranges.size());
       send_order({.kind = kind,
-                  .partition = partition,
+                  .partition = key.first,
                   .ranges = {ranges.begin() + static_cast<std::ptrdiff_t>(at),
                              ranges.begin() + static_cast<std::ptrdiff_t>(end)},
-                  .reason = {}});
+                  .reason = {},
+                  .attempt = key.second});
     }
   }
 }

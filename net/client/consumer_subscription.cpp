@@ -363,7 +363,7 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
 /// Queues up to the credit. Any excess is the node's mistake and goes back, so that memory stays
 /// bounded.
 void consumer::impl::enqueue(std::vector<queued> fresh) {
-  std::map<std::uint32_t, std::vector<offset_range>> excess;
+  order_ranges excess;
   {
     const std::lock_guard lock{mutex_};
     for (auto& each : fresh) {
@@ -371,12 +371,10 @@ void consumer::impl::enqueue(std::vector<queued> fresh) {
       const bool has_room =
           queue_.empty() || (queue_.size() < options_.credit_messages &&
                              queue_.bytes() + each.bytes <= 2 * options_.credit_bytes);
-      if (has_room) {
+      if (has_room)
         queue_.push(std::move(each));
-      } else {
-        const auto at = each.content.offset();
-        excess[each.content.partition()].push_back(just(at));
-      }
+      else
+        add_delivery(excess, each.content);
     }
     if (!looks_at_pace_at_ && !queue_.empty()) {
       looks_at_pace_at_ = steady_clock::now() + client_parts::credit_pace::span;
@@ -389,11 +387,7 @@ void consumer::impl::enqueue(std::vector<queued> fresh) {
   if (!std::exchange(told_excess_, true))
     core_->log("the node delivered more messages of '" + topic_ + "' than the credit of group '" +
                group_ + "' allows: the excess is returned");
-  for (auto& [partition, ranges] : excess)
-    send_order({.kind = settling::give_back,
-                .partition = partition,
-                .ranges = std::move(ranges),
-                .reason = {}});
+  send_orders(excess, settling::give_back);
 }
 
 } // namespace waybill

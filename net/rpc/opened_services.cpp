@@ -130,7 +130,8 @@ public:
   }
   kj::Promise<void> giveBack(GiveBackContext context) override {
     const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::give_back, {});
+    return settle(context, params.getPartition(), params.getRanges(), settle_kind::give_back, {},
+                  params.getAttempt());
   }
   kj::Promise<void> nack(NackContext context) override {
     const auto params = context.getParams();
@@ -182,12 +183,13 @@ private:
   template <class Context>
   kj::Promise<void> settle(Context& context, std::uint32_t partition,
                            capnp::List<wire::Range>::Reader ranges, settle_kind kind,
-                           std::optional<milliseconds> span) {
+                           std::optional<milliseconds> span, std::uint32_t attempt = 0) {
     if (ranges.size() > ranges_max) {
       write(context.getResults().initOutcome().initError(), too_many("ranges", ranges_max));
       return kj::READY_NOW;
     }
-    return send(context, partition, settle_request{0, {}, kind, read(ranges), span, {}});
+    return send(context, partition,
+                settle_request{0, {}, kind, read(ranges), span, {}, {}, attempt});
   }
 
   /// Answers the call if the subscription is over.

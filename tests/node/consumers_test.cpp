@@ -115,6 +115,25 @@ TEST_CASE("what is given back again and again costs its consumer no credit") {
   house.finish();
 }
 
+TEST_CASE("giving back an expired delivery does not repeat the attempt that followed it") {
+  small_house house{{}};
+  house.admin().create_topic("orders", 1);
+  house.admin().set_group("orders", "billing", brisk());
+  house.send("orders", 1);
+  client c{house.node().server(), quiet()};
+  auto from = c.subscribe("orders", "billing");
+  const auto expired = from.next(patience);
+  const auto retried = from.next(patience);
+  REQUIRE((expired && retried));
+  from.give_back(*expired);
+  const auto next = from.next(patience);
+  REQUIRE(next);
+  CHECK(next->attempt() > retried->attempt());
+  from.ack(*next);
+  from.close();
+  house.finish();
+}
+
 TEST_CASE("the contract refuses a subscription that is on request and exclusive") {
   small_house house{{}};
   house.admin().create_topic("orders", 1);

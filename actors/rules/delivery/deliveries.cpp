@@ -188,9 +188,10 @@ result<settling> deliveries::lend(consumer_id who, std::span<const offset_range>
   return done;
 }
 
-settling deliveries::give_back(consumer_id who, std::span<const offset_range> ranges) {
+settling deliveries::give_back(consumer_id who, std::span<const offset_range> ranges,
+                               std::uint32_t attempt) {
   auto* const member = impl_->of(who);
-  return member ? member->leading.give_back(member->state, who, ranges) : all_lost(ranges);
+  return member ? member->leading.give_back(member->state, who, ranges, attempt) : all_lost(ranges);
 }
 
 // ---- Time, proposals, deliveries ----------------------------------------------------------------

@@ -81,7 +81,11 @@ public:
   /// @pre `who` has joined, and `to` has not @errors `limit_reached` (consumers)
   [[nodiscard]] result<settling> lend(consumer_id who, std::span<const offset_range> ranges,
                                       consumer_id to, milliseconds lease, const moment& now);
-  [[nodiscard]] settling give_back(consumer_id who, std::span<const offset_range> ranges);
+  /// @param attempt of the deliveries that are meant; 0: any. After a lease has expired, the
+  /// consumer may hold the message again without knowing it yet. That lease stays, and is reported
+  /// as lost.
+  [[nodiscard]] settling give_back(consumer_id who, std::span<const offset_range> ranges,
+                                   std::uint32_t attempt = 0);
   /// Notes, for people, that the consumer has acknowledged a message or failed at one.
   void worked(consumer_id who, wall_time now);
   /// None: this consumer does not hold the message.

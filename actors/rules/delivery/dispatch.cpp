@@ -244,13 +244,23 @@ settling dispatch::renew(const group& g, consumer_id who, std::span<const offset
   return answer;
 }
 
-settling dispatch::give_back(const group& g, consumer_id who,
-                             std::span<const offset_range> ranges) {
-  return take_all(who, ranges, [&](consumer&, offset_range piece, const lease&) {
+settling dispatch::give_back(const group& g, consumer_id who, std::span<const offset_range> ranges,
+                             std::uint32_t attempt) {
+  std::vector<std::pair<message_offset, lease>> kept;
+  auto answer = take_all(who, ranges, [&](consumer&, offset_range piece, const lease& of) {
+    if (attempt != 0 && attempt != of.attempt) {
+      kept.emplace_back(piece.end, of).second.first = piece.first;
+      return;
+    }
     keys_.release(piece); // it was asked to be somebody else's
     make_ready(g, piece);
     last_served_ = who; // so it is the others' turn first
   });
+  for (auto& [end, other] : kept) {
+    answer.lost.push_back({other.first, end});
+    put(who, consumers_.at(who), end, std::move(other));
+  }
+  return answer;
 }
 
 /// Each delivery of `piece` failed: back after a delay, or a dead letter after the last attempt.

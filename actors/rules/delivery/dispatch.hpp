@@ -90,7 +90,7 @@ public:
                                       std::span<const offset_range> ranges, consumer_id to,
                                       milliseconds lease, const moment& now);
   [[nodiscard]] settling give_back(const group& g, consumer_id who,
-                                   std::span<const offset_range> ranges);
+                                   std::span<const offset_range> ranges, std::uint32_t attempt);
 
   // ---- time
   void tick(const group& g, gathering& out, const moment& now, spread random);

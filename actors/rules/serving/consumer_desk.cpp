@@ -237,7 +237,7 @@ settling consumer_desk::settling_of(const settle_request& request) {
     break;
   }
   WAYBILL_ASSERT(request.kind == settle_kind::give_back);
-  auto done = leases.give_back(who, request.ranges);
+  auto done = leases.give_back(who, request.ranges, request.attempt);
   offset_set given;
   for (const auto& each : request.ranges)
     given.add(each);

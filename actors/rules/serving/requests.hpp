@@ -95,7 +95,8 @@ struct settle_request {
   std::vector<offset_range> ranges;   ///< one message for a nack or bury
   std::optional<milliseconds> span{}; ///< nack: its delay; extend, lend: the lease
   std::string reason{};
-  consumer_id borrower{}; ///< for lend: drawn at random, and told to the client alone
+  consumer_id borrower{};    ///< for lend: drawn at random, and told to the client alone
+  std::uint32_t attempt = 0; ///< for give_back: of the deliveries that are meant; 0: any
 };
 struct settle_outcome {
   std::uint64_t question = 0;

@@ -162,6 +162,25 @@ TEST_CASE("what is given back goes out again as the delivery that it was", "[del
   CHECK(d.deliver() == std::vector<delivery_order>{{ann, at(1), 2}});
 }
 
+TEST_CASE("a give-back that crosses a redelivery leaves the new lease alone", "[delivery]") {
+  depot d;
+  d.create("g");
+  d.publish(1);
+  d.join(ann);
+  REQUIRE(d.turn().size() == 1);
+  d.pass(30s);
+  d.commit();
+  d.pass(1s);
+  REQUIRE(d.turn() == std::vector<delivery_order>{{ann, at(0), 2}});
+  d.publish(1);
+  REQUIRE(d.turn().size() == 1);
+
+  CHECK(d.rules.give_back(ann, ranges{range(0, 2)}, 1).lost == ranges{range(0, 1)});
+  CHECK(offsets_of(d.deliver()) == ranges{range(1, 2)});
+  CHECK(d.rules.give_back(ann, ranges{range(0, 1)}, 2).lost.empty());
+  CHECK(d.deliver() == std::vector<delivery_order>{{ann, at(0), 2}});
+}
+
 TEST_CASE("what is given back goes to another consumer first", "[delivery]") {
   for (const bool ordered : {false, true}) {
     depot d;
