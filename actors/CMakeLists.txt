@@ -46,6 +46,12 @@ add_library(waybill_amqp_rules STATIC
   rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 
+# Log shipping and the archive's format, for the node and the command line: no CAF, no I/O.
+add_library(waybill_shipping STATIC
+  rules/backup/archive_format.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp
+  rules/backup/log_serving.cpp rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
+target_link_libraries(waybill_shipping PUBLIC waybill_rules waybill_storage)
+
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
 add_library(waybill_figures STATIC
   figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/partitions_page.cpp figures/metrics_text.cpp
@@ -111,6 +117,7 @@ waybill_units(waybill_rules
   HOT serving "/(access|books|serving)/|/books_marks")
 waybill_units(waybill_amqp_rules HOT all .)
 waybill_units(waybill_records)
+waybill_units(waybill_shipping)
 waybill_units(waybill_figures
   HOT counters "/(edge_counters|figures_board|leader_tally|partition_figures|publish_times)[.]")
 waybill_units(waybill_actors PRECOMPILED caf

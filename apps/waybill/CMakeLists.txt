@@ -15,6 +15,11 @@ waybill_units(waybill_cli_parts
   HOT messages "^(export|publish)/|^common/(output|signals)"
   HOT messages "^bench/(arrivals|body|histogram)")
 
+# Archives on disk, and the cluster as their source.
+add_library(waybill_archive STATIC backup/archive_reader.cpp backup/archive_writer.cpp)
+target_link_libraries(waybill_archive PUBLIC waybill_shipping waybill_cli_parts)
+waybill_units(waybill_archive)
+
 find_package(CURL REQUIRED)
 
 # All commands: the program's, and what the manual is written from.

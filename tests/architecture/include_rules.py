@@ -37,6 +37,7 @@ def rooms(*names):
 PARTS = {
     "apps/": None,
     # A room of the rules includes only rooms below it.
+    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "amqp/"),
     "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/"),
     "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
     "actors/rules/access/": rooms("delivery/"),

@@ -1,0 +1,91 @@
+// Checks that each file continues the one before, and each section its partition's log.
+#include "actors/rules/backup/base_index.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+/// Why the section does not fit; empty: it was added.
+std::string add_to_partition(archived_partition& partition, const archive_section& section,
+                             const file_contents& file) {
+  auto& [log, states, begun, bytes] = partition;
+  if (section.kind == section_kind::entries) {
+    auto objection = log.objection_to(section.run);
+    if (objection.empty()) {
+      log.append(section.run);
+      bytes += section.bytes;
+    }
+    return objection;
+  }
+  if (section.kind == section_kind::state_begin)
+    begun.emplace();
+  if (!begun)
+    return "a state lacks its beginning";
+  if (section.kind != section_kind::state_end) {
+    auto& parts = section.kind == section_kind::letters ? begun->letters : begun->checkpoint;
+    parts.push_back(ref_to(section, file));
+    return {};
+  }
+  begun->at = section.run.to;
+  begun->written = file.written;
+  if (begun->at.at.index <= log.state() || begun->at.at.index > log.end().at.index)
+    return "a state lies outside its log";
+  log.add_state(begun->at.at.index);
+  states.push_back(*std::move(begun));
+  begun.reset();
+  return {};
+}
+
+std::string add_section(base_index& index, const archive_section& section,
+                        const file_contents& file) {
+  const auto id = section.partition;
+  if (section.kind == section_kind::catalog) {
+    index.catalogs.push_back({section.time, ref_to(section, file)});
+    return {};
+  }
+  if (section.kind == section_kind::topic) {
+    index.topics[id.topic] = {section.name, id.number, section.time};
+    return {};
+  }
+  const auto topic = index.topics.find(id.topic);
+  if (topic == index.topics.end() || id.number >= topic->second.partitions)
+    return "a section belongs to no known partition";
+  if (section.kind == section_kind::topic_deleted) {
+    topic->second.deleted = section.time;
+    return {};
+  }
+  const auto objection = add_to_partition(index.partitions[id], section, file);
+  return objection.empty()
+             ? objection
+             : "in " + partition_text(topic->second.name, id.number) + ", " + objection;
+}
+
+} // namespace
+
+section_ref ref_to(const archive_section& section, const file_contents& file) {
+  return {file.self.number, section.offset, section.bytes, section.hash};
+}
+
+result<void> base_index::add(const file_contents& file) {
+  if (file.self.number != last.number + 1 || (last.number > 0 && file.previous != last))
+    return failure{ec::damaged, "does not continue the file before it: one of the two is from "
+                                "another backup"};
+  if (last.number == 0) {
+    follows = file.previous;
+    started = file.written;
+  }
+  for (const auto& section : file.sections) {
+    if (const auto objection = add_section(*this, section, file); !objection.empty())
+      return failure{ec::damaged, "is damaged: " + objection};
+    bytes += section.bytes;
+  }
+  last = file.self;
+  reached = std::max(reached, file.reached);
+  if (completed == wall_time{})
+    completed = file.reached;
+  return {};
+}
+
+} // namespace waybill

@@ -1,0 +1,34 @@
+// A catalog's bytes: each key and its value as a text, in the order of the keys.
+#include "actors/rules/backup/catalog.hpp"
+
+#include "actors/rules/amqp/sync_marker.hpp"
+#include "storage/model/bytes.hpp"
+
+namespace waybill {
+
+bool belongs_in_catalog(std::string_view key) { return !key.starts_with(amqp::marker_prefix); }
+
+std::string encode_catalog(const catalog_records& records) {
+  std::string bytes;
+  byte_writer out{bytes};
+  for (const auto& [key, value] : records) {
+    out.text(key);
+    out.text(value);
+  }
+  return bytes;
+}
+
+result<catalog_records> decode_catalog(std::string_view bytes) {
+  catalog_records records;
+  for (byte_reader in{bytes}; !in.whole();) {
+    const auto key = in.text();
+    const auto value = in.text();
+    if (!in.good() || (!records.empty() && key <= records.rbegin()->first))
+      return failure{ec::damaged, "record " + std::to_string(records.size() + 1) +
+                                      " of the catalog is truncated or out of order"};
+    records.emplace_hint(records.end(), key, value);
+  }
+  return records;
+}
+
+} // namespace waybill

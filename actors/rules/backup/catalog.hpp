@@ -1,0 +1,30 @@
+// The coordinator's records that a backup carries beside the logs. Pure.
+// Source: docs/internals/archive.md.
+#pragma once
+
+#include "storage/model/error.hpp"
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace waybill {
+
+/// Values by key, as the coordinator has them.
+using catalog_records = std::map<std::string, std::string>;
+
+/// The cluster's version, topics, users and banned nodes, and AMQP's definitions.
+inline constexpr std::array<std::string_view, 4> catalog_prefixes{"cluster/", "topics/",
+                                                                  "security/", "amqp/"};
+/// Of an encoded catalog, which travels in one answer.
+inline constexpr std::size_t catalog_bytes_max = 48u << 20;
+
+/// False for records under those prefixes that only describe the running nodes.
+[[nodiscard]] bool belongs_in_catalog(std::string_view key);
+[[nodiscard]] std::string encode_catalog(const catalog_records& records);
+/// @errors `damaged`
+[[nodiscard]] result<catalog_records> decode_catalog(std::string_view bytes);
+
+} // namespace waybill
