@@ -1,8 +1,9 @@
 capnp_generate_cpp(WIRE_SOURCES WIRE_HEADERS waybill.capnp)
-add_library(waybill_wire STATIC ${WIRE_SOURCES})
+add_library(waybill_wire STATIC ${WIRE_SOURCES} wire_codec.cpp wire_layout.cpp)
 target_include_directories(waybill_wire SYSTEM PUBLIC $<BUILD_INTERFACE:${CAPNPC_OUTPUT_DIR}>)
-target_link_libraries(waybill_wire PUBLIC waybill_format CapnProto::capnp-rpc)
+target_link_libraries(waybill_wire PUBLIC waybill_format waybill_model CapnProto::capnp-rpc)
 
+add_subdirectory(model)
 add_subdirectory(client)
 if(WAYBILL_SQLITE OR WAYBILL_POSTGRESQL)
   add_subdirectory(ends)

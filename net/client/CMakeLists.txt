@@ -4,8 +4,8 @@ add_library(waybill_client STATIC
   producer.cpp producer_face.cpp producer_lanes.cpp producer_opening.cpp producer_ways.cpp
   consumer.cpp consumer_credit.cpp consumer_subscription.cpp consumer_settling.cpp consumer_ways.cpp
   consume.cpp consumer_idle.cpp consumer_take.cpp waiting.cpp
-  client.cpp own_books.cpp replace_file.cpp admin.cpp alarm_teller.cpp alarms.cpp cluster.cpp dead_letters.cpp explain.cpp node_stats.cpp purge.cpp queues.cpp receipts.cpp seek_group.cpp trace.cpp
-  browse.cpp edges.cpp credentials.cpp link_login.cpp users.cpp
+  client.cpp own_books.cpp replace_file.cpp admin.cpp admin_call.cpp alarm_teller.cpp dead_letters.cpp receipts.cpp
+  browse.cpp credentials.cpp link_login.cpp
   node_directory.cpp node_search.cpp)
 # The kernel's header for TCP, which knows more, and the library's exclude each other.
 set_source_files_properties(traffic.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,384 +1,169 @@
-// The arguments and answers of a client's administrative calls: plain copies of the contract's
-// structs (net/waybill.capnp). Included by client.hpp, which has the calls.
+// The administrative calls. `client` has them all; their arguments and answers are in net/model.
 #pragma once
 
-#include "storage/model/edge_counts.hpp"
-#include "storage/model/error.hpp"
-#include "storage/model/types.hpp"
+#include "net/model/audits.hpp"
+#include "net/model/browsing.hpp"
+#include "net/model/cluster.hpp"
+#include "net/model/dead_letters.hpp"
+#include "net/model/groups.hpp"
+#include "net/model/topics.hpp"
+#include "net/model/users.hpp"
 
-#include <chrono>
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <utility>
-#include <vector>
+#include <functional>
+#include <memory>
+#include <span>
+#include <stdexcept>
 
 namespace waybill {
 
-using std::chrono::milliseconds;
+namespace model {
+struct any_request;
+struct call_outcome;
+} // namespace model
 
-struct partition_info {
-  std::uint32_t number = 0;
-  std::string state; ///< "leading", "recovering", "offline"
-  std::string detail;
-  std::string leader;
-  std::uint64_t epoch = 0;
-  message_offset first_offset, next_offset;
-  log_position commit;
-  std::uint32_t groups = 0;
-  std::uint64_t held_messages = 0;
-  std::vector<std::string> in_sync; ///< nodes whose replicas have every committed entry
-  /// Nodes that should have a replica, the preferred leader first.
-  std::vector<std::string> replicas;
-  std::uint32_t min_in_sync = 1;
-  /// The highest age that a waiting message will have when it becomes due. A shorter
-  /// `retention_change::age` drops that message first.
-  milliseconds longest_wait{};
-  /// The partition has a leader but confirms nothing now. `detail` says which nodes it waits for,
-  /// since when, and what to do.
-  bool waiting = false;
+/// The exception that every call of the library throws.
+class client_error : public std::runtime_error {
+public:
+  explicit client_error(failure why) : std::runtime_error{why.detail}, code_{why.code} {}
+  /// The kind of error, for programs. `retry_can_help(code())` says whether a retry may succeed.
+  /// For a log, `to_string(code())` or writing the code to a stream gives a word.
+  [[nodiscard]] ec code() const noexcept { return code_; }
+
+private:
+  ec code_;
 };
-/// How long a topic's messages stay, beside "until every group has settled them"; 0: off. Absent:
-/// unchanged, or off for a new topic.
-struct retention_change {
-  /// Messages stay this long, even if every group has settled them.
-  std::optional<milliseconds> keep{};
-  std::optional<milliseconds> age{}; ///< messages go after this long, read or not
-  /// Messages go, read or not, once their partition has this many newer bytes.
-  std::optional<std::uint64_t> bytes{};
+
+/// Every call blocks, may be made from any thread, and throws `client_error`.
+class admin_api {
+public:
+  virtual ~admin_api() = default;
+
+  void create_topic(const std::string& name, std::uint32_t partitions,
+                    const retention_change& retention = {}, const replication_choice& kept = {});
+  void set_topic(const std::string& name, const retention_change& change);
+  /// Sets how many replicas each partition should have. Returns when the count and the chosen nodes
+  /// are recorded; `describe_topic` shows the progress.
+  /// @param allow_single else one replica is refused in a cluster
+  void set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single = false);
+  std::vector<topic_info> list_topics();
+  topic_info describe_topic(const std::string& name);
+  void delete_topic(const std::string& name);
+  /// Closes a partition for good if every group has settled all of its messages; dead letters count
+  /// as settled. Publishing and subscribing then end with `unknown_topic`. So a `delete_topic`
+  /// after all partitions are closed takes no message that was confirmed meanwhile.
+  /// @returns whether the partition is closed, by this call or an earlier one
+  [[nodiscard]] bool close_if_empty(const std::string& topic, std::uint32_t partition);
+  std::vector<group_info> list_groups(const std::string& topic);
+  void set_group(const std::string& topic, const std::string& group, const policy_change& change);
+  void delete_group(const std::string& topic, const std::string& group);
+  /// Records that a person has seen which of the group's messages retention dropped unread.
+  void saw_dropped(const std::string& topic, const std::string& group);
+  /// Makes the group read one partition (again) from `target` on. Messages that every group had
+  /// settled may be gone, and do not come again. Messages that the seek skips unread come back if
+  /// the group seeks back, for at least a day. A call without an answer is repeated, and seeks
+  /// again.
+  sought seek_group(const std::string& topic, const std::string& group, std::uint32_t partition,
+                    const seek_to& target);
+  /// Why the group is stuck: for each partition, the first reason that fits.
+  std::vector<group_finding> explain_group(const std::string& topic, const std::string& group);
+  /// Settles one partition's waiting messages for good, except those that a consumer holds, and
+  /// dead letters.
+  purged purge_topic(const std::string& topic, std::uint32_t partition, const purge_choice& what);
+  /// Lists one partition's dead letters from `from` on, in pages; `page` returns false to end
+  /// early.
+  void list_dead_letters(const std::string& topic, const std::string& group,
+                         std::uint32_t partition, message_offset from, bool with_bodies,
+                         const std::function<bool(const dead_letter_info&)>& page);
+  redriven redrive_dead_letters(const std::string& topic, const std::string& group,
+                                std::uint32_t partition, std::span<const message_offset> offsets);
+  redriven purge_dead_letters(const std::string& topic, const std::string& group,
+                              std::uint32_t partition, std::span<const message_offset> offsets);
+  /// Moves dead letters to `to_topic`, as messages for all of its groups. Without `to_partition`,
+  /// each goes by its key. Returns when every letter's outcome is known. No letter is lost, and
+  /// none arrives twice. A call without an answer still runs, and is repeated. The repeat skips
+  /// letters that were moved already, so only the messages' headers tell where those went.
+  transferred transfer_dead_letters(const std::string& topic, const std::string& group,
+                                    std::uint32_t partition,
+                                    std::span<const message_offset> offsets,
+                                    const std::string& to_topic,
+                                    std::optional<std::uint32_t> to_partition = {});
+  /// Gives up the transfers that contain these offsets. All dead letters of those transfers become
+  /// ordinary dead letters again, whether or not they arrived. @returns their offsets
+  std::vector<message_offset> release_dead_letters(const std::string& topic,
+                                                   const std::string& group,
+                                                   std::uint32_t partition,
+                                                   std::span<const message_offset> offsets);
+  /// `node`: whose replica is read; empty: the leader's. An audit may take any time: the call
+  /// time-out applies to each sign of life, when `told` hears the progress.
+  partition_books audit(const std::string& topic, std::uint32_t partition,
+                        const std::string& node = {},
+                        const std::function<void(const audit_progress&)>& told = {});
+  verification verify(const receipt& r);
+  /// Verifies many receipts, in their order. Absent: the node could not tell, or refused; `verify`
+  /// says why.
+  std::vector<std::optional<verification>> verify_all(std::span<const receipt> all);
+  /// A message's history, as far as its partition's log still has it.
+  /// @throws client_error `not_found`: no message has that offset yet
+  message_trace trace(const std::string& topic, std::uint32_t partition, message_offset offset);
+  /// Messages with this key that a partition's log still has, 1,000 at most. `partition_of_key`
+  /// gives a key's partition. To continue an answer that had to end, pass its `reached` as
+  /// `before`.
+  key_search find_messages(const std::string& topic, std::uint32_t partition,
+                           const std::string& key, std::uint32_t most, log_index before = {});
+  /// One bounded look at one partition, for callers that combine pages themselves.
+  browsed_page browse_page(const std::string& topic, std::uint32_t partition,
+                           const browse_question& what);
+  /// The exchanges and queues that AMQP clients have declared, as the answering node knows them.
+  amqp_info describe_amqp();
+  std::vector<node_info> list_nodes();
+  /// Ends a rolling upgrade: turns the new features on, after which no node can go back.
+  /// @throws client_error `version_unsupported`: a node runs an older release; `not_allowed`: a
+  ///   node with replicas is not running
+  void finalize();
+  /// Throws what would stop `finalize` now, and changes nothing.
+  void check_finalize();
+  /// Assigns the partition's replicas to these nodes, the preferred leader first. Returns when that
+  /// is recorded; `describe_topic` shows the progress. Repeating the call hurries nodes that have
+  /// not heard of the move.
+  void move_partition(const std::string& topic, std::uint32_t partition,
+                      const std::vector<std::string>& nodes);
+  /// Makes an out-of-sync replica the leader. Confirmed messages that its log lacks are lost.
+  /// @throws client_error `not_allowed`: the partition has a leader, or the replica is in sync
+  forced_info force_leader(const std::string& topic, std::uint32_t partition,
+                           const std::string& node);
+  /// Adopts copies that no node serves because the coordinator has lost their records. Returns when
+  /// the coordinator has records again; the copies lead soon after.
+  adoption_info adopt_copies(const adoption_wish& wish);
+  /// An administrator gets all users; any other user gets only itself.
+  user_list list_users();
+  /// These three calls return when the coordinator has the change; all nodes apply it within a
+  /// second.
+  /// @throws client_error `not_allowed`: the caller is no administrator, or none would be left
+  updated_user add_user(const std::string& name, const user_update& with);
+  updated_user set_user(const std::string& name, const user_update& change);
+  void remove_user(const std::string& name);
+  /// No node keeps or makes a link with a banned node, or with a peer whose certificate has that
+  /// name.
+  void set_node_standing(const std::string& node, node_standing how);
+  alarm_list alarms();
+  /// What each node has confirmed, stored and dropped since it started. Empty without the grant
+  /// `look *`.
+  std::vector<node_edges> audit_edges();
+  /// `reset`: later answers count the peak from this answer on.
+  node_stats stats(memory_peak peak = memory_peak::keep);
+
+  // The calls above are written against these two, which are not meant for programs.
+
+  /// Makes one call. Repeats it until the call time-out, while a repeat may help.
+  virtual model::call_outcome send(const model::any_request& request) = 0;
+  /// Makes the calls at once, and repeats none that was refused.
+  /// @returns their answers; null for one that was refused, or took more than a few seconds
+  virtual std::vector<std::shared_ptr<void>>
+  send_all(const std::vector<model::any_request>& requests) = 0;
+
+protected:
+  admin_api() = default;
+  admin_api(admin_api&&) = default;
 };
-/// How a cluster replicates a new topic.
-struct replication_choice {
-  std::uint32_t replicas = 0;    ///< 0: the cluster's default, 3
-  std::uint32_t min_in_sync = 0; ///< with fewer replicas in sync nothing is confirmed; 0: 2
-  /// Confirm once the leader alone has a message: a failover can lose the last moments.
-  bool local = false;
-  bool allow_single_replica = false; ///< else one replica is refused
-};
-/// A group's backlog, over all partitions that have a leader now.
-struct group_backlog {
-  std::string group;
-  std::uint64_t waiting = 0; ///< ready, and held by no consumer
-  /// Roughly when the oldest due, unsettled message was published; none: no such message.
-  wall_time oldest{};
-  std::uint64_t with_consumers = 0, delayed = 0;
-  std::uint64_t dead = 0; ///< dead letters held
-  std::uint32_t consumers = 0;
-};
-struct topic_info {
-  std::string name;
-  std::uint64_t id = 0;
-  wall_time created{};
-  retention_change retention; ///< all present
-  bool local = false;         ///< confirmed once the leader alone has a message
-  std::vector<partition_info> partitions;
-  std::uint32_t replicas = 0;           ///< wanted per partition; 0: not known, for an older topic
-  std::vector<group_backlog> backlog{}; ///< by name; empty from an older node
-};
-/// Absent: unchanged, or the default.
-struct policy_change {
-  std::optional<milliseconds> lease, delay, delay_max;
-  std::optional<std::uint32_t> attempts_max;
-  std::optional<double> factor, jitter;
-  /// One message of each key at a time, in order, and a key's messages to one consumer.
-  std::optional<bool> ordered;
-};
-struct group_partition_info {
-  std::uint32_t partition = 0;
-  message_offset start, floor;
-  std::uint64_t ready = 0, leased = 0, delayed = 0, acked = 0, dead = 0;
-  std::uint32_t consumers = 0, settled_ranges = 0;
-  std::uint64_t behind = 0; ///< of `ready`: behind a message of the same key (an ordered group)
-  std::uint64_t dropped_unread = 0; ///< by the topic's retention, ever
-  std::uint64_t dropped_seen = 0;   ///< of `dropped_unread`: those that a person has seen
-  std::uint64_t skipped = 0; ///< skipped unread by seeks; they return if the group seeks back
-  wall_time skipped_until{}; ///< from then on the first skipped messages cannot return
-};
-struct group_info {
-  std::string name;
-  policy_change policy; ///< all present
-  std::vector<group_partition_info> partitions;
-};
-/// A consumer, and the messages that it holds.
-struct holding_consumer {
-  std::string name;
-  std::uint64_t held = 0; ///< messages; if 0, the next three fields are 0
-  message_offset first;   ///< the first held message
-  wall_time since{};      ///< when the longest-held message was delivered
-  wall_time until{};      ///< when the first lease ends
-  wall_time settled{};    ///< when the consumer last settled a message; none: never
-  bool is_silent = false; ///< a lease ran out, and the consumer has not answered since
-};
-/// Why a group does not settle the messages of one partition.
-struct group_finding {
-  std::uint32_t partition = 0;
-  std::string cause;   ///< stable: `Finding` of net/waybill.capnp; "nothing": the group does settle
-  std::string says;    ///< sentences, with names and reasons as clients gave them
-  std::string command; ///< a `waybill` command that helps or tells more; empty: none
-  std::uint64_t messages = 0;              ///< messages concerned
-  std::optional<message_offset> first;     ///< the first message concerned
-  wall_time since{};                       ///< none: not known
-  std::vector<holding_consumer> consumers; ///< consumers concerned
-};
-/// Where a group goes on reading.
-struct seek_to {
-  enum class kind : std::uint8_t { earliest, latest, offset, time };
-  kind where = kind::earliest;
-  message_offset offset{}; ///< for `offset`: of one partition
-  wall_time at{};          ///< for `time`: the first message that the node took then or later
-  bool only_look = false;  ///< changes nothing: the answer says what would change
-  bool for_good = false;   ///< skipped messages never come back, nor those skipped there before
-};
-struct sought {
-  message_offset offset;
-  std::uint64_t skipped = 0, reopened = 0; ///< messages
-  /// Skipped messages come back if the group seeks back by this time; the clock's epoch: never.
-  wall_time back_until{};
-};
-/// The messages to purge from one partition.
-struct purge_choice {
-  std::string group{}; ///< only this group's; empty: every group's
-  /// Messages from this offset on stay. None: all present messages go.
-  std::optional<message_offset> before{};
-  bool only_look = false; ///< changes nothing: the answer says what would change
-};
-struct purged {
-  struct part {
-    std::string group;          ///< empty: the topic has no group
-    std::uint64_t messages = 0; ///< messages that the group had not settled
-    /// Messages that seeks had skipped, and that cannot come back any more.
-    std::uint64_t skipped = 0;
-    std::uint64_t in_hand = 0; ///< messages that stay, because consumers hold them
-  };
-  message_offset before; ///< pass this to a purge that must take no more than this answer lists
-  std::vector<part> groups;
-};
-struct dead_letter_info {
-  std::uint32_t partition = 0;
-  message_offset offset;
-  std::uint32_t attempts = 0;
-  std::string why, reason, consumer;
-  wall_time first_delivered{}, published{}, died{};
-  std::string key; ///< an older node sends the key only with the body
-  std::vector<std::pair<std::string, std::string>> headers; ///< empty unless bodies are asked for
-  std::string body;                                         ///< likewise
-  std::uint32_t bytes = 0;                                  ///< of key, headers and body
-  /// The state of a transfer to another partition: "under-way", "in-doubt" (arrival is unknown, and
-  /// a person decides), or empty.
-  std::string transfer;
-  std::string transfer_to;  ///< `topic/partition`
-  std::string transfer_why; ///< why the transfer is in doubt
-};
-/// A dead letter that was left in place, and why.
-struct letter_left {
-  message_offset offset;
-  failure why;
-};
-struct redriven {
-  std::uint32_t partition = 0;
-  /// The old offset, and the new one if redriven.
-  std::vector<std::pair<message_offset, std::optional<message_offset>>> moved;
-  std::vector<letter_left> left;
-};
-/// Dead letters of one partition that went to another topic or partition.
-struct transferred {
-  struct moved_letter {
-    message_offset from;
-    std::uint32_t to_partition = 0;
-    message_offset to;
-  };
-  std::vector<moved_letter> moved;
-  std::vector<letter_left> left;
-};
-/// For each term of the books, the sum of its offsets' hashes, modulo 2^64
-/// (storage/model/tally.hpp). The sums tell which messages a term counts, and add up as the counts
-/// do.
-struct group_sums {
-  std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
-                purged = 0, for_others = 0, skipped = 0, reopened = 0, dropped_unread = 0;
-};
-struct group_books {
-  std::string group;
-  std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
-                purged = 0, for_others = 0;
-  std::uint64_t expired = 0;               ///< of all dead letters ever made here
-  std::uint64_t skipped = 0, reopened = 0; ///< by seeks; the latter beside `arrived`
-  std::uint64_t dropped_unread = 0;        ///< by the topic's retention
-  bool balances = false;
-  group_sums sums;
-};
-struct partition_books {
-  std::uint32_t partition = 0;
-  std::uint64_t confirmed = 0, live = 0, dropped = 0, entries = 0;
-  bool balances = false;
-  std::vector<std::string> faults;
-  std::vector<group_books> groups;
-  log_position at;
-  std::uint64_t confirmed_sum = 0, live_sum = 0, dropped_sum = 0; ///< as in `group_sums`
-  message_offset next_offset;
-  /// Epochs that have written, and each one's first offset; ascending, the newest 1,000 at most.
-  std::vector<std::pair<std::uint64_t, message_offset>> epochs;
-  /// For a follower: why its groups' books were not compared with the leader's; empty: they were.
-  std::string not_compared;
-};
-/// How far an audit has read a log.
-struct audit_progress {
-  log_index next, last; ///< entries, ascending; `last` 0: not known yet
-};
-enum class verdict : std::uint8_t { in_log, dropped, different, unknown, lost };
-/// One replica's verdict on a receipt.
-struct replica_verdict {
-  std::string node;
-  /// `in-log`, `dropped`, `different`, `unknown`, `behind`, `lost`, `unreachable`
-  std::string says;
-  std::string detail;
-};
-/// The joint verdict of all replicas: a receipt that one replica contradicts is not `in_log`.
-struct verification {
-  verdict found = verdict::unknown;
-  std::string detail;
-  std::vector<replica_verdict> replicas; ///< the leader's first; empty: no leader now
-};
-/// An event in a message's life. Unknown fields are empty or 0.
-struct trace_step {
-  wall_time at{};
-  std::string what;  ///< "received", "stored", "delivered", … : `StoryStep` of net/waybill.capnp
-  std::string group; ///< empty: the step concerns no single group
-  std::string who;   ///< the producer, the node or the consumer
-  std::uint32_t attempt = 0;
-  std::string why, reason;
-  wall_time until{};
-  std::string id;          ///< the message's destination or origin, `topic/partition/offset`
-  std::uint64_t entry = 0; ///< the index of the entry that records the step; 0: not written yet
-  std::uint64_t epoch = 0; ///< of that entry
-};
-struct group_standing {
-  std::string group;
-  std::string now; ///< "ready", "out" (with a consumer), "delayed", "dead-letter", "settled"
-};
-struct message_trace {
-  message_offset offset;
-  bool is_there = false; ///< false: the entry was dropped, and only steps and groups are known
-  log_position entry;
-  std::string producer;                  ///< empty: the message came by a redrive
-  batch_number number;                   ///< the producer's number of the message's batch
-  std::uint32_t place = 0, messages = 0; ///< the place in that batch, and the batch's size
-  std::uint32_t bytes = 0;               ///< of key, headers and body
-  std::string key;
-  std::string came_from; ///< the dead letter that the message was made from
-  std::vector<trace_step> steps;
-  std::vector<group_standing> groups; ///< now
-  wall_time told_from{};  ///< earlier steps are missing; none: no earlier step is missing
-  wall_time told_until{}; ///< the node had no time to read further; none: it read everything
-};
-/// Messages with a key, the newest first.
-struct key_search {
-  std::vector<message_offset> newest;
-  std::uint64_t others = 0; ///< older messages with the key
-  log_index reached;        ///< the node had no time for earlier entries; 0: it has seen all
-  wall_time told_from{};    ///< when the entry `reached` was written
-};
-/// Figures of the node's process. Two readings with the same `started` can be subtracted.
-struct node_stats {
-  std::uint64_t process = 0; ///< the process id on its machine
-  std::string machine;       ///< Linux: the boot_id of that machine
-  wall_time started{};
-  std::chrono::microseconds cpu_user{0}, cpu_system{0};
-  std::uint64_t memory_bytes = 0;      ///< resident now; 0: not known
-  std::uint64_t memory_peak_bytes = 0; ///< the most since the start, or the last reset
-  std::uint64_t syncs = 0;             ///< calls of fdatasync and fsync by the store
-};
-/// A node of the cluster.
-struct node_info {
-  std::string name;
-  std::string clients; ///< HOST:PORT, where clients connect; empty: not in the cluster now
-  std::string actors;  ///< HOST:PORT, where other nodes connect
-  std::string rack;
-  wall_time started{};
-  bool reachable = false;            ///< from the node that was asked
-  std::string release{};             ///< such as `0.2.0`; empty: not known
-  std::uint32_t cluster_version = 0; ///< as far as that node knows; 0: not known
-  std::uint32_t format = 0;          ///< of its data directory; 0: not known
-};
-/// A forced leader, and what is known to be lost.
-struct forced_info {
-  std::uint64_t epoch = 0;      ///< the new leader's epoch
-  std::uint64_t last_index = 0; ///< the end of its log: all later entries are gone
-  log_position committed;       ///< at least this much was committed before
-  bool has_committed = false;   ///< its log has the entry `committed`, and so all earlier ones
-  /// The offset after the log's last message. Messages confirmed from there on are gone.
-  std::uint64_t next_offset = 0;
-};
-/// Which unserved copies to adopt, and how.
-struct adoption_wish {
-  bool dry_run = false;              ///< only tells what would be done
-  std::vector<std::string> topics{}; ///< only these, by name or id; none: all
-  /// New names for topics: the old name or the id, and the new name.
-  std::vector<std::pair<std::string, std::string>> names{};
-  std::uint32_t replicas = 0; ///< per partition; 0: as many as before
-  std::uint64_t shown = 0;    ///< carry out only this `adoption_info::plan`; 0: any plan
-};
-struct adopted_partition_info {
-  std::uint32_t partition = 0;
-  std::string leader;                ///< the leader's node; empty: no node has a sound copy
-  std::vector<std::string> replicas; ///< nodes, the leader's first
-  message_offset next_offset;        ///< after the last message of the leader's copy
-  std::uint32_t found = 0;           ///< sound copies
-  bool may_lack = false; ///< copies that were not found may have more confirmed messages
-};
-struct adopted_topic_info {
-  std::uint64_t id = 0;
-  std::string was;       ///< the old name; empty: not known
-  std::string name;      ///< the new name
-  std::string hindrance; ///< why the topic is not adopted; empty: it is, or would be
-  std::vector<adopted_partition_info> partitions;
-  bool was_deleted = false; ///< a node remembers the deletion: the topic's remains are ended
-};
-struct adoption_info {
-  std::vector<adopted_topic_info> topics;
-  std::vector<std::string> silent; ///< nodes that did not say which copies they have
-  std::uint64_t plan = 0;          ///< identifies this plan; 0: an older node
-  bool is_other = false;           ///< the plan differs from the one shown: nothing was done
-};
-/// News of an alarm: that it was raised, or that it is over.
-struct alarm_info {
-  std::string name;        ///< stable: `disk-full`, `limit-near`, …
-  std::string subject;     ///< a partition, a group, or a limit's key
-  std::string level;       ///< `notice`, `warning`, `critical`
-  std::string detail;      ///< a sentence: the condition, or why it is over
-  std::string advice;      ///< a sentence: what to do
-  wall_time since{}, at{}; ///< when the alarm was raised; when this news was told
-  bool raised = true;
-};
-struct alarm_list {
-  wall_time started{};               ///< the start of the node's process, for `alarms_after`
-  std::uint64_t last = 0;            ///< the number of the node's last news, likewise
-  std::vector<alarm_info> raised;    ///< standing alarms, the oldest first
-  std::uint64_t unlisted = 0;        ///< further standing alarms: the list is bounded
-  std::vector<alarm_info> changes{}; ///< since the known list, in order
-  std::uint64_t missed = 0;          ///< changes that the node does not remember any more
-};
-/// The names of exchanges and queues are their users' bytes, and need not be UTF-8.
-struct amqp_exchange_info {
-  std::string name; ///< empty: the default exchange
-  std::string type;
-  std::uint32_t bindings = 0; ///< that begin here
-  /// Messages that the answering node has dropped since it started: they had no queue, and were not
-  /// mandatory.
-  std::uint64_t unroutable = 0;
-};
-struct amqp_queue_info {
-  std::string name;
-  std::string topic;          ///< holds the queue's messages, for the group `queue`
-  std::uint32_t bindings = 0; ///< that lead here
-  bool exclusive = false;
-  bool auto_delete = false;
-  std::string arguments; ///< for people
-};
-struct amqp_info {
-  std::vector<amqp_exchange_info> exchanges;
-  std::vector<amqp_queue_info> queues;
-};
-enum class memory_peak : std::uint8_t { keep, reset };
 
 } // namespace waybill

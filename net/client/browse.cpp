@@ -1,7 +1,6 @@
 // Browsing without consuming: one look at one partition, and a whole topic merged by time.
-#include "net/client/admin_call.hpp"
+#include "net/client/ask.hpp"
 #include "net/client/batch.hpp"
-#include "net/client/client_impl.hpp"
 #include "net/client/time_merge.hpp"
 
 #include <algorithm>
@@ -24,84 +23,41 @@ constexpr message_offset beyond_all{std::numeric_limits<std::uint64_t>::max()};
 
 // ---- One look -----------------------------------------------------------------------------------
 
-void write_question(wire::BrowseWish::Builder to, const browse_question& what) {
-  switch (what.from) {
-  case browse_question::start::offset:
-    to.getFrom().setOffset(what.offset.value);
-    break;
-  case browse_question::start::time:
-    to.getFrom().setTime(what.at.time_since_epoch().count());
-    break;
-  case browse_question::start::before:
-    to.getFrom().setBefore(what.offset.value);
-    break;
-  }
-  if (what.key)
-    to.getOnly().setKey({reinterpret_cast<const kj::byte*>(what.key->data()), what.key->size()});
-  to.setMessagesMax(what.messages_max);
-  to.setBytesMax(what.bytes_max);
-  to.setOnlyPlaces(what.only_places);
-  to.setAcceptsCompressed(true);
-  to.setWithGroups(what.with_groups);
-}
-
-result<void> read_chunk(wire::Chunk::Reader chunk, browsed_page& into) {
-  const auto published = to_time(chunk.getPublished());
-  const auto places = chunk.getDeliveries();
-  std::vector<client_parts::read_message> contents(places.size());
-  if (chunk.getBatch().size() > 0) {
+void unpack(const model::browsed_batch& from, browsed_page& into) {
+  std::vector<client_parts::read_message> contents(from.messages.size());
+  if (!from.batch.empty()) {
     std::vector<std::uint32_t> positions;
-    for (const auto each : places)
-      positions.push_back(each.getPosition());
-    auto read = read_batch(chunk.getBatch(), positions, published);
+    positions.reserve(from.messages.size());
+    for (const auto& each : from.messages)
+      positions.push_back(each.position);
+    auto read = read_batch(kj::arrayPtr(from.batch.data(), from.batch.size()).asBytes(), positions,
+                           from.published);
     if (!read)
-      return read.error();
+      throw client_error{read.error()};
     contents = *std::move(read);
   }
-  for (unsigned i = 0; i < places.size(); ++i) {
+  for (std::size_t i = 0; i < contents.size(); ++i) {
     auto& content = contents[i];
-    into.messages.push_back({.partition = chunk.getPartition(),
-                             .offset = message_offset{places[i].getOffset()},
-                             .published = published,
+    into.messages.push_back({.partition = from.partition,
+                             .offset = from.messages[i].offset,
+                             .published = from.published,
                              .key = std::move(content.key),
                              .headers = std::move(content.content_headers),
                              .body = std::move(content.body),
                              .deliver_at = content.deliver_at,
                              .expires = content.expires});
   }
-  return {};
 }
 
 /// @pre both lists ascend
 void mark_settled(std::vector<browsed_message>& messages,
-                  capnp::List<wire::Range>::Reader settled) {
+                  const std::vector<offset_range>& settled) {
   auto range = settled.begin();
   for (auto& each : messages) {
-    while (range != settled.end() && (*range).getEnd() <= each.offset.value)
+    while (range != settled.end() && range->end <= each.offset)
       ++range;
-    each.settled = range != settled.end() && (*range).getFirst() <= each.offset.value;
+    each.settled = range != settled.end() && range->first <= each.offset;
   }
-}
-
-admin_answer<browsed_page> read_page(wire::BrowseOutcome::Reader outcome, std::uint32_t partition) {
-  if (outcome.which() == wire::BrowseOutcome::ERROR)
-    return refusal<browsed_page>(outcome.getError());
-  if (outcome.which() != wire::BrowseOutcome::OK)
-    return strange<browsed_page>();
-  const auto ok = outcome.getOk();
-  browsed_page page;
-  page.first = message_offset{ok.getFirst()};
-  page.next = message_offset{ok.getNext()};
-  page.end = message_offset{ok.getEnd()};
-  for (const auto each : ok.getChunks())
-    if (auto read = read_chunk(each, page); !read)
-      return {read.error(), false};
-  mark_settled(page.messages, ok.getSettled());
-  for (const auto each : ok.getGone())
-    page.gone.push_back({partition, to_range(each), ok.getMaybeUnread()});
-  for (const auto each : ok.getGroups())
-    page.groups.push_back({to_text(each.getGroup()), to_text(each.getNow())});
-  return {std::move(page), false};
 }
 
 // ---- All of a topic -----------------------------------------------------------------------------
@@ -292,19 +248,16 @@ private:
 
 } // namespace
 
-browsed_page client::browse_page(const std::string& topic, std::uint32_t partition,
-                                 const browse_question& what) {
-  return call<browsed_page>(
-      impl_->core, "browse", [topic, partition, what](wire::Session::Client session, bool) {
-        auto request = session.browseMessagesRequest();
-        request.setTopic(topic);
-        request.setPartition(partition);
-        write_question(request.initWhat(), what);
-        return asked<browsed_page>(std::move(request),
-                                   [partition](wire::BrowseOutcome::Reader outcome) {
-                                     return read_page(outcome, partition);
-                                   });
-      });
+browsed_page admin_api::browse_page(const std::string& topic, std::uint32_t partition,
+                                    const browse_question& what) {
+  auto found = ask(*this, model::browse_request{topic, partition, what, true});
+  browsed_page page{{}, found.first, found.next, found.end, {}, std::move(found.groups)};
+  for (const auto& each : found.batches)
+    unpack(each, page);
+  mark_settled(page.messages, found.settled);
+  for (const auto& [first, end] : found.gone)
+    page.gone.push_back({partition, {first, std::max(first, end)}, found.maybe_unread});
+  return page;
 }
 
 std::uint64_t client::browse(const std::string& topic, const browse_options& what,

@@ -31,18 +31,6 @@ namespace waybill {
 using std::chrono::milliseconds;
 using headers = std::vector<std::pair<std::string, std::string>>;
 
-/// The exception that every call of the library throws.
-class client_error : public std::runtime_error {
-public:
-  explicit client_error(failure why) : std::runtime_error{why.detail}, code_{why.code} {}
-  /// The kind of error, for programs. `retry_can_help(code())` says whether a retry may succeed.
-  /// For a log, `to_string(code())` or writing the code to a stream gives a word.
-  [[nodiscard]] ec code() const noexcept { return code_; }
-
-private:
-  ec code_;
-};
-
 struct outgoing_message {
   std::string key{}; ///< chooses the partition; empty: batches go to the partitions in turn
   waybill::headers headers{};
@@ -304,13 +292,14 @@ struct told_alarm {
   bool raised = true; ///< false: it is over
 };
 
-class client {
+/// The administrative calls are those of `admin_api`.
+class client : public admin_api {
 public:
   /// `servers`: HOST:PORT, several with commas between; without a port it is 7411. Or `unix:/PATH`;
   /// or a URL as `waybill user add --url` prints it. Does not connect yet.
   explicit client(std::string servers, client_options options = {});
   client(client&&) noexcept;
-  ~client();
+  ~client() override;
 
   /// Returns when a node has opened the producer. Blocks for at most the shorter of
   /// `retry.delivery_timeout` and the client's `call_timeout`.
@@ -341,121 +330,13 @@ public:
   /// @throws client_error
   void save_ledger();
 
-  void create_topic(const std::string& name, std::uint32_t partitions,
-                    const retention_change& retention = {}, const replication_choice& kept = {});
-  void set_topic(const std::string& name, const retention_change& change);
-  /// Sets how many replicas each partition should have. Returns when the count and the chosen nodes
-  /// are recorded; `describe_topic` shows the progress.
-  /// @param allow_single else one replica is refused in a cluster
-  void set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single = false);
-  std::vector<topic_info> list_topics();
-  topic_info describe_topic(const std::string& name);
-  void delete_topic(const std::string& name);
-  /// Closes a partition for good if every group has settled all of its messages; dead letters count
-  /// as settled. Publishing and subscribing then end with `unknown_topic`. So a `delete_topic`
-  /// after all partitions are closed takes no message that was confirmed meanwhile.
-  /// @returns whether the partition is closed, by this call or an earlier one
-  [[nodiscard]] bool close_if_empty(const std::string& topic, std::uint32_t partition);
-  std::vector<group_info> list_groups(const std::string& topic);
-  void set_group(const std::string& topic, const std::string& group, const policy_change& change);
-  void delete_group(const std::string& topic, const std::string& group);
-  /// Records that a person has seen which of the group's messages retention dropped unread.
-  void saw_dropped(const std::string& topic, const std::string& group);
-  /// Makes the group read one partition (again) from `target` on. Messages that every group had
-  /// settled may be gone, and do not come again. Messages that the seek skips unread come back if
-  /// the group seeks back, for at least a day. A call without an answer is repeated, and seeks
-  /// again.
-  sought seek_group(const std::string& topic, const std::string& group, std::uint32_t partition,
-                    const seek_to& target);
-  /// Why the group is stuck: for each partition, the first reason that fits.
-  std::vector<group_finding> explain_group(const std::string& topic, const std::string& group);
-  /// Settles one partition's waiting messages for good, except those that a consumer holds, and
-  /// dead letters.
-  purged purge_topic(const std::string& topic, std::uint32_t partition, const purge_choice& what);
-  /// Lists one partition's dead letters from `from` on, in pages; `page` returns false to end
-  /// early.
-  void list_dead_letters(const std::string& topic, const std::string& group,
-                         std::uint32_t partition, message_offset from, bool with_bodies,
-                         const std::function<bool(const dead_letter_info&)>& page);
-  redriven redrive_dead_letters(const std::string& topic, const std::string& group,
-                                std::uint32_t partition, std::span<const message_offset> offsets);
-  redriven purge_dead_letters(const std::string& topic, const std::string& group,
-                              std::uint32_t partition, std::span<const message_offset> offsets);
-  /// Moves dead letters to `to_topic`, as messages for all of its groups. Without `to_partition`,
-  /// each goes by its key. Returns when every letter's outcome is known. No letter is lost, and
-  /// none arrives twice. A call without an answer still runs, and is repeated. The repeat skips
-  /// letters that were moved already, so only the messages' headers tell where those went.
-  transferred transfer_dead_letters(const std::string& topic, const std::string& group,
-                                    std::uint32_t partition,
-                                    std::span<const message_offset> offsets,
-                                    const std::string& to_topic,
-                                    std::optional<std::uint32_t> to_partition = {});
-  /// Gives up the transfers that contain these offsets. All dead letters of those transfers become
-  /// ordinary dead letters again, whether or not they arrived. @returns their offsets
-  std::vector<message_offset> release_dead_letters(const std::string& topic,
-                                                   const std::string& group,
-                                                   std::uint32_t partition,
-                                                   std::span<const message_offset> offsets);
-  /// `node`: whose replica is read; empty: the leader's. An audit may take any time: the call
-  /// time-out applies to each sign of life, when `told` hears the progress.
-  partition_books audit(const std::string& topic, std::uint32_t partition,
-                        const std::string& node = {},
-                        const std::function<void(const audit_progress&)>& told = {});
-  verification verify(const receipt& r);
-  /// Verifies many receipts, in their order. Absent: the node could not tell, or refused; `verify`
-  /// says why.
-  std::vector<std::optional<verification>> verify_all(std::span<const receipt> all);
-  /// A message's history, as far as its partition's log still has it.
-  /// @throws client_error `not_found`: no message has that offset yet
-  message_trace trace(const std::string& topic, std::uint32_t partition, message_offset offset);
-  /// Messages with this key that a partition's log still has, 1,000 at most. `partition_of_key`
-  /// gives a key's partition. To continue an answer that had to end, pass its `reached` as
-  /// `before`.
-  key_search find_messages(const std::string& topic, std::uint32_t partition,
-                           const std::string& key, std::uint32_t most, log_index before = {});
   /// Shows messages as the log has them, even those that every group has settled. Uses no group or
   /// lease, and leaves no trace. `seen` gets the messages of all partitions in order of
   /// publication, and returns false to end early. Blocks. @returns how many messages `seen` got
   std::uint64_t browse(const std::string& topic, const browse_options& what,
                        const std::function<bool(const browsed_message&)>& seen);
-  /// One bounded look at one partition, for callers that combine pages themselves.
-  browsed_page browse_page(const std::string& topic, std::uint32_t partition,
-                           const browse_question& what);
-  /// The exchanges and queues that AMQP clients have declared, as the answering node knows them.
-  amqp_info describe_amqp();
-  std::vector<node_info> list_nodes();
   /// The nodes that this client would turn to, for `client_options::cluster`. Needs no grant.
   known_cluster cluster();
-  /// Ends a rolling upgrade: turns the new features on, after which no node can go back.
-  /// @throws client_error `version_unsupported`: a node runs an older release; `not_allowed`: a
-  ///   node with replicas is not running
-  void finalize();
-  /// Throws what would stop `finalize` now, and changes nothing.
-  void check_finalize();
-  /// Assigns the partition's replicas to these nodes, the preferred leader first. Returns when that
-  /// is recorded; `describe_topic` shows the progress. Repeating the call hurries nodes that have
-  /// not heard of the move.
-  void move_partition(const std::string& topic, std::uint32_t partition,
-                      const std::vector<std::string>& nodes);
-  /// Makes an out-of-sync replica the leader. Confirmed messages that its log lacks are lost.
-  /// @throws client_error `not_allowed`: the partition has a leader, or the replica is in sync
-  forced_info force_leader(const std::string& topic, std::uint32_t partition,
-                           const std::string& node);
-  /// Adopts copies that no node serves because the coordinator has lost their records. Returns when
-  /// the coordinator has records again; the copies lead soon after.
-  adoption_info adopt_copies(const adoption_wish& wish);
-  /// An administrator gets all users; any other user gets only itself.
-  user_list list_users();
-  /// These three calls return when the coordinator has the change; all nodes apply it within a
-  /// second.
-  /// @throws client_error `not_allowed`: the caller is no administrator, or none would be left
-  updated_user add_user(const std::string& name, const user_update& with);
-  updated_user set_user(const std::string& name, const user_update& change);
-  void remove_user(const std::string& name);
-  /// No node keeps or makes a link with a banned node, or with a peer whose certificate has that
-  /// name.
-  void set_node_standing(const std::string& node, node_standing how);
-  alarm_list alarms();
   /// Tells a node of these alarms as soon as one answers, each by its newest word. Never blocks.
   /// @param source what they are about, in 128 bytes at most
   /// @param stays an alarm that is not told again within this span is over
@@ -464,11 +345,10 @@ public:
   /// Waits for news after `known`, for at most `patience` and at most half of the call time-out.
   /// After a restart of the node, returns all remembered news without waiting.
   alarm_list alarms_after(const alarm_list& known, milliseconds patience);
-  /// What each node has confirmed, stored and dropped since it started. Empty without the grant
-  /// `look *`.
-  std::vector<node_edges> audit_edges();
-  /// `reset`: later answers count the peak from this answer on.
-  node_stats stats(memory_peak peak = memory_peak::keep);
+
+  model::call_outcome send(const model::any_request& request) override;
+  std::vector<std::shared_ptr<void>>
+  send_all(const std::vector<model::any_request>& requests) override;
 
 private:
   struct impl;

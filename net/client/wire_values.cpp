@@ -6,23 +6,9 @@
 #include <algorithm>
 
 namespace waybill::client_parts {
-namespace {
-
-ec to_code(wire::ErrorCode code) {
-  const auto number = static_cast<std::uint16_t>(code);
-  if (number == 0 || number > static_cast<std::uint16_t>(ec::in_doubt))
-    return ec::internal; // a newer node's code, or nonsense: the detail has to do
-  return static_cast<ec>(number);
-}
-
-} // namespace
 
 wire_failure to_failure(wire::Error::Reader error) {
-  const auto code = to_code(error.getCode());
-  auto detail = to_text(error.getDetail());
-  if (detail.empty())
-    detail = "the node returned '" + std::string{to_string(code)} + "' without details";
-  return {{code, std::move(detail)}, error.getRetry()};
+  return {wire::read_error(error), error.getRetry()};
 }
 
 failure to_failure(const kj::Exception& e) {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/client/client.hpp"
-#include "net/waybill.capnp.h"
+#include "net/wire_codec.hpp"
 
 #include <kj/exception.h>
 
@@ -12,7 +12,7 @@
 
 namespace waybill::client_parts {
 
-inline constexpr std::size_t text_bytes_max = 4'096; ///< the most that is kept of a peer's text
+using wire::text_bytes_max;
 
 struct wire_failure {
   failure why;

@@ -1,0 +1,24 @@
+// Makes an administrative call whose request names its answer type. Not installed.
+#pragma once
+
+#include "net/client/administration.hpp"
+#include "net/model/calls.hpp"
+
+namespace waybill {
+
+template <class Answer>
+Answer&& answer_as(const std::shared_ptr<void>& value) {
+  return std::move(*static_cast<Answer*>(value.get()));
+}
+
+/// @throws client_error
+std::shared_ptr<void> answer_or_throw(model::any_answer answer);
+
+/// Blocks. @throws client_error
+template <class Request>
+typename Request::answer ask(admin_api& api, Request request) {
+  return answer_as<typename Request::answer>(
+      answer_or_throw(api.send(model::erased(std::move(request))).answer));
+}
+
+} // namespace waybill

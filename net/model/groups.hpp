@@ -1,0 +1,75 @@
+// Groups, their policies and positions, as administrative calls take and return them.
+#pragma once
+
+#include "storage/model/types.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace waybill {
+
+using std::chrono::milliseconds;
+
+/// Absent: unchanged, or the default.
+struct policy_change {
+  std::optional<milliseconds> lease, delay, delay_max;
+  std::optional<std::uint32_t> attempts_max;
+  std::optional<double> factor, jitter;
+  /// One message of each key at a time, in order, and a key's messages to one consumer.
+  std::optional<bool> ordered;
+};
+struct group_partition_info {
+  std::uint32_t partition = 0;
+  message_offset start, floor;
+  std::uint64_t ready = 0, leased = 0, delayed = 0, acked = 0, dead = 0;
+  std::uint32_t consumers = 0, settled_ranges = 0;
+  std::uint64_t behind = 0; ///< of `ready`: behind a message of the same key (an ordered group)
+  std::uint64_t dropped_unread = 0; ///< by the topic's retention, ever
+  std::uint64_t dropped_seen = 0;   ///< of `dropped_unread`: those that a person has seen
+  std::uint64_t skipped = 0; ///< skipped unread by seeks; they return if the group seeks back
+  wall_time skipped_until{}; ///< from then on the first skipped messages cannot return
+};
+struct group_info {
+  std::string name;
+  policy_change policy; ///< all present
+  std::vector<group_partition_info> partitions;
+};
+/// A consumer, and the messages that it holds.
+struct holding_consumer {
+  std::string name;
+  std::uint64_t held = 0; ///< messages; if 0, the next three fields are 0
+  message_offset first;   ///< the first held message
+  wall_time since{};      ///< when the longest-held message was delivered
+  wall_time until{};      ///< when the first lease ends
+  wall_time settled{};    ///< when the consumer last settled a message; none: never
+  bool is_silent = false; ///< a lease ran out, and the consumer has not answered since
+};
+/// Why a group does not settle the messages of one partition.
+struct group_finding {
+  std::uint32_t partition = 0;
+  std::string cause;   ///< stable: `Finding` of net/waybill.capnp; "nothing": the group does settle
+  std::string says;    ///< sentences, with names and reasons as clients gave them
+  std::string command; ///< a `waybill` command that helps or tells more; empty: none
+  std::uint64_t messages = 0;              ///< messages concerned
+  std::optional<message_offset> first;     ///< the first message concerned
+  wall_time since{};                       ///< none: not known
+  std::vector<holding_consumer> consumers; ///< consumers concerned
+};
+/// Where a group goes on reading.
+struct seek_to {
+  enum class kind : std::uint8_t { earliest, latest, offset, time };
+  kind where = kind::earliest;
+  message_offset offset{}; ///< for `offset`: of one partition
+  wall_time at{};          ///< for `time`: the first message that the node took then or later
+  bool only_look = false;  ///< changes nothing: the answer says what would change
+  bool for_good = false;   ///< skipped messages never come back, nor those skipped there before
+};
+struct sought {
+  message_offset offset;
+  std::uint64_t skipped = 0, reopened = 0; ///< messages
+  /// Skipped messages come back if the group seeks back by this time; the clock's epoch: never.
+  wall_time back_until{};
+};
+
+} // namespace waybill
