@@ -1,9 +1,9 @@
 # What the command line and the HTTP API share: operations on a cluster, and their JSON.
 add_library(waybill_admin STATIC
-  duration.cpp invisible.cpp letter_id.cpp operation.cpp text.cpp when.cpp
+  answer_json.cpp answer_schema.cpp blocking_api.cpp duration.cpp invisible.cpp letter_id.cpp operation.cpp text.cpp when.cpp
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
   upgrading.cpp edges.cpp)
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-waybill_units(waybill_admin HOT messages "^(invisible|message_json|message_record|text)[.]")
+waybill_units(waybill_admin HOT messages "^(answer_json|invisible|message_json|message_record|text)[.]")

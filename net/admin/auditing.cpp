@@ -7,14 +7,7 @@ namespace waybill::admin {
 
 namespace {
 
-/// Counts, or sums of hashes.
-template <class Terms>
-bool fits(const Terms& t) {
-  return t.arrived + t.reopened == t.acked + t.ready + t.leased + t.delayed + t.dead + t.redriven +
-                                       t.purged + t.for_others + t.skipped + t.dropped_unread;
-}
 /// Checked again in the client: the node's word alone is no proof.
-bool adds_up(const group_books& g) { return fits(g) && fits(g.sums); }
 bool adds_up(const partition_books& p) {
   return p.confirmed == p.live + p.dropped && p.confirmed_sum == p.live_sum + p.dropped_sum;
 }
@@ -38,7 +31,7 @@ void expect_topics_of_ends(const own_sums& ends, const std::vector<topic_info>& 
                "\", which does not exist here; specify a topic to compare only that one."}};
 }
 
-void look_for_strays(client& depot, const std::string& topic, audit_verdict& all) {
+void look_for_strays(admin_api& depot, const std::string& topic, audit_verdict& all) {
   adoption_wish looks{.dry_run = true};
   if (!topic.empty())
     looks.topics = {topic};
@@ -55,7 +48,7 @@ void look_for_strays(client& depot, const std::string& topic, audit_verdict& all
   }
 }
 
-void read_edges(client& depot, audit_verdict& all) {
+void read_edges(admin_api& depot, audit_verdict& all) {
   try {
     all.edges = depot.audit_edges();
   } catch (const client_error& e) {
@@ -66,7 +59,7 @@ void read_edges(client& depot, audit_verdict& all) {
 
 /// Only the leader's books are compared with the clients' ledgers. A follower's books end where it
 /// has applied the log, so clients may rightly know of more.
-void read_books(client& depot, const audit_wish& wish, const audit_hooks& hooks, audited& one) {
+void read_books(admin_api& depot, const audit_wish& wish, const audit_hooks& hooks, audited& one) {
   const auto& at = one.place;
   hooks.is_at(at, {});
   one.books = depot.audit(at.topic, at.partition, wish.depth == audit_depth::leaders ? "" : at.node,
@@ -87,9 +80,47 @@ void count_in(audit_verdict& all, const audited& one) {
   all.wrong += one.balances() ? 0 : 1;
 }
 
+struct audited_replica {
+  std::string_view topic;
+  std::uint32_t partition = 0;
+  std::string_view node;
+  bool is_audited = false;
+  const partition_books* books = nullptr;
+  std::vector<std::string> faults{};
+  std::vector<group_books> groups{};
+  const std::vector<end_view>* ends = nullptr;
+  std::optional<bool> balances{};
+};
+WAYBILL_TABLE(
+    audited_replica, "AuditedPartition", "",
+    {
+        WAYBILL_JSON(topic, "topic"),
+        WAYBILL_JSON(partition, "partition"),
+        WAYBILL_JSON(node, "node"),
+        WAYBILL_JSON(is_audited, "audited"),
+        WAYBILL_JSON(books, "*").except("faults groups not_compared").or_absent(),
+        WAYBILL_JSON(faults, "faults"),
+        WAYBILL_JSON(groups, "groups"),
+        WAYBILL_JSON(ends, "ends").or_absent(),
+        model::computed<&audited_replica::books>("*").only("not_compared").or_absent(),
+        WAYBILL_JSON(balances, "balances", "null if not everything was compared").or_null(),
+    });
+
+std::string stray_id_text(const audit_verdict::stray& replica) {
+  return std::to_string(replica.id);
+}
+
+std::optional<edge_summary> edges_in(const audit_verdict& all) {
+  return all.edges.empty() ? std::nullopt : std::optional{summary_of(all.edges)};
+}
+
+std::optional<bool> outcome_of(const audit_verdict& all) {
+  return all.has_fault() || all.is_proved() ? std::optional{all.is_proved()} : std::nullopt;
+}
+
 } // namespace
 
-audit_plan plan_audit(client& depot, audit_wish wish) {
+audit_plan plan_audit(admin_api& depot, audit_wish wish) {
   const auto topics =
       wish.topic.empty() ? depot.list_topics() : std::vector{depot.describe_topic(wish.topic)};
   if (wish.topic.empty())
@@ -102,18 +133,46 @@ audit_plan plan_audit(client& depot, audit_wish wish) {
   return plan;
 }
 
-bool is_right(const group_books& g) { return g.balances && adds_up(g); }
+WAYBILL_TABLE(end_view, "", "",
+              {
+                  WAYBILL_JSON(who, "who", "`producers`, or `group NAME`"),
+                  WAYBILL_JSON(theirs, "theirs",
+                               "Messages that the clients know as confirmed or acknowledged"),
+                  WAYBILL_JSON(brokers, "brokers"),
+                  WAYBILL_JSON(faults, "faults"),
+              });
 
-json books_json(const group_books& g) {
-  return {{"group", g.group},       {"arrived", g.arrived},
-          {"acked", g.acked},       {"ready", g.ready},
-          {"leased", g.leased},     {"delayed", g.delayed},
-          {"dead", g.dead},         {"redriven", g.redriven},
-          {"purged", g.purged},     {"for_others", g.for_others},
-          {"expired", g.expired},   {"skipped", g.skipped},
-          {"reopened", g.reopened}, {"dropped_unread", g.dropped_unread},
-          {"balances", is_right(g)}};
-}
+WAYBILL_TABLE(audit_verdict::stray, "", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(id, "id", model::large_id_help),
+                  model::computed<stray_id_text>("id_text"),
+                  WAYBILL_JSON(partition, "partition"),
+              });
+
+WAYBILL_TABLE(
+    audit_verdict, "AuditSummary", "",
+    {
+        WAYBILL_JSON(partitions, "partitions"),
+        WAYBILL_JSON(groups, "groups"),
+        WAYBILL_JSON(confirmed, "confirmed"),
+        WAYBILL_JSON(entries, "entries"),
+        WAYBILL_JSON(wrong, "not_balanced"),
+        WAYBILL_JSON(unread, "not_audited"),
+        WAYBILL_JSON(strays, "not_served"),
+        WAYBILL_OMITTED(edges),
+        model::computed<edges_in>(
+            "edges", "null if the caller lacks the grant `monitor *`, or see edges_unknown")
+            .or_null(),
+        model::computed<outcome_of>("balances", "null if not everything was compared").or_null(),
+        WAYBILL_JSON(edges_unknown, "edges_unknown", "Why the gateways could not be audited")
+            .or_absent(),
+        WAYBILL_JSON(strays_unknown, "not_served_unknown",
+                     "Why not_served could not be determined; counts as one not audited")
+            .or_absent(),
+    });
+
+void add_audit_schemas(schema_set& to) { to.add<audited_replica, audit_verdict>(); }
 
 bool audited::balances() const {
   return books->balances && adds_up(*books) && books->faults.empty() &&
@@ -122,61 +181,16 @@ bool audited::balances() const {
 }
 
 json audited_json(const audited& one) {
-  json object{{"topic", one.place.topic},
-              {"partition", one.place.partition},
-              {"node", one.place.node},
-              {"audited", one.books.has_value()}};
-  if (!one.books) {
-    object.update(
-        {{"faults", json::array({one.why_not})}, {"groups", json::array()}, {"balances", nullptr}});
-    return object;
-  }
-  const auto& p = *one.books;
-  json groups = json::array(), ends = json::array();
-  for (const auto& g : p.groups)
-    groups.push_back(books_json(g));
-  for (const auto& end : one.ends)
-    ends.push_back({{"who", end.who},
-                    {"theirs", end.theirs},
-                    {"brokers", end.brokers},
-                    {"faults", end.faults}});
-  object.update({{"confirmed", p.confirmed},
-                 {"live", p.live},
-                 {"dropped", p.dropped},
-                 {"entries", p.entries},
-                 {"at", position_json(p.at)},
-                 {"faults", p.faults},
-                 {"groups", std::move(groups)},
-                 {"ends", std::move(ends)},
-                 {"not_compared", p.not_compared},
-                 {"balances", one.balances()}});
-  return object;
+  const auto& at = one.place;
+  if (!one.books)
+    return json_of(audited_replica{at.topic, at.partition, at.node, false, nullptr, {one.why_not}});
+  return json_of(audited_replica{at.topic, at.partition, at.node, true, &*one.books,
+                                 one.books->faults, one.books->groups, &one.ends, one.balances()});
 }
 
-json verdict_json(const audit_verdict& all) {
-  json strays = json::array();
-  for (const auto& each : all.strays)
-    strays.push_back({{"topic", each.topic},
-                      {"id", each.id},
-                      {"id_text", std::to_string(each.id)},
-                      {"partition", each.partition}});
-  json object{{"partitions", all.partitions},
-              {"groups", all.groups},
-              {"confirmed", all.confirmed},
-              {"entries", all.entries},
-              {"not_balanced", all.wrong},
-              {"not_audited", all.unread},
-              {"not_served", std::move(strays)},
-              {"edges", all.edges.empty() ? json() : edges_json(all.edges)},
-              {"balances", all.has_fault() || all.is_proved() ? json(all.is_proved()) : json()}};
-  if (!all.edges_unknown.empty())
-    object["edges_unknown"] = all.edges_unknown;
-  if (!all.strays_unknown.empty())
-    object["not_served_unknown"] = all.strays_unknown;
-  return object;
-}
+json verdict_json(const audit_verdict& all) { return json_of(all); }
 
-audit_verdict run_audit(client& depot, const audit_plan& plan, const audit_hooks& hooks) {
+audit_verdict run_audit(admin_api& depot, const audit_plan& plan, const audit_hooks& hooks) {
   audit_verdict all;
   bool is_node_gone = false;
   for (const auto& place : plan.places) {

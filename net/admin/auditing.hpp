@@ -28,11 +28,9 @@ struct audit_plan {
   std::vector<audit_place> places{};
 };
 /// @throws client_error `unknown_topic`, also for a topic of a ledger
-[[nodiscard]] audit_plan plan_audit(client& depot, audit_wish wish);
+[[nodiscard]] audit_plan plan_audit(admin_api& depot, audit_wish wish);
 
-/// Whether the node says that the books balance, and counts and sums add up.
-[[nodiscard]] bool is_right(const group_books& g);
-[[nodiscard]] json books_json(const group_books& g);
+using model::is_right;
 
 struct audited {
   audit_place place;
@@ -62,6 +60,7 @@ struct audit_verdict {
     return !has_fault() && unread == 0 && strays.empty() && edges_unknown.empty();
   }
 };
+WAYBILL_HAS_TABLE(audit_verdict);
 [[nodiscard]] json verdict_json(const audit_verdict& all);
 
 struct audit_hooks {
@@ -69,7 +68,7 @@ struct audit_hooks {
   std::function<void(const audit_place&, const audit_progress&)> is_at; ///< any thread
   std::function<void(const audited&)> tell;
 };
-[[nodiscard]] audit_verdict run_audit(client& depot, const audit_plan& plan,
+[[nodiscard]] audit_verdict run_audit(admin_api& depot, const audit_plan& plan,
                                       const audit_hooks& hooks);
 
 } // namespace waybill::admin

@@ -1,7 +1,6 @@
 // Looks at one message, and words gaps.
 #include "net/admin/browsing.hpp"
 
-#include "net/admin/message_json.hpp"
 #include "net/admin/text.hpp"
 
 namespace waybill::admin {
@@ -9,7 +8,7 @@ namespace waybill::admin {
 namespace {
 
 /// Why the log does not have the message, and where the message may still be.
-failure not_there(client& depot, const message_place& at, const browsed_page& page) {
+failure not_there(admin_api& depot, const message_place& at, const browsed_page& page) {
   const auto id = message_id(at.topic, at.id.partition, at.id.offset);
   if (at.id.offset >= page.end)
     return {ec::not_found, "There is no message " + id + " yet: the partition's next offset is " +
@@ -36,13 +35,20 @@ std::string gap_text(const std::string& topic, const browse_gap& gap) {
   return text + "every group had settled " + (is_one ? "it." : "them.");
 }
 
+// HTTP may hide the headers.
+WAYBILL_TABLE(browsed_view, "", "",
+              {
+                  WAYBILL_JSON(message, "*").only("id key"),
+                  model::computed<&browsed_view::message>("*").only("headers").or_absent(),
+                  model::computed<&browsed_view::message>("*").except("id key headers"),
+                  WAYBILL_JSON(settled, "settled", "Settled by every group"),
+              });
+
 json browsed_json(const std::string& topic, const browsed_message& m) {
-  auto object = message_json(topic, m);
-  object["settled"] = m.settled;
-  return object;
+  return json_of(browsed_view{view_of(topic, m), m.settled});
 }
 
-browsed_page look_at(client& depot, const message_place& at) {
+browsed_page look_at(admin_api& depot, const message_place& at) {
   auto page = depot.browse_page(
       at.topic, at.id.partition,
       {.offset = at.id.offset, .messages_max = 1, .bytes_max = 1, .with_groups = true});

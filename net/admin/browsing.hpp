@@ -2,16 +2,22 @@
 #pragma once
 
 #include "net/admin/letter_id.hpp"
+#include "net/admin/message_json.hpp"
 #include "net/admin/operation.hpp"
 
 namespace waybill::admin {
 
 /// `orders/2: 0 to 12,004 are gone: every group had settled them.`
 [[nodiscard]] std::string gap_text(const std::string& topic, const browse_gap& gap);
+struct browsed_view {
+  message_view message;
+  bool settled = false;
+};
+WAYBILL_HAS_TABLE(browsed_view);
 /// As `message_json`, and whether every group has settled the message.
 [[nodiscard]] json browsed_json(const std::string& topic, const browsed_message& m);
 /// A page that begins with this message, with the groups' standing.
 /// @throws client_error `not_found`: says why, and where the message may still be
-[[nodiscard]] browsed_page look_at(client& depot, const message_place& at);
+[[nodiscard]] browsed_page look_at(admin_api& depot, const message_place& at);
 
 } // namespace waybill::admin

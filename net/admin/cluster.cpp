@@ -14,14 +14,6 @@ namespace {
 
 constexpr milliseconds look_for_leaders_again{200};
 
-/// JSON replaces bytes that are not UTF-8, so such a name stands there a second time.
-json object_named(const std::string& name) {
-  json one{{"name", name}};
-  if (!is_utf8(name))
-    one["name_base64"] = base64(name);
-  return one;
-}
-
 /// Warns of the cost of making this node's replica the leader.
 std::string force_warning(const std::string& name, const std::string& node,
                           const partition_info& now) {
@@ -42,43 +34,56 @@ std::string force_warning(const std::string& name, const std::string& node,
          who + would;
 }
 
-json adopted_json(const adopted_partition_info& p) {
-  return {{"partition", p.partition},           {"leader", p.leader}, {"replicas", p.replicas},
-          {"next_offset", p.next_offset.value}, {"copies", p.found},  {"may_lack", p.may_lack}};
-}
+struct node_ban {
+  std::string_view node;
+  bool banned = false;
+};
+WAYBILL_TABLE(node_ban, "NodeStanding", "",
+              {WAYBILL_JSON(node, "node"), WAYBILL_JSON(banned, "banned")});
+
+struct forced_partition {
+  std::string_view topic;
+  std::uint32_t partition = 0;
+  std::string_view leader;
+  forced_info forced;
+};
+WAYBILL_TABLE(forced_partition, "ForceLeaderAnswer", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(partition, "partition"),
+                  WAYBILL_JSON(leader, "leader"),
+                  WAYBILL_JSON(forced, "*"),
+              });
+
+struct adopted_topics {
+  const adoption_info* plan = nullptr;
+  const std::vector<std::string>* not_leading = nullptr;
+};
+WAYBILL_TABLE(adopted_topics, "Adoption", "",
+              {WAYBILL_JSON(plan, "*"), WAYBILL_JSON(not_leading, "not_leading",
+                                                     "Adopted partitions that have no leader yet")
+                                            .or_absent()});
 
 } // namespace
 
+WAYBILL_TABLE(node_alarm, "", "", {WAYBILL_JSON(alarm, "*"), WAYBILL_JSON(node, "node")});
+
+void add_cluster_schemas(schema_set& to) {
+  to.add<amqp_exchange_info, amqp_queue_info, node_ban, forced_partition, adopted_topics>();
+}
+
 json alarm_json(const alarm_info& a, const std::string& node) {
-  return {{"alarm", a.name},    {"subject", a.subject},       {"level", a.level},
-          {"raised", a.raised}, {"since", iso_time(a.since)}, {"at", iso_time(a.at)},
-          {"detail", a.detail}, {"advice", a.advice},         {"node", node}};
+  return json_of(node_alarm{a, node});
 }
+json exchange_json(const amqp_exchange_info& each) { return json_of(each); }
+json queue_json(const amqp_queue_info& each) { return json_of(each); }
 
-json exchange_json(const amqp_exchange_info& each) {
-  auto one = object_named(each.name);
-  one["type"] = each.type;
-  one["bindings"] = each.bindings;
-  one["unroutable"] = each.unroutable;
-  return one;
-}
-
-json queue_json(const amqp_queue_info& each) {
-  auto one = object_named(each.name);
-  one["topic"] = each.topic;
-  one["bindings"] = each.bindings;
-  one["exclusive"] = each.exclusive;
-  one["auto_delete"] = each.auto_delete;
-  one["arguments"] = each.arguments;
-  return one;
-}
-
-json set_standing(client& depot, const std::string& node, node_standing how) {
+json set_standing(admin_api& depot, const std::string& node, node_standing how) {
   depot.set_node_standing(node, how);
-  return {{"node", node}, {"banned", how == node_standing::banned}};
+  return json_of(node_ban{node, how == node_standing::banned});
 }
 
-std::string warning_of_force(client& depot, const std::string& topic, std::uint32_t number,
+std::string warning_of_force(admin_api& depot, const std::string& topic, std::uint32_t number,
                              const std::string& node) {
   const auto name = partition_text(topic, number);
   const auto now = find_partition(depot, topic, number);
@@ -103,16 +108,7 @@ std::string warning_of_force(client& depot, const std::string& topic, std::uint3
 
 json forced_json(const std::string& topic, std::uint32_t number, const std::string& node,
                  const forced_info& forced) {
-  const auto gone_to = forced.has_committed ? forced.last_index : forced.committed.index.value;
-  return {{"topic", topic},
-          {"partition", number},
-          {"leader", node},
-          {"epoch", forced.epoch},
-          {"last_index", forced.last_index},
-          {"next_offset", forced.next_offset},
-          {"committed", position_json(forced.committed)},
-          {"has_committed", forced.has_committed},
-          {"known_gone", gone_to - std::min(gone_to, forced.last_index)}};
+  return json_of(forced_partition{topic, number, node, forced});
 }
 
 std::vector<std::pair<std::string, std::string>> new_names(const std::vector<std::string>& texts) {
@@ -126,27 +122,13 @@ std::vector<std::pair<std::string, std::string>> new_names(const std::vector<std
   return names;
 }
 
-json adoption_json(const adoption_info& told) {
-  json topics = json::array();
-  for (const auto& each : told.topics) {
-    json partitions = json::array();
-    for (const auto& p : each.partitions)
-      partitions.push_back(adopted_json(p));
-    topics.push_back({{"id", each.id},
-                      {"id_text", std::to_string(each.id)},
-                      {"was", each.was},
-                      {"topic", each.name},
-                      {"hindrance", each.hindrance},
-                      {"was_deleted", each.was_deleted},
-                      {"partitions", std::move(partitions)}});
-  }
-  return {
-      {"topics", std::move(topics)}, {"silent", told.silent}, {"plan", std::to_string(told.plan)}};
+json adoption_json(const adoption_info& told, const std::vector<std::string>* not_leading) {
+  return json_of(adopted_topics{&told, not_leading});
 }
 
 bool is_hindered(const adopted_topic_info& topic) { return !topic.hindrance.empty(); }
 
-std::vector<std::string> wait_for_leaders(client& depot, const adoption_info& told,
+std::vector<std::string> wait_for_leaders(admin_api& depot, const adoption_info& told,
                                           milliseconds within, const stop_check& is_stopped) {
   const auto end = std::chrono::steady_clock::now() + within;
   for (;;) {

@@ -5,14 +5,19 @@
 
 namespace waybill::admin {
 
+struct node_alarm {
+  alarm_info alarm;
+  std::string_view node;
+};
+WAYBILL_HAS_TABLE(node_alarm);
 [[nodiscard]] json alarm_json(const alarm_info& a, const std::string& node);
 [[nodiscard]] json exchange_json(const amqp_exchange_info& each);
 [[nodiscard]] json queue_json(const amqp_queue_info& each);
-[[nodiscard]] json set_standing(client& depot, const std::string& node, node_standing how);
+[[nodiscard]] json set_standing(admin_api& depot, const std::string& node, node_standing how);
 
 /// What it may cost to make this node's replica the leader.
 /// @throws client_error `not_allowed`: the partition has a leader
-[[nodiscard]] std::string warning_of_force(client& depot, const std::string& topic,
+[[nodiscard]] std::string warning_of_force(admin_api& depot, const std::string& topic,
                                            std::uint32_t number, const std::string& node);
 [[nodiscard]] json forced_json(const std::string& topic, std::uint32_t number,
                                const std::string& node, const forced_info& forced);
@@ -22,10 +27,12 @@ inline constexpr milliseconds adopted_lead_within{30'000};
 [[nodiscard]] std::vector<std::pair<std::string, std::string>>
 new_names(const std::vector<std::string>& texts);
 [[nodiscard]] bool is_hindered(const adopted_topic_info& topic);
-[[nodiscard]] json adoption_json(const adoption_info& told);
+/// @param not_leading what `wait_for_leaders` has returned; null for a dry run
+[[nodiscard]] json adoption_json(const adoption_info& told,
+                                 const std::vector<std::string>* not_leading = nullptr);
 /// Waits until each partition with a sound copy has a leader.
 /// @returns the partitions that have none
-[[nodiscard]] std::vector<std::string> wait_for_leaders(client& depot, const adoption_info& told,
+[[nodiscard]] std::vector<std::string> wait_for_leaders(admin_api& depot, const adoption_info& told,
                                                         milliseconds within,
                                                         const stop_check& is_stopped);
 

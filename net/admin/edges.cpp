@@ -1,39 +1,20 @@
 // Sums the edge counts over the nodes, and writes them as JSON.
 #include "net/admin/edges.hpp"
 
-#include <algorithm>
-
 namespace waybill::admin {
 
-namespace {
+WAYBILL_TABLE(uncounted_node, "", "", {WAYBILL_JSON(node, "node"), WAYBILL_JSON(why, "why")});
 
-using drop_counts = decltype(edge_counts::dropped);
-
-json drops_json(const drop_counts& dropped) {
-  auto object = json::object();
-  for (std::size_t i = 0; i < dropped.size(); ++i)
-    object[std::string{drop_reason_names[i]}] = dropped[i];
-  return object;
-}
-
-json gateways_json(const edge_counts& counts) {
-  auto all = json::array();
-  for (std::size_t i = 0; i < counts.gateways.size(); ++i) {
-    const auto& each = counts.gateways[i];
-    all.push_back({{"protocol", edge_protocol_names[i]},
-                   {"confirmed", each.confirmed},
-                   {"fanout", each.fanout},
-                   {"unconfirmed", each.unconfirmed},
-                   {"stored", each.stored},
-                   {"unroutable", each.unroutable},
-                   {"returned", each.returned},
-                   {"queue_deleted", each.queue_deleted},
-                   {"missing", each.missing()}});
-  }
-  return all;
-}
-
-} // namespace
+WAYBILL_TABLE(
+    edge_summary, "Edges",
+    "Messages that the nodes have confirmed, stored and dropped, since each node started",
+    {
+        WAYBILL_JSON(missing, "missing", "Confirmed, and neither stored nor dropped by rule"),
+        WAYBILL_JSON(dropped, "dropped", "Messages by reason, counted once for each group")
+            .one_of(model::drop_reasons),
+        WAYBILL_JSON(nodes, "nodes"),
+        WAYBILL_JSON(not_counted, "not_counted"),
+    });
 
 std::uint64_t missing_at_edges(const std::vector<node_edges>& nodes) {
   std::uint64_t missing = 0;
@@ -42,24 +23,20 @@ std::uint64_t missing_at_edges(const std::vector<node_edges>& nodes) {
   return missing;
 }
 
-json edges_json(const std::vector<node_edges>& nodes) {
-  drop_counts dropped{};
-  auto counted = json::array(), not_counted = json::array();
-  for (const auto& [node, counts, why_unknown] : nodes) {
-    if (!counts) {
-      not_counted.push_back({{"node", node}, {"why", why_unknown}});
+edge_summary summary_of(const std::vector<node_edges>& nodes) {
+  edge_summary sum{missing_at_edges(nodes), {}, {}, {}};
+  for (const auto reason : drop_reason_names)
+    sum.dropped.emplace_back(reason, 0);
+  for (const auto& each : nodes) {
+    if (!each.counts) {
+      sum.not_counted.push_back({each.node, each.why_unknown});
       continue;
     }
-    std::ranges::transform(dropped, counts->dropped, dropped.begin(), std::plus{});
-    counted.push_back({{"node", node},
-                       {"since", time_json(counts->since)},
-                       {"gateways", gateways_json(*counts)},
-                       {"dropped", drops_json(counts->dropped)}});
+    for (std::size_t i = 0; i < sum.dropped.size(); ++i)
+      sum.dropped[i].second += each.counts->dropped[i];
+    sum.nodes.push_back(model::report_of(each));
   }
-  return {{"missing", missing_at_edges(nodes)},
-          {"dropped", drops_json(dropped)},
-          {"nodes", std::move(counted)},
-          {"not_counted", std::move(not_counted)}};
+  return sum;
 }
 
 } // namespace waybill::admin

@@ -7,6 +7,17 @@ namespace waybill::admin {
 
 /// Confirmed messages that were neither stored nor dropped by rule, on the nodes that gave counts.
 [[nodiscard]] std::uint64_t missing_at_edges(const std::vector<node_edges>& nodes);
-[[nodiscard]] json edges_json(const std::vector<node_edges>& nodes);
+
+struct uncounted_node {
+  std::string node, why;
+};
+struct edge_summary {
+  std::uint64_t missing = 0;
+  std::vector<std::pair<std::string, std::uint64_t>> dropped;
+  std::vector<model::edge_report> nodes;
+  std::vector<uncounted_node> not_counted;
+};
+WAYBILL_HAS_TABLE(edge_summary);
+[[nodiscard]] edge_summary summary_of(const std::vector<node_edges>& nodes);
 
 } // namespace waybill::admin

@@ -5,42 +5,65 @@
 
 namespace waybill::admin {
 
-json policy_json(const policy_change& p) {
-  return {{"lease_ms", p.lease.value_or(milliseconds{0}).count()},
-          {"attempts", p.attempts_max.value_or(0)},
-          {"delay_ms", p.delay.value_or(milliseconds{0}).count()},
-          {"factor", p.factor.value_or(0)},
-          {"max_delay_ms", p.delay_max.value_or(milliseconds{0}).count()},
-          {"jitter", p.jitter.value_or(0)},
-          {"ordered", p.ordered.value_or(false)}};
+namespace {
+
+struct topic_group {
+  std::string_view topic;
+  const group_info* group = nullptr;
+};
+WAYBILL_TABLE(topic_group, "GroupDetails", "",
+              {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*")});
+
+struct topic_finding {
+  std::string_view topic, group;
+  const group_finding* finding = nullptr;
+};
+std::string first_id_of(const topic_finding& of) {
+  const auto& first = of.finding->first;
+  return first ? message_id(of.topic, of.finding->partition, *first) : "";
+}
+WAYBILL_TABLE(topic_finding, "GroupFinding", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(group, "group"),
+                  WAYBILL_JSON(finding, "*").except("since consumers"),
+                  model::computed<first_id_of>("first", "A message id").or_null(),
+                  model::computed<&topic_finding::finding>("*").only("since consumers"),
+              });
+
+struct seen_drops {
+  std::string_view topic, group;
+  std::uint64_t dropped_unread = 0;
+};
+WAYBILL_TABLE(seen_drops, "SeeDroppedAnswer", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(group, "group"),
+                  WAYBILL_JSON(dropped_unread, "dropped_unread"),
+              });
+
+struct deleted_group {
+  std::string_view topic, group;
+  bool deleted = true;
+};
+WAYBILL_TABLE(deleted_group, "DeleteGroupAnswer", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(group, "group"),
+                  WAYBILL_JSON(deleted, "deleted"),
+              });
+
+} // namespace
+
+void add_group_schemas(schema_set& to) {
+  to.add<topic_group, topic_finding, seen_drops, deleted_group>();
 }
 
 json group_json(const std::string& topic, const group_info& group) {
-  json partitions = json::array();
-  for (const auto& p : group.partitions)
-    partitions.push_back(
-        {{"partition", p.partition},
-         {"start", p.start.value},
-         {"floor", p.floor.value},
-         {"ready", p.ready},
-         {"leased", p.leased},
-         {"delayed", p.delayed},
-         {"acked", p.acked},
-         {"dead", p.dead},
-         {"consumers", p.consumers},
-         {"settled_ranges", p.settled_ranges},
-         {"behind", p.behind},
-         {"dropped_unread", p.dropped_unread},
-         {"dropped_seen", p.dropped_seen},
-         {"skipped", p.skipped},
-         {"skipped_until", p.skipped > 0 ? json(iso_time(p.skipped_until)) : json(nullptr)}});
-  return {{"topic", topic},
-          {"group", group.name},
-          {"policy", policy_json(group.policy)},
-          {"partitions", std::move(partitions)}};
+  return json_of(topic_group{topic, &group});
 }
 
-group_info find_group(client& depot, const std::string& topic, const std::string& group) {
+group_info find_group(admin_api& depot, const std::string& topic, const std::string& group) {
   auto groups = depot.list_groups(topic);
   const auto found = std::ranges::find(groups, group, &group_info::name);
   if (found != groups.end())
@@ -57,28 +80,10 @@ group_info find_group(client& depot, const std::string& topic, const std::string
 }
 
 json why_json(const std::string& topic, const std::string& group, const group_finding& f) {
-  json consumers = json::array();
-  for (const auto& each : f.consumers)
-    consumers.push_back({{"consumer", each.name},
-                         {"held", each.held},
-                         {"first", each.held > 0 ? json(each.first.value) : json(nullptr)},
-                         {"since", time_json(each.since)},
-                         {"until", time_json(each.until)},
-                         {"settled", time_json(each.settled)},
-                         {"silent", each.is_silent}});
-  return {{"topic", topic},
-          {"group", group},
-          {"partition", f.partition},
-          {"cause", f.cause},
-          {"says", f.says},
-          {"command", f.command},
-          {"messages", f.messages},
-          {"first", f.first ? json(message_id(topic, f.partition, *f.first)) : json(nullptr)},
-          {"since", time_json(f.since)},
-          {"consumers", std::move(consumers)}};
+  return json_of(topic_finding{topic, group, &f});
 }
 
-bool is_new_group(client& depot, const std::string& topic, const std::string& group) {
+bool is_new_group(admin_api& depot, const std::string& topic, const std::string& group) {
   try {
     (void)find_group(depot, topic, group);
     return false;
@@ -89,17 +94,17 @@ bool is_new_group(client& depot, const std::string& topic, const std::string& gr
   }
 }
 
-json see_dropped(client& depot, const std::string& topic, const std::string& group) {
+json see_dropped(admin_api& depot, const std::string& topic, const std::string& group) {
   std::uint64_t dropped = 0;
   for (const auto& p : find_group(depot, topic, group).partitions)
     dropped += p.dropped_unread - std::min(p.dropped_unread, p.dropped_seen);
   depot.saw_dropped(topic, group);
-  return {{"topic", topic}, {"group", group}, {"dropped_unread", dropped}};
+  return json_of(seen_drops{topic, group, dropped});
 }
 
-json delete_group(client& depot, const std::string& topic, const std::string& group) {
+json delete_group(admin_api& depot, const std::string& topic, const std::string& group) {
   depot.delete_group(topic, group);
-  return {{"topic", topic}, {"group", group}, {"deleted", true}};
+  return json_of(deleted_group{topic, group});
 }
 
 } // namespace waybill::admin

@@ -5,20 +5,22 @@
 
 namespace waybill::admin {
 
-[[nodiscard]] json policy_json(const policy_change& p);
 [[nodiscard]] json group_json(const std::string& topic, const group_info& group);
 [[nodiscard]] json why_json(const std::string& topic, const std::string& group,
                             const group_finding& f);
 
 /// @throws client_error `unknown_group`: the topic has no group of that name; `partition_offline`:
 ///   a partition that does not answer may know the group
-[[nodiscard]] group_info find_group(client& depot, const std::string& topic,
+[[nodiscard]] group_info find_group(admin_api& depot, const std::string& topic,
                                     const std::string& group);
 /// @throws client_error `partition_offline`, when an absent partition may know the group
-[[nodiscard]] bool is_new_group(client& depot, const std::string& topic, const std::string& group);
+[[nodiscard]] bool is_new_group(admin_api& depot, const std::string& topic,
+                                const std::string& group);
 /// Ends the alarm `unread-dropped`. Reports the count from before the call: messages dropped
 /// meanwhile are news.
-[[nodiscard]] json see_dropped(client& depot, const std::string& topic, const std::string& group);
-[[nodiscard]] json delete_group(client& depot, const std::string& topic, const std::string& group);
+[[nodiscard]] json see_dropped(admin_api& depot, const std::string& topic,
+                               const std::string& group);
+[[nodiscard]] json delete_group(admin_api& depot, const std::string& topic,
+                                const std::string& group);
 
 } // namespace waybill::admin

@@ -31,7 +31,7 @@ std::vector<std::pair<message_offset, std::string>> to_group(const letter_wish& 
   return moved;
 }
 
-moved_page redrive_page(client& depot, const letter_wish& s, std::uint32_t partition,
+moved_page redrive_page(admin_api& depot, const letter_wish& s, std::uint32_t partition,
                         std::span<const message_offset> page) {
   if (!s.to) {
     auto done = depot.redrive_dead_letters(s.topic, s.group, partition, page);
@@ -46,7 +46,7 @@ moved_page redrive_page(client& depot, const letter_wish& s, std::uint32_t parti
 }
 
 /// Dead letters that are in doubt together form one batch, and are sent on as one.
-moved_page redrive_again(client& depot, const letter_wish& s, std::uint32_t partition,
+moved_page redrive_again(admin_api& depot, const letter_wish& s, std::uint32_t partition,
                          std::span<const message_offset> page) {
   auto all = depot.release_dead_letters(s.topic, s.group, partition, page);
   all.insert(all.end(), page.begin(), page.end());
@@ -55,7 +55,7 @@ moved_page redrive_again(client& depot, const letter_wish& s, std::uint32_t part
   return redrive_page(depot, s, partition, all);
 }
 
-moved_page give_up(client& depot, const letter_wish& s, std::uint32_t partition,
+moved_page give_up(admin_api& depot, const letter_wish& s, std::uint32_t partition,
                    std::span<const message_offset> page) {
   moved_page result;
   for (const auto each : depot.release_dead_letters(s.topic, s.group, partition, page))
@@ -63,7 +63,7 @@ moved_page give_up(client& depot, const letter_wish& s, std::uint32_t partition,
   return result;
 }
 
-moved_page act(client& depot, const letter_wish& s, letter_action what, std::uint32_t partition,
+moved_page act(admin_api& depot, const letter_wish& s, letter_action what, std::uint32_t partition,
                std::span<const message_offset> page) {
   if (what == letter_action::release)
     return give_up(depot, s, partition, page);
@@ -73,14 +73,42 @@ moved_page act(client& depot, const letter_wish& s, letter_action what, std::uin
   return {to_group(s, done), std::move(done.left)};
 }
 
+struct shown_failure {
+  std::string_view code, detail;
+};
+WAYBILL_TABLE(shown_failure, "", "", {WAYBILL_JSON(code, "code"), WAYBILL_JSON(detail, "detail")});
+
+std::optional<shown_failure> why_left(const letter_move& move) {
+  if (!move.left)
+    return std::nullopt;
+  return shown_failure{to_string(move.left->code), move.left->detail};
+}
+
+struct moved_letter_counts {
+  std::uint64_t moved = 0, left = 0, not_found = 0;
+  bool dry_run = false;
+};
+WAYBILL_TABLE(moved_letter_counts, "LettersMoved", "",
+              {
+                  WAYBILL_JSON(moved, "moved"),
+                  WAYBILL_JSON(left, "left"),
+                  WAYBILL_JSON(not_found, "not_found"),
+                  WAYBILL_JSON(dry_run, "dry_run"),
+              });
+
 } // namespace
 
-json move_json(const letter_move& move) {
-  json object{{"from", move.from}, {"to", move.to.empty() ? json() : json(move.to)}};
-  if (move.left)
-    object["left"] = {{"code", to_string(move.left->code)}, {"detail", move.left->detail}};
-  return object;
-}
+WAYBILL_TABLE(letter_move, "LetterMove", "",
+              {
+                  WAYBILL_JSON(from, "from"),
+                  WAYBILL_JSON(to, "to", "The new message id; null if there is none").or_null(),
+                  WAYBILL_OMITTED(left),
+                  model::computed<why_left>("left", "The dead letter remains").or_absent(),
+              });
+
+void add_letter_move_schemas(schema_set& to) { to.add<letter_move, moved_letter_counts>(); }
+
+json move_json(const letter_move& move) { return json_of(move); }
 
 /// A repeated call skips the letters that the first one has moved.
 template <class Step>
@@ -97,7 +125,7 @@ auto letter_mover::patiently(Step step) {
 void letter_mover::run() { s_.ids.empty() ? move_all() : move_named(); }
 
 json letter_mover::summary() const {
-  return {{"moved", moved()}, {"left", left_}, {"not_found", missing_}, {"dry_run", s_.dry_run}};
+  return json_of(moved_letter_counts{moved(), left_, missing_, s_.dry_run});
 }
 
 void letter_mover::move_named() {

@@ -27,7 +27,7 @@ struct move_hooks {
 class letter_mover {
 public:
   /// `depot` and `s` outlive the object.
-  letter_mover(client& depot, const letter_wish& s, letter_action what, move_hooks hooks)
+  letter_mover(admin_api& depot, const letter_wish& s, letter_action what, move_hooks hooks)
       : depot_{depot}, s_{s}, what_{what}, hooks_{std::move(hooks)} {}
   /// Messages that die meanwhile are left for the next run. Otherwise a message that kills every
   /// consumer would keep this run going for ever. @throws client_error, usage_error
@@ -50,7 +50,7 @@ private:
   void pace(std::size_t more);
   std::size_t move_page(std::uint32_t partition, std::span<const message_offset> page);
 
-  client& depot_;
+  admin_api& depot_;
   const letter_wish& s_;
   const letter_action what_;
   const move_hooks hooks_;

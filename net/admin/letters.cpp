@@ -1,8 +1,6 @@
 // Names and finds dead letters, and writes them as JSON.
 #include "net/admin/letters.hpp"
 
-#include "net/admin/message_json.hpp"
-
 #include <charconv>
 
 namespace waybill::admin {
@@ -35,7 +33,7 @@ std::vector<letter_id> chosen_ids(const letter_wish& s) {
   return chosen;
 }
 
-std::optional<dead_letter_info> find_letter(client& depot, const letter_wish& s,
+std::optional<dead_letter_info> find_letter(admin_api& depot, const letter_wish& s,
                                             const letter_id& id, with_bodies how) {
   std::optional<dead_letter_info> found;
   depot.list_dead_letters(s.topic, s.group, id.partition, id.offset, how == with_bodies::yes,
@@ -52,27 +50,21 @@ std::string no_letter_text(const letter_wish& s, const letter_id& id) {
          s.group + ".";
 }
 
+WAYBILL_TABLE(dead_letter_view, "DeadLetter", contents_help,
+              {
+                  WAYBILL_JSON(id, "id"),
+                  WAYBILL_JSON(letter, "*"),
+                  WAYBILL_JSON(headers, "headers").or_absent(),
+                  WAYBILL_JSON(body, "body").as_bytes().or_absent(),
+              });
+
 json letter_json(const std::string& topic, const dead_letter_info& d) {
-  json object{{"id", message_id(topic, d.partition, d.offset)},
-              {"why", d.why},
-              {"attempts", d.attempts},
-              {"reason", d.reason},
-              {"consumer", d.consumer},
-              {"published", iso_time(d.published)},
-              {"first_delivered", iso_time(d.first_delivered)},
-              {"died", iso_time(d.died)},
-              {"bytes", d.bytes}};
-  put_bytes(object, "key", d.key);
-  if (!d.transfer.empty())
-    object["transfer"] = {{"state", d.transfer}, {"to", d.transfer_to}, {"why", d.transfer_why}};
-  return object;
+  return json_of(dead_letter_view{message_id(topic, d.partition, d.offset), &d});
 }
 
 json whole_letter_json(const std::string& topic, const dead_letter_info& d) {
-  auto object = letter_json(topic, d);
-  object["headers"] = headers_json(d.headers);
-  put_bytes(object, "body", d.body);
-  return object;
+  return json_of(dead_letter_view{message_id(topic, d.partition, d.offset), &d,
+                                  header_views(d.headers), d.body});
 }
 
 } // namespace waybill::admin

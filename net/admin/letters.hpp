@@ -3,6 +3,7 @@
 
 #include "net/admin/letter_choice.hpp"
 #include "net/admin/letter_id.hpp"
+#include "net/admin/message_json.hpp"
 #include "net/admin/operation.hpp"
 
 namespace waybill::admin {
@@ -30,11 +31,18 @@ struct letter_wish {
 [[nodiscard]] std::vector<letter_id> chosen_ids(const letter_wish& s);
 
 enum class with_bodies : std::uint8_t { no, yes };
-[[nodiscard]] std::optional<dead_letter_info> find_letter(client& depot, const letter_wish& s,
+[[nodiscard]] std::optional<dead_letter_info> find_letter(admin_api& depot, const letter_wish& s,
                                                           const letter_id& id, with_bodies how);
 /// The sentence for a letter that is not found.
 [[nodiscard]] std::string no_letter_text(const letter_wish& s, const letter_id& id);
 
+struct dead_letter_view {
+  std::string id;
+  const dead_letter_info* letter = nullptr;
+  std::optional<std::vector<header_view>> headers{};
+  std::optional<std::string_view> body{};
+};
+WAYBILL_HAS_TABLE(dead_letter_view);
 [[nodiscard]] json letter_json(const std::string& topic, const dead_letter_info& d);
 /// The same, with headers and body.
 [[nodiscard]] json whole_letter_json(const std::string& topic, const dead_letter_info& d);

@@ -12,58 +12,59 @@ void put_bytes(json& object, const std::string& name, const std::string& bytes) 
     object[name + "_base64"] = base64(bytes);
 }
 
-json headers_json(const headers& all) {
-  json list = json::array();
-  for (const auto& [name, value] : all) {
-    json one{{"name", name}};
-    if (!is_utf8(name)) // bytes that JSON cannot hold are replaced
-      one["name_base64"] = base64(name);
-    put_bytes(one, "value", value);
-    list.push_back(std::move(one));
-  }
-  return list;
+WAYBILL_TABLE(header_view, "ShownHeader", "",
+              {WAYBILL_JSON(name, "name").as_bytes(model::if_binary::base64_beside),
+               WAYBILL_JSON(value, "value").as_bytes()});
+
+WAYBILL_TABLE(message_view, "", "",
+              {
+                  WAYBILL_JSON(id, "id"),
+                  WAYBILL_JSON(key, "key").as_bytes(),
+                  WAYBILL_JSON(headers, "headers"),
+                  WAYBILL_JSON(attempt, "attempt"),
+                  WAYBILL_JSON(published, "published"),
+                  WAYBILL_JSON(deliver_at, "deliver_at").or_absent(),
+                  WAYBILL_JSON(expires, "expires").or_absent(),
+                  WAYBILL_JSON(body, "body").as_bytes().or_absent(),
+              });
+
+std::vector<header_view> header_views(const headers& all) {
+  std::vector<header_view> views;
+  views.reserve(all.size());
+  for (const auto& [name, value] : all)
+    views.push_back({name, value});
+  return views;
 }
 
-namespace {
-
-void put_times(json& object, wall_time deliver_at, wall_time expires) {
-  if (deliver_at != wall_time{})
-    object["deliver_at"] = iso_time(deliver_at);
-  if (expires != wall_time{})
-    object["expires"] = iso_time(expires);
+message_view view_of(const message& m) {
+  return {m.id(),      m.key(),       header_views(m.headers()),
+          m.attempt(), m.published(), m.deliver_at(),
+          m.expires(), m.body()};
 }
 
-json envelope_of(const message& m) {
-  json object{{"id", m.id()}};
-  put_bytes(object, "key", m.key());
-  object["headers"] = headers_json(m.headers());
-  object["attempt"] = m.attempt();
-  object["published"] = iso_time(m.published());
-  put_times(object, m.deliver_at(), m.expires());
-  return object;
+message_view view_of(const std::string& topic, const browsed_message& m) {
+  return {message_id(topic, m.partition, m.offset),
+          m.key,
+          header_views(m.headers),
+          0,
+          m.published,
+          m.deliver_at,
+          m.expires,
+          m.body};
 }
 
-} // namespace
-
-std::string envelope_text(const message& m) { return json_line(envelope_of(m)); }
-
-json delivered_json(const message& m) {
-  auto object = envelope_of(m);
-  put_bytes(object, "body", m.body());
-  return object;
+std::string envelope_text(const message& m) {
+  auto envelope = view_of(m);
+  envelope.body.reset();
+  return json_line(json_of(envelope));
 }
+
+json delivered_json(const message& m) { return json_of(view_of(m)); }
 
 std::string json_text(const message& m) { return json_line(delivered_json(m)); }
 
 json message_json(const std::string& topic, const browsed_message& m) {
-  json object{{"id", message_id(topic, m.partition, m.offset)}};
-  put_bytes(object, "key", m.key);
-  object["headers"] = headers_json(m.headers);
-  object["attempt"] = 0;
-  object["published"] = iso_time(m.published);
-  put_times(object, m.deliver_at, m.expires);
-  put_bytes(object, "body", m.body);
-  return object;
+  return json_of(view_of(topic, m));
 }
 
 } // namespace waybill::admin

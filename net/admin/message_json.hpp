@@ -1,7 +1,7 @@
 // A message as `consume`, `browse` and `export` write it.
 #pragma once
 
-#include "net/admin/json.hpp"
+#include "net/admin/answer_json.hpp"
 #include "net/client/client.hpp"
 
 #include <string>
@@ -10,7 +10,29 @@ namespace waybill::admin {
 
 /// `{"name": text}`, or `{"name_base64": …}` for bytes that are not UTF-8.
 void put_bytes(json& object, const std::string& name, const std::string& bytes);
-[[nodiscard]] json headers_json(const headers& all);
+
+struct header_view {
+  std::string_view name, value;
+};
+WAYBILL_HAS_TABLE(header_view);
+[[nodiscard]] std::vector<header_view> header_views(const headers& all);
+
+/// Points into the message that it is made from.
+struct message_view {
+  std::string id;
+  std::string_view key;
+  std::vector<header_view> headers;
+  std::uint32_t attempt = 0; ///< 0: it was not delivered
+  wall_time published{}, deliver_at{}, expires{};
+  std::optional<std::string_view> body;
+};
+WAYBILL_HAS_TABLE(message_view);
+[[nodiscard]] message_view view_of(const message& m);
+[[nodiscard]] message_view view_of(const std::string& topic, const browsed_message& m);
+inline constexpr const char* contents_help = "Bytes that are not UTF-8 are returned in NAME_base64 "
+                                             "instead of NAME. Keys, headers and bodies "
+                                             "are omitted where they may not be shown.";
+
 /// id, key, headers, attempt, published, and the times that it came with; with its newline.
 [[nodiscard]] std::string envelope_text(const message& m);
 /// The same, and the body.

@@ -25,7 +25,7 @@ struct asked_move {
 
 class moving {
 public:
-  moving(client& depot, const std::vector<partition_move>& moves) : depot_{depot} {
+  moving(admin_api& depot, const std::vector<partition_move>& moves) : depot_{depot} {
     for (auto each = moves.rbegin(); each != moves.rend(); ++each)
       waiting_.push_back(&*each);
   }
@@ -89,7 +89,7 @@ private:
     }
   }
 
-  client& depot_;
+  admin_api& depot_;
   std::vector<const partition_move*> waiting_; ///< the next one last
   std::vector<asked_move> under_way_;
   std::size_t done_ = 0;
@@ -121,7 +121,7 @@ std::set<std::string> live_nodes(const std::vector<node_info>& nodes) {
   return live;
 }
 
-void carry_out(client& depot, const std::vector<partition_move>& moves,
+void carry_out(admin_api& depot, const std::vector<partition_move>& moves,
                std::optional<milliseconds> within, const moving_hooks& hooks) {
   moving all{depot, moves};
   const auto begun = steady::now();
@@ -138,7 +138,8 @@ void carry_out(client& depot, const std::vector<partition_move>& moves,
   hooks.tell({all.done(), moves.size()});
 }
 
-std::size_t carry_out_all(client& depot, const std::function<std::vector<partition_move>()>& plan,
+std::size_t carry_out_all(admin_api& depot,
+                          const std::function<std::vector<partition_move>()>& plan,
                           std::optional<milliseconds> within, const moving_hooks& hooks) {
   const auto begun = steady::now();
   std::set<std::string> moved;

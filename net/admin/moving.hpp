@@ -35,13 +35,14 @@ struct moving_hooks {
 /// @param within nothing: as long as it takes
 /// @throws client_error `timed_out`: the time ran out, or a stop was asked for. The error names
 ///   an unfinished move
-void carry_out(client& depot, const std::vector<partition_move>& moves,
+void carry_out(admin_api& depot, const std::vector<partition_move>& moves,
                std::optional<milliseconds> within, const moving_hooks& hooks);
 
 /// Carries out the moves of `plan` until it gives no more: meanwhile a node may go, or a topic
 /// come.
 /// @returns how many partitions were concerned
-std::size_t carry_out_all(client& depot, const std::function<std::vector<partition_move>()>& plan,
+std::size_t carry_out_all(admin_api& depot,
+                          const std::function<std::vector<partition_move>()>& plan,
                           std::optional<milliseconds> within, const moving_hooks& hooks);
 
 } // namespace waybill::admin

@@ -13,9 +13,7 @@ void pause(std::chrono::steady_clock::duration span, const stop_check& is_stoppe
     std::this_thread::sleep_for(std::min<clock::duration>(left, milliseconds{50}));
 }
 
-json position_json(const log_position& at) {
-  return {{"index", at.index.value}, {"epoch", at.written.value}, {"hash", to_string(at.hash)}};
-}
+json position_json(const log_position& at) { return json_of(at); }
 
 json time_json(wall_time at) { return at == wall_time{} ? json(nullptr) : json(iso_time(at)); }
 

@@ -1,7 +1,7 @@
 // What all operations have in common: wrong usage, stopping, and small pieces of JSON.
 #pragma once
 
-#include "net/admin/json.hpp"
+#include "net/admin/answer_json.hpp"
 #include "net/client/client.hpp"
 
 #include <functional>

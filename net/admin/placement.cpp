@@ -29,6 +29,23 @@ void check_drained(const std::string& topic, const partition_info& before,
         {ec::limit_reached, why + ", or run with one replica fewer (--fewer-replicas)"}};
 }
 
+struct rebalance_plan {
+  std::vector<partition_move> moves;
+};
+WAYBILL_TABLE(rebalance_plan, "RebalancePlan", "", {WAYBILL_JSON(moves, "moves")});
+
+struct moved_partitions {
+  std::size_t partitions = 0;
+};
+WAYBILL_TABLE(moved_partitions, "Rebalanced", "", {WAYBILL_JSON(partitions, "partitions")});
+
+struct drained_node {
+  std::string_view node;
+  std::size_t partitions = 0;
+};
+WAYBILL_TABLE(drained_node, "NodeDrained", "",
+              {WAYBILL_JSON(node, "node"), WAYBILL_JSON(partitions, "partitions")});
+
 } // namespace
 
 std::string node_load::state() const {
@@ -56,15 +73,28 @@ std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
   return result;
 }
 
-json node_json(const node_load& load) {
-  const auto& n = load.node;
-  return {{"node", n.name},          {"state", load.state()},
-          {"clients", n.clients},    {"nodes", n.actors},
-          {"rack", n.rack},          {"started", iso_time(n.started)},
-          {"leaders", load.leaders}, {"replicas", load.replicas},
-          {"release", n.release},    {"cluster_version", n.cluster_version},
-          {"format", n.format}};
+WAYBILL_TABLE(node_load, "", "",
+              {
+                  WAYBILL_JSON(node, "*").only("node"),
+                  model::computed<&node_load::state>("state").one_of("up away unreachable"),
+                  model::computed<&node_load::node>("*").only("clients nodes rack started"),
+                  WAYBILL_JSON(leaders, "leaders"),
+                  WAYBILL_JSON(replicas, "replicas"),
+                  model::computed<&node_load::node>("*").except("node clients nodes rack started"),
+              });
+
+WAYBILL_TABLE(partition_move, "", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(partition, "partition"),
+                  WAYBILL_JSON(nodes, "replicas"),
+              });
+
+void add_placement_schemas(schema_set& to) {
+  to.add<rebalance_plan, moved_partitions, drained_node>();
 }
+
+json node_json(const node_load& load) { return json_of(load); }
 
 std::vector<replica_nodes> placed::replicas() const {
   std::vector<replica_nodes> result;
@@ -97,7 +127,7 @@ std::vector<roomy_node> roomy(const std::vector<node_info>& nodes) {
   return result;
 }
 
-std::vector<partition_move> planned_moves(client& depot) {
+std::vector<partition_move> planned_moves(admin_api& depot) {
   const auto nodes = depot.list_nodes();
   const auto placed = placed_partitions(depot.list_topics());
   const auto live = live_nodes(nodes);
@@ -113,19 +143,14 @@ std::vector<partition_move> planned_moves(client& depot) {
   return moves;
 }
 
-json plan_json(const std::vector<partition_move>& moves) {
-  json all = json::array();
-  for (const auto& each : moves)
-    all.push_back({{"topic", each.topic}, {"partition", each.partition}, {"replicas", each.nodes}});
-  return {{"moves", std::move(all)}};
-}
+json plan_json(const std::vector<partition_move>& moves) { return json_of(rebalance_plan{moves}); }
 
-json rebalance(client& depot, std::optional<milliseconds> within, const moving_hooks& hooks) {
+json rebalance(admin_api& depot, std::optional<milliseconds> within, const moving_hooks& hooks) {
   const auto plan = [&depot] { return planned_moves(depot); };
-  return {{"partitions", carry_out_all(depot, plan, within, hooks)}};
+  return json_of(moved_partitions{carry_out_all(depot, plan, within, hooks)});
 }
 
-std::vector<partition_move> moves_off(client& depot, const drain_wish& s) {
+std::vector<partition_move> moves_off(admin_api& depot, const drain_wish& s) {
   const auto nodes = depot.list_nodes();
   const auto placed = placed_partitions(depot.list_topics());
   const auto after = spread_without(s.node, roomy(nodes), placed.replicas());
@@ -146,9 +171,9 @@ std::vector<partition_move> moves_off(client& depot, const drain_wish& s) {
   return moves;
 }
 
-json drain_node(client& depot, const drain_wish& s, const moving_hooks& hooks) {
+json drain_node(admin_api& depot, const drain_wish& s, const moving_hooks& hooks) {
   const auto plan = [&] { return moves_off(depot, s); };
-  return {{"node", s.node}, {"partitions", carry_out_all(depot, plan, s.within, hooks)}};
+  return json_of(drained_node{s.node, carry_out_all(depot, plan, s.within, hooks)});
 }
 
 } // namespace waybill::admin

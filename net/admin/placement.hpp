@@ -14,6 +14,7 @@ struct node_load {
   /// cannot reach it.
   [[nodiscard]] std::string state() const;
 };
+WAYBILL_HAS_TABLE(node_load);
 /// All nodes, including those that are away but should have replicas.
 [[nodiscard]] std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
                                               const std::vector<topic_info>& topics);
@@ -33,10 +34,10 @@ struct placed {
 
 /// The moves that make leaders and replicas even. Includes partitions where only the leader is
 /// wrong, or where a replica is on its way.
-[[nodiscard]] std::vector<partition_move> planned_moves(client& depot);
+[[nodiscard]] std::vector<partition_move> planned_moves(admin_api& depot);
 [[nodiscard]] json plan_json(const std::vector<partition_move>& moves);
 /// Carries out such moves until there are none. Throws as `carry_out`.
-[[nodiscard]] json rebalance(client& depot, std::optional<milliseconds> within,
+[[nodiscard]] json rebalance(admin_api& depot, std::optional<milliseconds> within,
                              const moving_hooks& hooks);
 
 struct drain_wish {
@@ -46,8 +47,8 @@ struct drain_wish {
 };
 /// The partitions that must go elsewhere, with their targets. Moves under way are included.
 /// @throws client_error: the node is not known, or not everything can be moved
-std::vector<partition_move> moves_off(client& depot, const drain_wish& s);
+std::vector<partition_move> moves_off(admin_api& depot, const drain_wish& s);
 /// Carries out such moves until there are none. Throws as `carry_out`.
-[[nodiscard]] json drain_node(client& depot, const drain_wish& s, const moving_hooks& hooks);
+[[nodiscard]] json drain_node(admin_api& depot, const drain_wish& s, const moving_hooks& hooks);
 
 } // namespace waybill::admin

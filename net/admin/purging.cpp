@@ -8,7 +8,7 @@ namespace waybill::admin {
 namespace {
 
 /// @param up_to the result of a look: later messages stay. None: this call is that look
-std::vector<purged> purge_all(client& depot, const purge_wish& s, std::uint32_t partitions,
+std::vector<purged> purge_all(admin_api& depot, const purge_wish& s, std::uint32_t partitions,
                               const std::vector<purged>* up_to) {
   std::vector<purged> all;
   for (std::uint32_t number = 0; number < partitions; ++number) {
@@ -27,6 +27,20 @@ purge_sums sums_of(const std::vector<purged>& partitions) {
   return all;
 }
 
+struct purged_topic {
+  std::string_view topic;
+  bool dry_run = false;
+  std::uint64_t messages = 0;
+  std::vector<purged::part> groups;
+};
+WAYBILL_TABLE(purged_topic, "TopicPurged", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(dry_run, "dry_run"),
+                  WAYBILL_JSON(messages, "purged"),
+                  WAYBILL_JSON(groups, "groups"),
+              });
+
 } // namespace
 
 void purge_sums::add(const purged& partition) {
@@ -42,7 +56,7 @@ void purge_sums::add(const purged& partition) {
   }
 }
 
-purge_sums purge_topic(client& depot, const purge_wish& s, const topic_info& topic,
+purge_sums purge_topic(admin_api& depot, const purge_wish& s, const topic_info& topic,
                        const std::function<void(const purge_sums&)>& agree) {
   const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
   const auto looked = purge_all(depot, s, partitions, nullptr);
@@ -53,16 +67,9 @@ purge_sums purge_topic(client& depot, const purge_wish& s, const topic_info& top
 }
 
 json purged_json(const purge_wish& s, const purge_sums& all) {
-  json groups = json::array();
-  for (const auto& each : all.groups)
-    groups.push_back({{"group", each.group.empty() ? json(nullptr) : json(each.group)},
-                      {"purged", each.messages},
-                      {"skipped_before", each.skipped},
-                      {"leased", each.in_hand}});
-  return {{"topic", s.topic},
-          {"dry_run", s.dry_run},
-          {"purged", all.messages},
-          {"groups", std::move(groups)}};
+  return json_of(purged_topic{s.topic, s.dry_run, all.messages, all.groups});
 }
+
+void add_purge_schemas(schema_set& to) { to.add<purged_topic>(); }
 
 } // namespace waybill::admin

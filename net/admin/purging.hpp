@@ -18,7 +18,7 @@ struct purge_sums {
 };
 
 /// @param agree hears what would go, unless the run is dry; it throws to keep everything
-[[nodiscard]] purge_sums purge_topic(client& depot, const purge_wish& s, const topic_info& topic,
+[[nodiscard]] purge_sums purge_topic(admin_api& depot, const purge_wish& s, const topic_info& topic,
                                      const std::function<void(const purge_sums&)>& agree);
 [[nodiscard]] json purged_json(const purge_wish& s, const purge_sums& all);
 

@@ -13,7 +13,8 @@ namespace waybill::admin {
 namespace {
 
 /// An older node takes a mere look for an offset that no log has, and refuses it.
-sought seek_one(client& depot, const seek_wish& s, std::uint32_t partition, const seek_to& target) {
+sought seek_one(admin_api& depot, const seek_wish& s, std::uint32_t partition,
+                const seek_to& target) {
   try {
     return depot.seek_group(s.topic, s.group, partition, target);
   } catch (const client_error& e) {
@@ -28,7 +29,7 @@ sought seek_one(client& depot, const seek_wish& s, std::uint32_t partition, cons
 
 /// Refuses a place that no partition has before the group is made. Otherwise the group would begin
 /// at the oldest message.
-void check_beginning(client& depot, const seek_wish& s, const seek_to& target) {
+void check_beginning(admin_api& depot, const seek_wish& s, const seek_to& target) {
   if (target.where != seek_to::kind::offset)
     return;
   const auto topic = depot.describe_topic(s.topic);
@@ -49,6 +50,33 @@ void expect_leaders(const topic_info& topic, const seek_wish& s, const group_inf
                                       " has no leader, so nothing was changed: try again later, or "
                                       "select another partition with --partition."}};
 }
+
+struct sought_partition {
+  std::uint32_t partition = 0;
+  sought effect;
+};
+WAYBILL_TABLE(sought_partition, "", "",
+              {WAYBILL_JSON(partition, "partition"), WAYBILL_JSON(effect, "*")});
+
+struct sought_group {
+  std::string_view topic, group;
+  bool dry_run = false;
+  std::optional<wall_time> time;
+  std::vector<sought_partition> partitions;
+  std::optional<std::uint64_t> settled_by_all;
+};
+WAYBILL_TABLE(
+    sought_group, "GroupSought", "",
+    {
+        WAYBILL_JSON(topic, "topic"),
+        WAYBILL_JSON(group, "group"),
+        WAYBILL_JSON(dry_run, "dry_run"),
+        WAYBILL_JSON(time, "time").or_null(),
+        WAYBILL_JSON(partitions, "partitions"),
+        WAYBILL_JSON(settled_by_all, "settled_by_all",
+                     "Messages that are not redelivered, because all groups had settled them")
+            .or_absent(),
+    });
 
 } // namespace
 
@@ -91,7 +119,8 @@ seek_to target_of(const seek_wish& s) {
   return target;
 }
 
-void check_seek(client& depot, const seek_wish& s, const group_info& group, const seek_to& target) {
+void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
+                const seek_to& target) {
   const auto topic = depot.describe_topic(s.topic);
   expect_leaders(topic, s, group);
   if (target.where == seek_to::kind::offset)
@@ -101,7 +130,7 @@ void check_seek(client& depot, const seek_wish& s, const group_info& group, cons
                       ": an offset applies to one partition, so select it with --partition."};
 }
 
-seek_effects seek_all(client& depot, const seek_wish& s, const group_info& group,
+seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& group,
                       const seek_to& target) {
   seek_effects all;
   for (const auto& p : group.partitions) {
@@ -120,7 +149,7 @@ seek_effects seek_all(client& depot, const seek_wish& s, const group_info& group
   return all;
 }
 
-std::string way_back_text(client& depot, const seek_wish& s, const seek_effects& all) {
+std::string way_back_text(admin_api& depot, const seek_wish& s, const seek_effects& all) {
   if (all.skipped == 0)
     return {};
   const auto retention = depot.describe_topic(s.topic).retention;
@@ -161,22 +190,19 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
                                  : "; only a topic with `--keep` can replay them.");
 }
 
-json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all) {
-  json partitions = json::array();
-  for (const auto& [number, done] : all.partitions)
-    partitions.push_back({{"partition", number},
-                          {"offset", done.offset.value},
-                          {"skipped", done.skipped},
-                          {"reopened", done.reopened},
-                          {"back_until", time_json(done.back_until)}});
-  return {{"topic", s.topic},
-          {"group", s.group},
-          {"dry_run", s.dry_run},
-          {"time", target.where == seek_to::kind::time ? json(iso_time(target.at)) : json()},
-          {"partitions", std::move(partitions)}};
+json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,
+                 std::optional<std::uint64_t> settled_by_all) {
+  sought_group made{s.topic, s.group, s.dry_run, {}, {}, settled_by_all};
+  if (target.where == seek_to::kind::time)
+    made.time = target.at;
+  for (const auto& [number, effect] : all.partitions)
+    made.partitions.push_back({number, effect});
+  return json_of(made);
 }
 
-std::string make_group(client& depot, const seek_wish& s) {
+void add_seek_schemas(schema_set& to) { to.add<sought_group>(); }
+
+std::string make_group(admin_api& depot, const seek_wish& s) {
   const auto target = place_in_log(s.target);
   const auto place = target.where == seek_to::kind::time ? told_time(target.at) : s.target;
   check_beginning(depot, s, target);

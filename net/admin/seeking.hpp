@@ -27,11 +27,13 @@ struct seek_effects {
 /// @throws usage_error
 [[nodiscard]] seek_to target_of(const seek_wish& s);
 /// @throws usage_error: an offset is no place of this group
-void check_seek(client& depot, const seek_wish& s, const group_info& group, const seek_to& target);
-[[nodiscard]] seek_effects seek_all(client& depot, const seek_wish& s, const group_info& group,
+void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
+                const seek_to& target);
+[[nodiscard]] seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& group,
                                     const seek_to& target);
 /// How to get back the messages that were or would be skipped; empty: there are none.
-[[nodiscard]] std::string way_back_text(client& depot, const seek_wish& s, const seek_effects& all);
+[[nodiscard]] std::string way_back_text(admin_api& depot, const seek_wish& s,
+                                        const seek_effects& all);
 /// How many messages the log has from the places of `all` on, and the group does not get.
 /// @param topic read before `group`, so that new messages are not counted
 /// @param group before the seek
@@ -39,8 +41,9 @@ void check_seek(client& depot, const seek_wish& s, const group_info& group, cons
                                                  const seek_effects& all);
 /// Why those messages do not come; empty: there are none.
 [[nodiscard]] std::string settled_by_all_text(const topic_info& topic, std::uint64_t count);
-[[nodiscard]] json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all);
+[[nodiscard]] json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,
+                               std::optional<std::uint64_t> settled_by_all = {});
 /// Makes the group, and seeks to its place. @returns a report, to follow the group's name
-std::string make_group(client& depot, const seek_wish& s);
+std::string make_group(admin_api& depot, const seek_wish& s);
 
 } // namespace waybill::admin

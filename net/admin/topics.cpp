@@ -6,12 +6,36 @@
 
 namespace waybill::admin {
 
-std::uint64_t held_messages(const topic_info& topic) {
-  std::uint64_t sum = 0;
-  for (const auto& p : topic.partitions)
-    sum += p.held_messages;
-  return sum;
-}
+namespace {
+
+struct created_topic {
+  std::string_view topic;
+  std::size_t partitions = 0, replicas = 0;
+};
+WAYBILL_TABLE(created_topic, "CreateTopicAnswer", "",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(partitions, "partitions"),
+                  WAYBILL_JSON(replicas, "replicas"),
+              });
+
+struct changed_topic {
+  const topic_info* topic = nullptr;
+  bool takes_early = false;
+};
+WAYBILL_TABLE(changed_topic, "SetTopicAnswer", "",
+              {WAYBILL_JSON(topic, "*").only("topic retention replicas"),
+               WAYBILL_JSON(takes_early, "taken_before_their_time",
+                            "Retention by age deletes messages before they are due")});
+
+struct deleted_topic {
+  std::string_view topic;
+  bool deleted = true;
+};
+WAYBILL_TABLE(deleted_topic, "DeleteTopicAnswer", "",
+              {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(deleted, "deleted")});
+
+} // namespace
 
 std::size_t first_replicas(const topic_info& topic) {
   return topic.partitions.empty() ? 1 : topic.partitions.front().replicas.size();
@@ -29,77 +53,30 @@ bool takes_early(const topic_info& topic) {
   return age > milliseconds{0} && longest_wait(topic) >= age;
 }
 
-json retention_json(const retention_change& r) {
-  return {{"keep_ms", r.keep->count()}, {"age_ms", r.age->count()}, {"bytes", *r.bytes}};
+WAYBILL_TABLE(
+    partition_details, "PartitionDetails", "",
+    {WAYBILL_JSON(topic, "topic"),
+     WAYBILL_JSON(partition, "*")
+         .only("partition state waiting leader epoch replicas in_sync min_in_sync commit detail")});
+
+WAYBILL_TABLE(backlog_line, "", "", {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*")});
+
+void add_topic_schemas(schema_set& to) {
+  to.add<topic_info, partition_details, created_topic, changed_topic, deleted_topic>();
 }
 
-json topic_json(const topic_info& topic) {
-  json partitions = json::array(), backlog = json::array();
-  for (const auto& each : topic.backlog)
-    backlog.push_back(backlog_json(each));
-  for (const auto& p : topic.partitions)
-    partitions.push_back({{"partition", p.number},
-                          {"state", p.state},
-                          {"waiting", p.waiting},
-                          {"detail", p.detail},
-                          {"leader", p.leader},
-                          {"epoch", p.epoch},
-                          {"first_offset", p.first_offset.value},
-                          {"next_offset", p.next_offset.value},
-                          {"held_messages", p.held_messages},
-                          {"groups", p.groups},
-                          {"in_sync", p.in_sync},
-                          {"replicas", p.replicas},
-                          {"min_in_sync", p.min_in_sync},
-                          {"longest_wait_ms", p.longest_wait.count()},
-                          {"commit", position_json(p.commit)}});
-  return {{"topic", topic.name},
-          {"id", topic.id},
-          {"id_text", std::to_string(topic.id)}, // beyond 2^53 many programs round the number
-          {"created", iso_time(topic.created)},
-          {"held_messages", held_messages(topic)},
-          {"retention", retention_json(topic.retention)},
-          {"durability", topic.local ? "local" : "replicated"},
-          {"replicas", topic.replicas},
-          {"partitions", std::move(partitions)},
-          {"backlog", std::move(backlog)}};
-}
+json topic_json(const topic_info& topic) { return json_of(topic); }
 
 json partition_json(const std::string& topic, const partition_info& p) {
-  return {{"topic", topic},
-          {"partition", p.number},
-          {"state", p.state},
-          {"waiting", p.waiting},
-          {"leader", p.leader},
-          {"epoch", p.epoch},
-          {"replicas", p.replicas},
-          {"in_sync", p.in_sync},
-          {"min_in_sync", p.min_in_sync},
-          {"commit", position_json(p.commit)},
-          {"detail", p.detail}};
+  return json_of(partition_details{topic, &p});
 }
 
 json created_json(const topic_info& topic) {
-  return {{"topic", topic.name},
-          {"partitions", topic.partitions.size()},
-          {"replicas", first_replicas(topic)}};
+  return json_of(created_topic{topic.name, topic.partitions.size(), first_replicas(topic)});
 }
 
 json changed_json(const topic_info& topic) {
-  return {{"topic", topic.name},
-          {"retention", retention_json(topic.retention)},
-          {"replicas", topic.replicas},
-          {"taken_before_their_time", takes_early(topic)}};
-}
-
-json backlog_json(const group_backlog& group) {
-  return {{"group", group.group},
-          {"ready", group.waiting},
-          {"oldest", time_json(group.oldest)},
-          {"leased", group.with_consumers},
-          {"delayed", group.delayed},
-          {"dead", group.dead},
-          {"consumers", group.consumers}};
+  return json_of(changed_topic{&topic, takes_early(topic)});
 }
 
 void sort_backlog(std::vector<backlog_line>& lines) {
@@ -111,13 +88,9 @@ void sort_backlog(std::vector<backlog_line>& lines) {
   std::ranges::sort(lines, {}, rank);
 }
 
-json backlog_json(const backlog_line& line) {
-  json object{{"topic", line.topic}};
-  object.update(backlog_json(line.group));
-  return object;
-}
+json backlog_json(const backlog_line& line) { return json_of(line); }
 
-topic_info change_topic(client& depot, const std::string& name, const topic_change& change) {
+topic_info change_topic(admin_api& depot, const std::string& name, const topic_change& change) {
   if (change.kept.replicas > 0)
     depot.set_replicas(name, change.kept.replicas, change.kept.allow_single_replica);
   if (change.sets_retention())
@@ -125,12 +98,12 @@ topic_info change_topic(client& depot, const std::string& name, const topic_chan
   return depot.describe_topic(name);
 }
 
-json delete_topic(client& depot, const std::string& name) {
+json delete_topic(admin_api& depot, const std::string& name) {
   depot.delete_topic(name);
-  return {{"topic", name}, {"deleted", true}};
+  return json_of(deleted_topic{name});
 }
 
-partition_info find_partition(client& depot, const std::string& name, std::uint32_t number) {
+partition_info find_partition(admin_api& depot, const std::string& name, std::uint32_t number) {
   auto topic = depot.describe_topic(name);
   if (number >= topic.partitions.size())
     throw client_error{{ec::unknown_partition, "topic \"" + name + "\" has partitions 0 to " +

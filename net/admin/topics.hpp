@@ -5,8 +5,7 @@
 
 namespace waybill::admin {
 
-/// Messages that the topic's logs still have.
-[[nodiscard]] std::uint64_t held_messages(const topic_info& topic);
+using model::held_messages;
 /// How many nodes keep the first partition.
 [[nodiscard]] std::size_t first_replicas(const topic_info& topic);
 /// The highest age that a waiting message will have when it becomes due.
@@ -14,8 +13,12 @@ namespace waybill::admin {
 /// Whether retention by age takes messages before they are due.
 [[nodiscard]] bool takes_early(const topic_info& topic);
 
-/// @pre all of `r` is present
-[[nodiscard]] json retention_json(const retention_change& r);
+struct partition_details {
+  std::string_view topic;
+  const partition_info* partition = nullptr;
+};
+WAYBILL_HAS_TABLE(partition_details);
+
 [[nodiscard]] json topic_json(const topic_info& topic);
 [[nodiscard]] json partition_json(const std::string& topic, const partition_info& p);
 /// The answers of `topic create` and `topic set`.
@@ -27,10 +30,9 @@ struct backlog_line {
   std::string topic;
   group_backlog group;
 };
+WAYBILL_HAS_TABLE(backlog_line);
 /// The group whose oldest message has waited longest comes first.
 void sort_backlog(std::vector<backlog_line>& lines);
-[[nodiscard]] json backlog_json(const group_backlog& group);
-/// The same, with the topic.
 [[nodiscard]] json backlog_json(const backlog_line& line);
 
 struct topic_change {
@@ -42,11 +44,11 @@ struct topic_change {
   [[nodiscard]] bool is_empty() const { return !sets_retention() && kept.replicas == 0; }
 };
 /// @returns the topic afterwards
-[[nodiscard]] topic_info change_topic(client& depot, const std::string& name,
+[[nodiscard]] topic_info change_topic(admin_api& depot, const std::string& name,
                                       const topic_change& change);
-[[nodiscard]] json delete_topic(client& depot, const std::string& name);
+[[nodiscard]] json delete_topic(admin_api& depot, const std::string& name);
 /// @throws client_error `unknown_partition`
-[[nodiscard]] partition_info find_partition(client& depot, const std::string& name,
+[[nodiscard]] partition_info find_partition(admin_api& depot, const std::string& name,
                                             std::uint32_t number);
 
 } // namespace waybill::admin

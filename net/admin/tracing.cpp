@@ -1,7 +1,6 @@
 // Words the steps of a message's trace, and searches for keys.
 #include "net/admin/tracing.hpp"
 
-#include "net/admin/message_json.hpp"
 #include "net/admin/text.hpp"
 
 #include <cstdio>
@@ -47,37 +46,36 @@ std::string failure_of(const trace_step& s) {
   return filled(look_up(known, s.why), s);
 }
 
-/// The JSON field under which a step's `who` stands.
-const char* role_of(const trace_step& s) {
-  return s.what == "received" ? "producer" : s.what == "stored" ? "node" : "consumer";
+struct worded_step {
+  const trace_step* step = nullptr;
+  std::string says;
+};
+WAYBILL_TABLE(worded_step, "TraceStep", "",
+              {WAYBILL_JSON(step, "*"),
+               WAYBILL_JSON(says, "says", "The step as a sentence, without its group")});
+
+std::string traced_id(const trace_view& of) {
+  return message_id(of.topic, of.partition, of.trace->offset);
 }
 
-json step_json(const trace_step& s) {
-  json object{{"at", iso_time(s.at)}, {"what", s.what}};
-  const auto add = [&object](const char* key, const std::string& value) {
-    if (!value.empty())
-      object[key] = value;
-  };
-  add("group", s.group);
-  add(role_of(s), s.who);
-  if (s.attempt > 0)
-    object["attempt"] = s.attempt;
-  add("why", s.why);
-  add("reason", s.reason);
-  if (s.until != wall_time{})
-    object["until"] = iso_time(s.until);
-  add("id", s.id);
-  if (s.entry > 0) {
-    object["entry"] = s.entry;
-    object["epoch"] = s.epoch;
-  }
-  object["says"] = step_text(s);
-  return object;
+std::string traced_receipt(const trace_view& of) {
+  const auto& trace = *of.trace;
+  return trace.is_there
+             ? to_string(receipt{std::string{of.topic}, of.partition, trace.offset, trace.entry})
+             : "";
+}
+
+std::vector<worded_step> worded_steps(const trace_view& of) {
+  std::vector<worded_step> all;
+  all.reserve(of.trace->steps.size());
+  for (const auto& each : of.trace->steps)
+    all.push_back({&each, step_text(each)});
+  return all;
 }
 
 /// A node searches for some seconds at a time. The search is continued until enough messages are
 /// found.
-key_search find_newest(client& depot, const key_wish& s, std::uint32_t partition,
+key_search find_newest(admin_api& depot, const key_wish& s, std::uint32_t partition,
                        const key_progress& goes_on) {
   auto found = depot.find_messages(s.topic, partition, s.key, s.most);
   while (found.reached != log_index{} && found.newest.size() < s.most &&
@@ -162,36 +160,24 @@ std::string elapsed(milliseconds since) {
   return whole("+%lld d %02lld h", days, hours % 24);
 }
 
-json trace_json(std::string_view topic, std::uint32_t partition, const message_trace& t) {
-  json object{{"id", message_id(topic, partition, t.offset)}, {"in_log", t.is_there}};
-  if (t.is_there) {
-    put_bytes(object, "key", t.key);
-    object["bytes"] = t.bytes;
-    object["entry"] = position_json(t.entry);
-    object["receipt"] = to_string(receipt{std::string{topic}, partition, t.offset, t.entry});
-    if (!t.producer.empty()) {
-      object["producer"] = t.producer;
-      object["batch"] = t.number.value;
-      object["place"] = t.place;
-      object["messages"] = t.messages;
-    }
-  }
-  if (!t.came_from.empty())
-    object["came_from"] = t.came_from;
-  object["steps"] = json::array();
-  for (const auto& each : t.steps)
-    object["steps"].push_back(step_json(each));
-  object["groups"] = json::array();
-  for (const auto& each : t.groups)
-    object["groups"].push_back({{"group", each.group}, {"now", each.now}});
-  if (t.told_from != wall_time{})
-    object["told_from"] = iso_time(t.told_from);
-  if (t.told_until != wall_time{})
-    object["told_until"] = iso_time(t.told_until);
-  return object;
+WAYBILL_TABLE(trace_view, "", "",
+              {
+                  WAYBILL_OMITTED(topic),
+                  WAYBILL_OMITTED(partition),
+                  model::computed<traced_id>("id"),
+                  WAYBILL_JSON(trace, "*").only("in_log key bytes entry"),
+                  model::computed<traced_receipt>("receipt").or_absent(),
+                  model::computed<&trace_view::trace>("*").except(
+                      "in_log key bytes entry groups told_from told_until"),
+                  model::computed<worded_steps>("steps"),
+                  model::computed<&trace_view::trace>("*").only("groups told_from told_until"),
+              });
+
+json trace_json(std::string_view topic, std::uint32_t partition, const message_trace& story) {
+  return json_of(trace_view{topic, partition, &story});
 }
 
-bool find_key(client& depot, const key_wish& wish, const key_progress& goes_on,
+bool find_key(admin_api& depot, const key_wish& wish, const key_progress& goes_on,
               const std::function<void(std::uint32_t partition, const key_search&)>& tell) {
   const auto is_in = [&](std::uint32_t partition) {
     const auto found = find_newest(depot, wish, partition, goes_on);

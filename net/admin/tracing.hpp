@@ -5,6 +5,12 @@
 
 namespace waybill::admin {
 
+struct trace_view {
+  std::string_view topic;
+  std::uint32_t partition = 0;
+  const message_trace* trace = nullptr;
+};
+WAYBILL_HAS_TABLE(trace_view);
 [[nodiscard]] json trace_json(std::string_view topic, std::uint32_t partition,
                               const message_trace& story);
 /// A group's standing with a message, worded to follow "it": `is settled`.
@@ -25,7 +31,7 @@ struct key_wish {
 using key_progress = std::function<bool(std::uint32_t partition, wall_time before)>;
 /// Searches the key's own partition; if nothing is there, the others.
 /// @returns whether any message was found
-bool find_key(client& depot, const key_wish& wish, const key_progress& goes_on,
+bool find_key(admin_api& depot, const key_wish& wish, const key_progress& goes_on,
               const std::function<void(std::uint32_t partition, const key_search&)>& tell);
 /// Sentences on what a search has not shown. @param option asks for more
 [[nodiscard]] std::vector<std::string> left_out(const std::string& partition,

@@ -7,6 +7,24 @@
 
 namespace waybill::admin {
 
+namespace {
+
+struct finalized_cluster {
+  std::uint32_t cluster_version = 0, was = 0;
+  bool dry_run = false;
+  const audit_verdict* audit = nullptr;
+};
+WAYBILL_TABLE(
+    finalized_cluster, "ClusterFinalized", "",
+    {
+        WAYBILL_JSON(cluster_version, "cluster_version"),
+        WAYBILL_JSON(was, "was", "The previous cluster version"),
+        WAYBILL_JSON(dry_run, "dry_run"),
+        WAYBILL_JSON(audit, "audit", "null if the cluster was already finalized").or_null(),
+    });
+
+} // namespace
+
 std::uint32_t cluster_version_of(const std::vector<node_info>& nodes) {
   std::uint32_t version = 0;
   for (const auto& each : nodes)
@@ -14,24 +32,26 @@ std::uint32_t cluster_version_of(const std::vector<node_info>& nodes) {
   return version;
 }
 
-json finalize_cluster(client& cluster, const finalize_options& options, const audit_hooks& hooks) {
+json finalize_cluster(admin_api& cluster, const finalize_options& options,
+                      const audit_hooks& hooks) {
   cluster.check_finalize(); // before an audit that may take long
   const auto was = cluster_version_of(cluster.list_nodes());
-  json outcome{
-      {"cluster_version", was}, {"was", was}, {"dry_run", options.dry_run}, {"audit", nullptr}};
+  finalized_cluster outcome{was, was, options.dry_run};
   if (was >= newest_cluster_version)
-    return outcome;
+    return json_of(outcome);
   const auto verdict =
       run_audit(cluster, plan_audit(cluster, {"", audit_depth::every_replica}), hooks);
   if (!verdict.is_proved())
     throw client_error{{ec::not_allowed, "not every replica passed the audit, so nothing was "
                                          "changed: `waybill audit --deep` shows why"}};
-  outcome["audit"] = verdict_json(verdict);
+  outcome.audit = &verdict;
   if (!options.dry_run) {
     cluster.finalize();
-    outcome["cluster_version"] = newest_cluster_version;
+    outcome.cluster_version = newest_cluster_version;
   }
-  return outcome;
+  return json_of(outcome);
 }
+
+void add_upgrade_schemas(schema_set& to) { to.add<finalized_cluster>(); }
 
 } // namespace waybill::admin

@@ -12,7 +12,7 @@ struct finalize_options {
 /// Does nothing if the cluster has the newest version. `hooks` follow the audit.
 /// @returns `cluster_version`, `was` (the version before), `dry_run`, and `audit` (null: not run)
 /// @throws client_error: a node is down or runs an older release, or the audit proves too little
-[[nodiscard]] json finalize_cluster(client& cluster, const finalize_options& options,
+[[nodiscard]] json finalize_cluster(admin_api& cluster, const finalize_options& options,
                                     const audit_hooks& hooks);
 
 /// The highest version that any node knows of; 0: the node that was asked does not tell.

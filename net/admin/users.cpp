@@ -10,27 +10,46 @@
 
 namespace waybill::admin {
 
-std::string origin_of(const visit_info& visit) {
-  return visit.address.empty() ? "socket" : visit.address;
-}
+namespace {
 
-json user_json(const user_info& who) {
-  json tokens = json::array();
-  for (const auto& each : who.tokens)
-    tokens.push_back({{"id", each.id},
-                      {"name", each.name},
-                      {"made", iso_time(each.made)},
-                      {"ends", time_json(each.ends)},
-                      {"seen", time_json(each.seen)},
-                      {"from", each.from}});
-  return {{"user", who.name},
-          {"grants", who.grants},
-          {"local", who.is_local},
-          {"password", who.has_password},
-          {"certificates", who.certificates},
-          {"tokens", std::move(tokens)},
-          {"limits", who.limits}};
-}
+struct removed_user {
+  std::string_view user;
+  bool removed = true;
+  std::uint64_t connections = 0;
+};
+WAYBILL_TABLE(removed_user, "RemoveUserAnswer", "",
+              {
+                  WAYBILL_JSON(user, "user"),
+                  WAYBILL_JSON(removed, "removed"),
+                  WAYBILL_JSON(connections, "connections", "Connections that it had to this node"),
+              });
+
+struct grant_check {
+  std::string_view user;
+  bool may = false;
+  std::vector<std::string> by;
+};
+WAYBILL_TABLE(grant_check, "AskWhetherUserMayAnswer", "",
+              {
+                  WAYBILL_JSON(user, "user"),
+                  WAYBILL_JSON(may, "may"),
+                  WAYBILL_JSON(by, "by", "The grants that allow it"),
+              });
+
+} // namespace
+
+WAYBILL_TABLE(node_visit, "", "", {WAYBILL_JSON(node, "node"), WAYBILL_JSON(visit, "*")});
+
+WAYBILL_TABLE(user_view, "UserDetails", "",
+              {
+                  WAYBILL_JSON(user, "*"),
+                  WAYBILL_JSON(token, "token", "A new token; it is shown only once").or_absent(),
+                  WAYBILL_JSON(visits, "visits").or_absent(),
+              });
+
+void add_user_schemas(schema_set& to) { to.add<user_view, removed_user, grant_check>(); }
+
+json user_json(const user_info& who) { return json_of(user_view{&who}); }
 
 user_info user_called(const user_list& all, const std::string& name) {
   std::vector<std::string> names;
@@ -43,30 +62,14 @@ user_info user_called(const user_list& all, const std::string& name) {
 }
 
 json user_json(const user_info& who, const std::vector<node_visit>& visits) {
-  auto object = user_json(who);
-  object["visits"] = json::array();
-  for (const auto& [node, v] : visits)
-    object["visits"].push_back({{"node", node},
-                                {"from", origin_of(v)},
-                                {"client", v.client},
-                                {"by", v.by},
-                                {"tls", v.has_tls},
-                                {"open", v.open},
-                                {"last", iso_time(v.last)},
-                                {"topics", v.topics}});
-  return object;
+  return json_of(user_view{&who, {}, &visits});
 }
 
-json user_json(const updated_user& made) {
-  auto object = user_json(made.user);
-  if (!made.token.empty())
-    object["token"] = made.token;
-  return object;
-}
+json user_json(const updated_user& made) { return json_of(user_view{&made.user, made.token}); }
 
-json remove_user(client& depot, const std::string& name, std::uint64_t connections) {
+json remove_user(admin_api& depot, const std::string& name, std::uint64_t connections) {
   depot.remove_user(name);
-  return {{"user", name}, {"removed", true}, {"connections", connections}};
+  return json_of(removed_user{name, true, connections});
 }
 
 bool set_limit(user_update& to, const std::string& name, const std::string& value) {
@@ -99,7 +102,7 @@ found_grants grants_for(const user_info& who, const grant& wanted) {
 }
 
 json may_json(const user_info& who, const std::vector<std::string>& fitting) {
-  return {{"user", who.name}, {"may", !fitting.empty()}, {"by", fitting}};
+  return json_of(grant_check{who.name, !fitting.empty(), fitting});
 }
 
 } // namespace waybill::admin

@@ -10,9 +10,14 @@ struct node_visit {
   std::string node;
   visit_info visit;
 };
-/// The address, or `socket`.
-[[nodiscard]] std::string origin_of(const visit_info& visit);
+using model::origin_of;
 
+struct user_view {
+  const user_info* user = nullptr;
+  std::string_view token{};
+  const std::vector<node_visit>* visits = nullptr;
+};
+WAYBILL_HAS_TABLE(user_view);
 [[nodiscard]] json user_json(const user_info& who);
 [[nodiscard]] json user_json(const user_info& who, const std::vector<node_visit>& visits);
 /// With the new token, if there is one.
@@ -20,7 +25,8 @@ struct node_visit {
 /// @throws client_error `not_found`
 [[nodiscard]] user_info user_called(const user_list& all, const std::string& name);
 /// @param connections that the user had, for the answer
-[[nodiscard]] json remove_user(client& depot, const std::string& name, std::uint64_t connections);
+[[nodiscard]] json remove_user(admin_api& depot, const std::string& name,
+                               std::uint64_t connections);
 /// @param value a count or a size, or `default`
 /// @returns false: there is no such limit, or no such value
 [[nodiscard]] bool set_limit(user_update& to, const std::string& name, const std::string& value);

@@ -9,13 +9,6 @@ namespace waybill::admin {
 
 namespace {
 
-json replicas_json(const std::vector<replica_verdict>& replicas) {
-  json all = json::array();
-  for (const auto& each : replicas)
-    all.push_back({{"node", each.node}, {"verdict", each.says}, {"detail", each.detail}});
-  return all;
-}
-
 receipt_verdict in_words_of(const verification& v) {
   switch (v.found) {
   case verdict::in_log:
@@ -34,11 +27,28 @@ receipt_verdict in_words_of(const verification& v) {
 
 } // namespace
 
+WAYBILL_TABLE(receipt_verdict, "", "",
+              {
+                  WAYBILL_JSON(verdict, "verdict")
+                      .one_of("in-log dropped different lost unknown no-receipt not-asked"),
+                  WAYBILL_JSON(detail, "detail"),
+                  WAYBILL_OMITTED(good),
+                  WAYBILL_JSON(replicas, "replicas"),
+              });
+
+WAYBILL_TABLE(verified_receipt, "ReceiptVerdict", "",
+              {WAYBILL_JSON(receipt, "receipt"), WAYBILL_JSON(found, "*")});
+
+WAYBILL_TABLE(receipt_counts, "", "",
+              {
+                  WAYBILL_JSON(receipts, "receipts"),
+                  WAYBILL_JSON(proved, "proved"),
+                  WAYBILL_JSON(not_proved, "not_proved"),
+                  WAYBILL_JSON(not_asked, "not_asked"),
+              });
+
 json verdict_json(const std::string& text, const receipt_verdict& found) {
-  return {{"receipt", text},
-          {"verdict", found.verdict},
-          {"detail", found.detail},
-          {"replicas", replicas_json(found.replicas)}};
+  return json_of(verified_receipt{text, &found});
 }
 
 /// Old Macs end lines with a carriage return alone.
@@ -54,7 +64,8 @@ std::vector<std::string_view> receipts_in(std::string_view lines) {
   return all;
 }
 
-void verifier::verify(client& depot, const std::vector<std::string>& texts, const listener& tell) {
+void verifier::verify(admin_api& depot, const std::vector<std::string>& texts,
+                      const listener& tell) {
   std::vector<std::optional<receipt>> parsed;
   parsed.reserve(texts.size());
   for (const auto& text : texts)
@@ -70,14 +81,11 @@ void verifier::verify(client& depot, const std::vector<std::string>& texts, cons
 }
 
 json verifier::summary() const {
-  return {{"receipts", asked()},
-          {"proved", good_},
-          {"not_proved", asked() - good_},
-          {"not_asked", unasked_}};
+  return json_of(receipt_counts{asked(), good_, asked() - good_, unasked_});
 }
 
 std::vector<std::optional<verification>>
-verifier::ask_all(client& depot, const std::vector<std::optional<receipt>>& parsed) const {
+verifier::ask_all(admin_api& depot, const std::vector<std::optional<receipt>>& parsed) const {
   std::vector<std::size_t> places;
   std::vector<receipt> receipts;
   for (std::size_t i = 0; i < parsed.size(); ++i)
@@ -97,7 +105,7 @@ verifier::ask_all(client& depot, const std::vector<std::optional<receipt>>& pars
   return known;
 }
 
-receipt_verdict verifier::ask(client& depot, const std::optional<receipt>& parsed) {
+receipt_verdict verifier::ask(admin_api& depot, const std::optional<receipt>& parsed) {
   if (!parsed)
     return {"no-receipt", "It is not TOPIC/PARTITION/OFFSET@EPOCH.INDEX.HASH.", false};
   if (silent_.contains({parsed->topic, parsed->partition}))

@@ -15,6 +15,16 @@ struct receipt_verdict {
   std::vector<replica_verdict> replicas{};
 };
 
+struct verified_receipt {
+  std::string_view receipt;
+  const receipt_verdict* found = nullptr;
+};
+WAYBILL_HAS_TABLE(verified_receipt);
+struct receipt_counts {
+  std::uint64_t receipts = 0, proved = 0, not_proved = 0, not_asked = 0;
+};
+WAYBILL_HAS_TABLE(receipt_counts);
+
 [[nodiscard]] json verdict_json(const std::string& text, const receipt_verdict& found);
 /// The receipts in lines of text, without empty lines, notes (#), and white space and quotes.
 [[nodiscard]] std::vector<std::string_view> receipts_in(std::string_view lines);
@@ -24,7 +34,7 @@ class verifier {
 public:
   using listener = std::function<void(const std::string& text, const receipt_verdict&)>;
   /// `tell` hears of each text in turn, and may throw to end the call.
-  void verify(client& depot, const std::vector<std::string>& texts, const listener& tell);
+  void verify(admin_api& depot, const std::vector<std::string>& texts, const listener& tell);
 
   [[nodiscard]] std::uint64_t asked() const { return asked_; } ///< any thread
   [[nodiscard]] std::uint64_t proved() const { return good_; }
@@ -33,8 +43,8 @@ public:
 
 private:
   std::vector<std::optional<verification>>
-  ask_all(client& depot, const std::vector<std::optional<receipt>>& parsed) const;
-  receipt_verdict ask(client& depot, const std::optional<receipt>& parsed);
+  ask_all(admin_api& depot, const std::vector<std::optional<receipt>>& parsed) const;
+  receipt_verdict ask(admin_api& depot, const std::optional<receipt>& parsed);
 
   std::atomic<std::uint64_t> asked_ = 0;
   std::uint64_t good_ = 0, unasked_ = 0;

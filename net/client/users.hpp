@@ -1,4 +1,4 @@
 // Programs include this path; the structs are in net/model.
 #pragma once
 
-#include "net/client/administration.hpp"
+#include "net/model/users.hpp"

@@ -18,6 +18,7 @@ FOLDERS = ["storage", "config", "tls", "actors", "net", "apps", "examples", "tes
 # What everybody shares: plain values, no I/O.
 NOUNS = {"storage/model/"}
 STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
+MODEL = NOUNS | {"net/model/"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
 BOTH_ENDS = {"net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp", "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
@@ -52,18 +53,21 @@ PARTS = {
     "actors/": RULES | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "config/": NOUNS,
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/"},
-    "net/admin/": NOUNS | {"net/client/client.hpp", "net/client/own_books.hpp", "actors/rules/", "config/"},
+    "net/admin/": MODEL | {"net/client/administration.hpp", "net/client/ask.hpp", "net/client/client.hpp",
+                           "net/client/own_books.hpp", "actors/rules/", "config/"},
     "net/api/": STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/http/exchange.hpp", "actors/", "config/"},
     "net/amqp/": STORE | SCHEMA | {"net/rpc/", "tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
                                    "actors/coordination/cluster_records.hpp",
                                    "actors/coordination/known_topics.hpp", "actors/rules/"},
-    "net/client/": NOUNS | SCHEMA | BOTH_ENDS | {"tls/"},
+    "net/client/": MODEL | SCHEMA | BOTH_ENDS | {"net/wire_codec.hpp", "tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "tls/", "config/"},
     "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "tls/", "actors/messages.hpp",
                                               "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
                                               "actors/figures/edge_counters.hpp",
                                               "actors/figures/connection_registry.hpp", "config/"},
+    "net/model/": NOUNS,
+    "net/wire_": MODEL | SCHEMA,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
     "net/message_line.hpp": set(),
     "net/plain_words.hpp": set(),
@@ -94,6 +98,7 @@ NEVER_REACH = {
     "net/admin/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
     "net/ends/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
+    "net/model/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "storage/model/": ["CAF", "LevelDB", "ZooKeeper"],
     "storage/": ["CAF", "ZooKeeper"],
 }

@@ -108,9 +108,7 @@ status adopt(context& c, adopt_settings s) {
   } while (told.is_other);
   const auto missing = wait_for_leaders(depot, told, c.timeout.value_or(adopted_lead_within),
                                         stop_signal::requested);
-  auto object = adoption_json(told);
-  object["not_leading"] = missing;
-  answer(c, object,
+  answer(c, adoption_json(told, &missing),
          to_text(told) +
              (missing.empty() ? "" : "No leader yet: " + joined(missing, ", ") + ".\n"));
   return missing.empty() && std::ranges::none_of(told.topics, is_hindered) ? status::done

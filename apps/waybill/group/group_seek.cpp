@@ -67,9 +67,7 @@ status seek_group(context& c, const seek_settings& s) {
     ask_before_seek(depot, s, group, target);
   const auto all = seek_all(depot, s, group, target);
   const auto settled = count_settled_by_all(topic, group, all);
-  auto object = sought_json(s, target, all);
-  object["settled_by_all"] = settled;
-  answer(c, object,
+  answer(c, sought_json(s, target, all, settled),
          sought_text(s, target, all, way_back_text(depot, s, all)) +
              (settled == 0 ? "" : settled_by_all_text(topic, settled) + "\n"));
   return status::done;

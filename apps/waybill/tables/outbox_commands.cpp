@@ -185,7 +185,7 @@ void show_row(context& c, const shown_outbox_row& shown) {
     put_field("Expires   ", "expires", iso_time(*m.expires));
   if (m.time_to_live)
     put_field("TTL ms    ", "ttl_ms", m.time_to_live->count());
-  object["headers"] = headers_json(m.headers);
+  object["headers"] = json_of(header_views(m.headers));
   put_bytes(object, "body", m.body);
   for (const auto& [name, value] : m.headers)
     text += "Header    " + printable(name, 200) + " = " + printable(value, 1'000) + "\n";

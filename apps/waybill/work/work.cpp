@@ -52,7 +52,7 @@ public:
 
 private:
   [[nodiscard]] environment environment_of(const message& m) const {
-    auto all_headers = json_line(headers_json(m.headers()));
+    auto all_headers = json_line(json_of(header_views(m.headers())));
     all_headers.pop_back();
     environment all{{"WAYBILL_SERVERS", c_.servers},
                     {"WAYBILL_TOPIC", m.topic()},

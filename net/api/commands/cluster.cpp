@@ -28,7 +28,7 @@ reply list_partitions(call& c) {
   });
 }
 
-json partition_now(client& depot, const std::string& topic, std::uint32_t number) {
+json partition_now(admin_api& depot, const std::string& topic, std::uint32_t number) {
   return admin::partition_json(topic, admin::find_partition(depot, topic, number));
 }
 
@@ -44,7 +44,7 @@ reply move_partition(jobs& work, const call& c) {
     throw bad_argument("`to` must name the nodes, the preferred leader first");
   static_cast<void>(admin::find_partition(c.depot(), move.topic, move.partition));
   return work.start(c, {"move", partition_text(move.topic, move.partition)},
-                    [move, within = c.span("within")](job& j, client& depot) {
+                    [move, within = c.span("within")](job& j, admin_api& depot) {
                       admin::carry_out(depot, {move}, within, hooks_of(j));
                       return partition_now(depot, move.topic, move.partition);
                     });
@@ -64,7 +64,7 @@ reply drain_node(jobs& work, const call& c) {
   c.by()->require({need::kind::administer});
   const admin::drain_wish wish{c.name("node"), is_on(c, "fewer_replicas"), c.span("within")};
   const auto moves = admin::moves_off(c.depot(), wish);
-  return work.start(c, {"drain", wish.node, false, moves.size()}, [wish](job& j, client& depot) {
+  return work.start(c, {"drain", wish.node, false, moves.size()}, [wish](job& j, admin_api& depot) {
     return admin::drain_node(depot, wish, hooks_of(j));
   });
 }
@@ -73,22 +73,22 @@ reply rebalance(jobs& work, const call& c) {
   const bool dry = is_dry(c);
   c.by()->require({dry ? need::kind::oversee : need::kind::administer});
   return work.start(c, {"rebalance", "", dry},
-                    [dry, within = c.span("within")](job& j, client& depot) {
+                    [dry, within = c.span("within")](job& j, admin_api& depot) {
                       return dry ? admin::plan_json(admin::planned_moves(depot))
                                  : admin::rebalance(depot, within, hooks_of(j));
                     });
 }
 
-json adopt(job& j, client& depot, const adoption_wish& wish) {
+json adopt(job& j, admin_api& depot, const adoption_wish& wish) {
   const auto told = depot.adopt_copies(wish);
   if (told.is_other)
     throw bad_argument(
         "the plan has changed since the dry run, and nothing was done: make a new dry run");
-  auto object = admin::adoption_json(told);
-  if (!wish.dry_run)
-    object["not_leading"] =
-        admin::wait_for_leaders(depot, told, admin::adopted_lead_within, j.stop_check());
-  return object;
+  if (wish.dry_run)
+    return admin::adoption_json(told);
+  const auto not_leading =
+      admin::wait_for_leaders(depot, told, admin::adopted_lead_within, j.stop_check());
+  return admin::adoption_json(told, &not_leading);
 }
 
 /// A plan has all 64 bits, which `call::number` does not take.
@@ -110,7 +110,7 @@ reply adopt_copies(jobs& work, const call& c) {
     throw bad_argument("`topics` is empty: omit it to adopt all");
   wish.shown = wish.dry_run ? 0 : confirmed_plan(c);
   return work.start(c, {"adopt", "", wish.dry_run},
-                    [wish](job& j, client& depot) { return adopt(j, depot, wish); });
+                    [wish](job& j, admin_api& depot) { return adopt(j, depot, wish); });
 }
 
 reply finalize_cluster(jobs& work, const call& c) {
@@ -119,7 +119,7 @@ reply finalize_cluster(jobs& work, const call& c) {
   if (!options.dry_run && c.text("confirm") != "finalize")
     throw bad_argument(
         "no node can be downgraded afterwards: to continue, repeat it with confirm=finalize");
-  return work.start(c, {"finalize", "", options.dry_run}, [options](job& j, client& cluster) {
+  return work.start(c, {"finalize", "", options.dry_run}, [options](job& j, admin_api& cluster) {
     std::uint64_t audited = 0;
     return admin::finalize_cluster(cluster, options,
                                    {j.stop_check(), [](const auto&, const auto&) {},

@@ -76,9 +76,7 @@ reply seek_group(call& c) {
   const auto group = admin::find_group(c.depot(), wish.topic, wish.group);
   admin::check_seek(c.depot(), wish, group, target);
   const auto all = admin::seek_all(c.depot(), wish, group, target);
-  auto object = admin::sought_json(wish, target, all);
-  object["settled_by_all"] = admin::count_settled_by_all(topic, group, all);
-  return object;
+  return admin::sought_json(wish, target, all, admin::count_settled_by_all(topic, group, all));
 }
 
 reply see_dropped(call& c) {

@@ -69,7 +69,7 @@ private:
 class jobs {
 public:
   /// Runs on a thread of its own, with the client of the job's user. @returns the summary
-  using work = std::function<json(job&, client&)>;
+  using work = std::function<json(job&, admin_api&)>;
 
   /// Answers 202 with the job, after the argument `wait`.
   /// @throws problem `overloaded`: too many run; `stopping`

@@ -191,7 +191,7 @@ void expect_grants(const call& c, const admin::letter_wish& s) {
   c.by()->require({need::kind::publish, s.to->topic});
 }
 
-json move_letters(job& j, client& depot, const admin::letter_wish& s, letter_action what) {
+json move_letters(job& j, admin_api& depot, const admin::letter_wish& s, letter_action what) {
   std::optional<admin::letter_mover> mover;
   const auto tell = [&](const std::vector<admin::letter_move>& moves) {
     for (const auto& each : moves)
@@ -220,8 +220,9 @@ reply start_moving(jobs& work, const call& c, letter_action what) {
   job_title title{kinds[static_cast<std::size_t>(what)], s.topic + "/" + s.group, s.dry_run};
   if (!s.ids.empty() || (s.all && !s.again && !s.give_up))
     title.total = s.all ? held : s.ids.size();
-  return work.start(c, std::move(title),
-                    [s, what](job& j, client& depot) { return move_letters(j, depot, s, what); });
+  return work.start(c, std::move(title), [s, what](job& j, admin_api& depot) {
+    return move_letters(j, depot, s, what);
+  });
 }
 
 } // namespace

@@ -128,7 +128,7 @@ own_sums ledgers_of(const call& c) {
   return all;
 }
 
-json run_audit(job& j, client& depot, const admin::audit_wish& wish) {
+json run_audit(job& j, admin_api& depot, const admin::audit_wish& wish) {
   const auto plan = admin::plan_audit(depot, wish);
   j.set_total(plan.places.size());
   std::uint64_t done = 0;
@@ -151,7 +151,7 @@ reply start_audit(jobs& work, const call& c) {
     static_cast<void>(c.depot().describe_topic(wish.topic));
   }
   return work.start(c, {"audit", wish.topic},
-                    [wish](job& j, client& depot) { return run_audit(j, depot, wish); });
+                    [wish](job& j, admin_api& depot) { return run_audit(j, depot, wish); });
 }
 
 } // namespace

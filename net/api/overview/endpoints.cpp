@@ -94,7 +94,7 @@ json edges_in(const cluster_picture& picture) {
       all.push_back({each.node.name, std::nullopt, "it does not respond"});
     else
       all.push_back({each.node.name, each.news->facts.edges, "it runs an older release"});
-  return admin::edges_json(all);
+  return admin::json_of(admin::summary_of(all));
 }
 
 reply overview_from_board(call& c, node_row_cache& cache) {

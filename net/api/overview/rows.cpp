@@ -229,7 +229,7 @@ json partition_row(const glance& by, const pictured_topic& topic,
     if (by.sees(topic, each.group)) {
       pictured_group here{each.group};
       here.add(report, each);
-      backlog.push_back(admin::backlog_json(backlog_from(here)));
+      backlog.push_back(admin::json_of(backlog_from(here)));
       backlog.back()["out_per_s"] = shown_rate(here.rates.out);
     }
   auto row = admin::partition_json(topic.topic->name, partition_from(by, topic, report.view));
@@ -264,7 +264,7 @@ json books_row(const disputes& standing, const pictured_topic& topic,
                     {"at", admin::position_json(books.at)},
                     {"faults", books.faults}});
     for (const auto& each : books.groups)
-      row["groups"].push_back(admin::books_json(books_from(each)));
+      row["groups"].push_back(admin::json_of(books_from(each)));
   }
   for (const auto& each : disputed)
     row["faults"].push_back(each);

@@ -1,0 +1,73 @@
+// Waits for the answers of calls, and repeats those that may succeed later.
+#include "net/admin/blocking_api.hpp"
+
+#include "net/admin/duration.hpp"
+
+#include <future>
+#include <thread>
+
+namespace waybill::admin {
+
+namespace {
+
+using call_deadline = std::chrono::steady_clock::time_point;
+
+constexpr milliseconds repeat_interval{200};
+
+std::future<model::any_answer> start_call(const blocking_api::sender& start,
+                                          const model::any_request& request) {
+  const auto promised = std::make_shared<std::promise<model::any_answer>>();
+  auto answer = promised->get_future();
+  start(request, [promised](model::any_answer given) { promised->set_value(std::move(given)); });
+  return answer;
+}
+
+/// None: no answer came in time.
+std::optional<model::any_answer> await_call(std::future<model::any_answer>& answer,
+                                            call_deadline until) {
+  if (answer.wait_until(until) != std::future_status::ready)
+    return std::nullopt;
+  try {
+    return answer.get();
+  } catch (const std::future_error&) {
+    return model::any_answer{failure{ec::stopping, "the node is stopping; use another node"}};
+  }
+}
+
+} // namespace
+
+model::call_outcome blocking_api::send(const model::any_request& request) {
+  const auto until = std::chrono::steady_clock::now() + timeout_;
+  for (bool is_repeat = false;; is_repeat = true) {
+    auto pending = start_call(start_, request);
+    auto answer = await_call(pending, until);
+    if (!answer)
+      return {failure{ec::timed_out, "no answer within " + to_string(timeout_) +
+                                         ": the node may still carry out the request"},
+              is_repeat};
+    if (*answer || !retry_can_help(answer->error().code) || answer->error().code == ec::stopping)
+      return {*std::move(answer), is_repeat};
+    const auto& why = answer->error();
+    if (std::chrono::steady_clock::now() + 2 * repeat_interval >= until)
+      return {failure{why.code, why.detail + " (retried for " + to_string(timeout_) + ")"},
+              is_repeat};
+    request.refused(why.code);
+    std::this_thread::sleep_for(repeat_interval);
+  }
+}
+
+std::vector<std::shared_ptr<void>>
+blocking_api::send_all(const std::vector<model::any_request>& requests) {
+  const auto until = std::chrono::steady_clock::now() + timeout_ / 2;
+  std::vector<std::future<model::any_answer>> pending;
+  pending.reserve(requests.size());
+  for (const auto& each : requests)
+    pending.push_back(start_call(start_, each));
+  std::vector<std::shared_ptr<void>> answers(requests.size());
+  for (std::size_t i = 0; i < answers.size(); ++i)
+    if (const auto answer = await_call(pending[i], until); answer && *answer)
+      answers[i] = **answer;
+  return answers;
+}
+
+} // namespace waybill::admin
