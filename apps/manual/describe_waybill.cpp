@@ -73,9 +73,7 @@ described_command describe(const CLI::App& app, const std::string& name) {
 
 described_program describe_waybill() {
   cli::context c;
-  CLI::App app{cli::summary, "waybill"};
-  cli::add_all_commands(app, c);
-  auto command = describe(app, "waybill");
+  auto command = describe(cli::all_commands(c)->parser(), "waybill");
   // The command's name is shown beside this text, and a page's name has no full stop.
   command.says = command.says.substr(command.says.find(": ") + 2);
   command.says.pop_back();

@@ -33,7 +33,7 @@ add_library(waybill_commands STATIC
   browse/browse.cpp browse/browse_text.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/finalize.cpp cluster/status.cpp cluster/up.cpp
   cluster/wholeness.cpp
-  common/access.cpp common/advice.cpp common/help.cpp common/known_names.cpp
+  common/access.cpp common/advice.cpp common/help.cpp common/known_names.cpp common/options.cpp
   consume/consume.cpp consume/consume_exec.cpp consume/consume_options.cpp
   copy/acknowledger.cpp copy/command.cpp copy/copy_run.cpp copy/partition_copier.cpp copy/routing.cpp
   dlq/dlq.cpp dlq/letter_moves.cpp
@@ -52,12 +52,13 @@ target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client C
                       PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
-waybill_precompile_product(cli HEADERS <CLI/CLI.hpp> <nlohmann/json.hpp> OWN <apps/waybill/command.hpp>
-                           LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
-# Few units, because each instantiates most of CLI11 again.
+waybill_precompile_product(cli HEADERS <nlohmann/json.hpp> OWN <apps/waybill/command.hpp>
+                           LIBRARIES nlohmann_json::nlohmann_json)
+# Only the unit `parser` includes CLI11.
 waybill_units(waybill_commands PRECOMPILED cli PRECOMPILED_HOT std
   HOT messages "/(consume|export|import|line_sender|other_input|publish)[.]"
   HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing)"
+  COLD parser "^all_commands|^common/(advice|help|options)[.]"
   COLD workers "^(copy|tables|work)/"
   COLD cluster "^(bench|cluster|node|user)/|^alarms/node_alarms"
   COLD topics "^(browse|dlq|group|topic)/|^audit/(lost|trace)")

@@ -1,6 +1,7 @@
 // The whole of `waybill` as the argument parser sees it: the global options, and every command. The
 // manual pages and the shells' completion are written from the same tables.
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/advice.hpp"
 #include "apps/waybill/common/help.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/text.hpp"
@@ -9,6 +10,8 @@ namespace waybill::cli {
 
 namespace {
 
+constexpr const char* summary =
+    "Waybill: publish, consume and manage messages that are never lost.";
 constexpr const char* explanation =
     R"(A DURATION is a number with a unit: 500ms, 30s, 5m, 2h, 1d. A number without a unit means seconds. A
 SIZE is a number of bytes, with an optional unit: 500000, 64KiB, 1.5GB.
@@ -21,7 +24,7 @@ a receipt is not in the log); 2 usage error; 3 publish gave up on messages, or c
 alarms are active (alarms).
 Example: waybill topic create orders --partitions 4)";
 
-void add_access_options(CLI::App& app, client_options& to) {
+void add_access_options(command_spec& app, client_options& to) {
   app.add_option("--user", to.user, "User name; not needed with a token or a certificate")
       ->type_name("NAME")
       ->envname("WAYBILL_USER");
@@ -47,8 +50,9 @@ void add_access_options(CLI::App& app, client_options& to) {
       ->excludes(always);
 }
 
-void add_global_options(CLI::App& app, context& c) {
-  app.set_version_flag("-V,--version", "waybill " WAYBILL_VERSION, "Print the version and exit");
+void add_global_options(command_spec& app, context& c) {
+  app.parser().set_version_flag("-V,--version", "waybill " WAYBILL_VERSION,
+                                "Print the version and exit");
   app.add_option("-s,--server", c.servers,
                  "Nodes to connect to: comma-separated HOST:PORT (default port 7411), or a Unix "
                  "socket as unix:/PATH or /PATH. Defaults to WAYBILL_URL, then to the cluster you "
@@ -78,25 +82,53 @@ const CLI::App& find_command(const CLI::App& app, const std::vector<std::string>
   return *found;
 }
 
-void add_help_command(CLI::App& app, context& c) {
+void add_help_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("help", "Show the help for a command");
   auto words = std::make_shared<std::vector<std::string>>();
   command->add_option("COMMAND", *words, "The command; omit it to list all commands");
   command->footer("Example: waybill help topic create");
   command->callback([&app, &c, words] {
     c.run = [&app, words] {
-      print(help_of(find_command(app, *words)));
+      print(help_of(find_command(app.parser(), *words)));
       return status::done;
     };
   });
 }
 
+status run_command(context& c, const CLI::App& app) {
+  try {
+    return c.run();
+  } catch (const client_error& e) {
+    const auto meant = what_was_meant(c, app, e.code());
+    report_error(c, to_string(e.code()),
+                 meant.empty() ? e.what() : sentence(e.what()) + " " + meant,
+                 retry_can_help(e.code()));
+    return e.code() == ec::bad_name ? status::usage : status::failed;
+  } catch (const usage_error& e) {
+    report_error(c, "usage", usage_text(app, e.what()), false);
+    return status::usage;
+  } catch (const output_error& e) {
+    report_error(c, "output_failed", e.what(), false);
+    return status::failed;
+  } catch (const std::exception& e) {
+    report_error(c, "internal", e.what(), false);
+    return status::failed;
+  }
+}
+
+bool json_in(int argc, char** argv) {
+  return std::any_of(argv + 1, argv + argc,
+                     [](const char* a) { return std::string_view{a} == "--json"; });
+}
+
 } // namespace
 
-void add_all_commands(CLI::App& app, context& c) {
-  app.formatter(std::make_shared<help_layout>()); // all commands inherit this layout
+std::unique_ptr<command_spec> all_commands(context& c) {
+  auto program = std::make_unique<command_spec>("waybill", summary);
+  auto& app = *program;
+  app.parser().formatter(std::make_shared<help_layout>()); // all commands inherit this layout
   app.footer(explanation);
-  app.fallthrough(); // --server and --json may stand anywhere
+  app.parser().fallthrough(); // --server and --json may stand anywhere
   app.require_subcommand(1);
   add_global_options(app, c);
   add_topic_commands(app, c);
@@ -126,6 +158,25 @@ void add_all_commands(CLI::App& app, context& c) {
   add_rebalance_command(app, c);
   add_cluster_commands(app, c);
   add_help_command(app, c);
+  return program;
+}
+
+status run_command_line(context& c, int argc, char** argv) {
+  const auto program = all_commands(c);
+  auto& app = program->parser();
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::Success& e) { // --help, --version
+    app.exit(e);
+    return status::done;
+  } catch (const std::runtime_error& e) { // of the parser, or an `option_error`
+    c.json_wanted = json_in(argc, argv);
+    report_error(c, "usage", parse_error_text(app, e.what()), false);
+    return status::usage;
+  }
+  if (c.json_wanted)
+    c.err.set_style(console::style::json);
+  return run_command(c, app);
 }
 
 } // namespace waybill::cli

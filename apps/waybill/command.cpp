@@ -3,7 +3,6 @@
 
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/text.hpp"
-#include "config/amounts.hpp"
 #include "net/client/core.hpp"
 #include "storage/model/compression.hpp"
 
@@ -21,6 +20,46 @@ namespace {
 
 /// For a node started in the same command line, whose process does not exist yet.
 constexpr milliseconds patience_with_nobody{500};
+
+std::string placeholder_of(const argument& row) {
+  if (!row.placeholder.empty())
+    return row.placeholder;
+  switch (row.type) {
+  case value_type::count:
+  case value_type::real:
+    return "N";
+  case value_type::duration:
+    return "DURATION";
+  case value_type::size:
+    return "SIZE";
+  case value_type::when:
+    return "DURATION|TIME";
+  default:
+    return "TEXT";
+  }
+}
+
+/// Nothing for a range that only the size of an integer limits.
+std::string range_help(number_range range) {
+  return range.high < UINT32_MAX ? grouped(range.low) + " to " + grouped(range.high) : "";
+}
+
+/// The command line has always taken `--partition 03`, and an empty filter for none.
+std::string store_typed(const argument& row, std::string text) {
+  if (text.empty() && std::holds_alternative<std::optional<std::string>*>(row.target))
+    return {};
+  while (row.type == value_type::count && text.size() > 1 && text[0] == '0' && text[1] != 'x')
+    text.erase(0, 1);
+  return store_value(row, text, row.target);
+}
+
+option_spec* add_flag_argument(command_spec& app, const argument& row) {
+  if (const auto* member = std::get_if<bool*>(&row.target))
+    return app.add_flag(row.option, **member, row.description);
+  auto* member = std::get<std::optional<bool>*>(row.target);
+  return app.add_flag_callback(
+      row.option, [member] { *member = true; }, row.description);
+}
 
 } // namespace
 
@@ -71,7 +110,7 @@ client context::connect_later() {
   }
 }
 
-void add_ledger(CLI::App& app, context& c) {
+void add_ledger(command_spec& app, context& c) {
   app.add_option("--ledger", c.ledger,
                  "Record this client's counts for audit --with; an existing file is continued")
       ->type_name("FILE");
@@ -100,53 +139,62 @@ void answer(const context& c, const json& object, const std::string& text) {
   print(c.json_wanted ? json_line(object) : text);
 }
 
-CLI::Option* add_duration(CLI::App& app, const std::string& names,
+option_spec* add_argument(command_spec& app, argument row) {
+  if (row.type == value_type::flag)
+    return add_flag_argument(app, row);
+  if (row.type == value_type::duration)
+    row.range.high = std::min(row.range.high, static_cast<std::uint64_t>(duration_max.count()));
+  const command_spec::value_function take = [row](const std::string& text) {
+    const auto name = row.option.substr(row.option.find(",--") == 2 ? 3 : 0); // not `-p`
+    if (const auto why = store_typed(row, text); !why.empty())
+      throw option_error{name.substr(0, name.find(',')), why};
+  };
+  auto* option = row.is_list || row.type == value_type::pairs
+                     ? app.add_repeated(row.option, take, row.description)
+                     : app.add_option_function(row.option, take, row.description);
+  option->type_name(placeholder_of(row))->default_str(row.default_value);
+  if (!row.choices.empty())
+    option->check(one_of(row.choices));
+  if (row.type == value_type::count || row.type == value_type::real)
+    option->check({[](const std::string&) { return std::string{}; }, range_help(row.range)});
+  return row.is_required ? option->required() : option;
+}
+
+void add_arguments(command_spec& app, const argument_list& table) {
+  for (const auto& row : table)
+    if (!row.option.empty())
+      add_argument(app, row);
+}
+
+option_spec* add_duration(command_spec& app, const std::string& names,
                           std::optional<milliseconds>& target, const std::string& description) {
-  const auto read = [&target, name = names.substr(0, names.find(','))](const std::string& text) {
-    target = parse_duration(text);
-    if (!target)
-      throw CLI::ValidationError{
-          name, "`" + text + "` is not a duration such as 30 (seconds), 500ms, 5m or 1h30m"};
-  };
-  return app.add_option_function<std::string>(names, read, description)->type_name("DURATION");
+  return add_argument(app,
+                      argument{"", value_type::duration, description, &target}.as_option(names));
 }
 
-CLI::Option* add_size(CLI::App& app, const std::string& names, std::optional<std::uint64_t>& target,
+option_spec* add_size(command_spec& app, const std::string& names,
+                      std::optional<std::uint64_t>& target, const std::string& description) {
+  return add_argument(app, argument{"", value_type::size, description, &target}.as_option(names));
+}
+
+option_spec* add_when(command_spec& app, const std::string& names, std::optional<when>& target,
                       const std::string& description) {
-  const auto read = [&target, names](const std::string& text) {
-    const auto size = parse_size(text);
-    if (size.how != amount_is::fine)
-      throw CLI::ValidationError{names, "`" + printable(text, 80) +
-                                            "` is not a size such as 500000, 64KiB or 1.5GB"};
-    target = size.value;
-  };
-  return app.add_option_function<std::string>(names, read, description)->type_name("SIZE");
+  return add_argument(app, argument{"", value_type::when, description, &target}.as_option(names));
 }
 
-CLI::Option* add_when(CLI::App& app, const std::string& names, std::optional<when>& target,
-                      const std::string& description) {
-  auto* option = app.add_option_function<std::string>(
-      names, [&target](const std::string& text) { target = parse_when(text); }, description);
-  return option->type_name("DURATION|TIME")->check([](const std::string& text) {
-    return parse_when(text) ? std::string{} : when_wanted(text);
-  });
-}
-
-CLI::Option* add_compress(CLI::App& app, int& level) {
+option_spec* add_compress(command_spec& app, int& level) {
   const auto usual = producer_options{}.compression_level;
-  const CLI::callback_t take = [&level, usual](const CLI::results_t& given) {
-    level = given.back() == "true" ? usual : std::stoi(given.back());
-    return true;
+  const auto take = [&level, usual](const std::string& given) {
+    const auto levels = whole_number(compression_level_min, compression_level_max);
+    if (const auto why = given == "true" ? "" : levels.check(given); !why.empty())
+      throw option_error{"--compress", why};
+    level = given == "true" ? usual : std::stoi(given);
   };
-  const auto range = whole_number(compression_level_min, compression_level_max);
-  return app
-      .add_option("--compress", take,
-                  "Compress batches with zstd; --compress=LEVEL sets a level from 1 (fastest) to "
-                  "19 (smallest) (" +
-                      std::to_string(usual) + ")")
-      ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
-      ->expected(0) // a flag: without a value it is `true`
-      ->check([range](std::string text) { return text == "true" ? std::string{} : range(text); });
+  return app.add_flag_with_value(
+      "--compress", take,
+      "Compress batches with zstd; --compress=LEVEL sets a level from 1 (fastest) to "
+      "19 (smallest) (" +
+          std::to_string(usual) + ")");
 }
 
 void compress(producer_options& options, int level) {
@@ -156,7 +204,7 @@ void compress(producer_options& options, int level) {
   options.compression_level = level;
 }
 
-CLI::Validator whole_number(std::uint64_t low, std::uint64_t high) {
+described_check whole_number(std::uint64_t low, std::uint64_t high) {
   const auto check = [low, high](const std::string& text) {
     std::uint64_t value = 0;
     const auto* end = text.data() + text.size();
@@ -166,10 +214,10 @@ CLI::Validator whole_number(std::uint64_t low, std::uint64_t high) {
                 : "must be a whole number from " + grouped(low) + " to " + grouped(high) +
                       ", not `" + printable(text, 80) + "`";
   };
-  return {check, ""};
+  return {check, range_help({low, high})};
 }
 
-CLI::Validator number(double low, double high) {
+described_check number(double low, double high) {
   const auto check = [low, high](const std::string& text) {
     double value = 0;
     const auto* end = text.data() + text.size();
@@ -182,14 +230,10 @@ CLI::Validator number(double low, double high) {
   return {check, ""};
 }
 
-CLI::Validator name_of_something() {
-  const auto check = [](const std::string& text) {
-    return is_valid_name(text) ? std::string{}
-                               : "`" + printable(text, 80) +
-                                     "` is not a valid name: use 1 to 128 of a-z A-Z 0-9 . _ -, "
-                                     "not beginning with a dot";
-  };
-  return {check, ""};
+described_check name_of_something() {
+  return {[](const std::string& text) {
+    return store_value({"", value_type::name, ""}, text, {});
+  }};
 }
 
 bool confirmed_by_user(const std::string& question) {

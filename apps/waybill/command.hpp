@@ -3,12 +3,12 @@
 
 #include "apps/waybill/common/access.hpp"
 #include "apps/waybill/common/console.hpp"
+#include "apps/waybill/common/options.hpp"
 #include "apps/waybill/common/presence.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/argument.hpp"
 #include "net/admin/operation.hpp"
 #include "net/client/client.hpp"
-
-#include <CLI/CLI.hpp>
 
 #include <functional>
 #include <optional>
@@ -47,31 +47,33 @@ void report_error(context& c, std::string_view code, const std::string& detail, 
 void answer(const context& c, const json& object, const std::string& text);
 
 /// Checks of an option's value that say in words what is wanted, and what was given.
-[[nodiscard]] CLI::Validator whole_number(std::uint64_t low, std::uint64_t high);
-[[nodiscard]] CLI::Validator number(double low, double high);
+[[nodiscard]] described_check whole_number(std::uint64_t low, std::uint64_t high);
+[[nodiscard]] described_check number(double low, double high);
 /// Checks the name of a topic or a group.
-[[nodiscard]] CLI::Validator name_of_something();
+[[nodiscard]] described_check name_of_something();
+/// Adds the option of a row of a request's table (net/admin/requests.hpp).
+option_spec* add_argument(command_spec& app, admin::argument row);
+/// The same for every row that has an option.
+void add_arguments(command_spec& app, const admin::argument_list& table);
 /// An option whose value is a span of time; a wrong one is wrong usage. A bare number is seconds,
 /// in every command.
-CLI::Option* add_duration(CLI::App& app, const std::string& names,
+option_spec* add_duration(command_spec& app, const std::string& names,
                           std::optional<milliseconds>& target, const std::string& description);
 /// Likewise a size, as in config/amounts.hpp.
-CLI::Option* add_size(CLI::App& app, const std::string& names, std::optional<std::uint64_t>& target,
-                      const std::string& description);
+option_spec* add_size(command_spec& app, const std::string& names,
+                      std::optional<std::uint64_t>& target, const std::string& description);
 /// `--ledger FILE`, for commands whose client publishes or consumes.
-void add_ledger(CLI::App& app, context& c);
+void add_ledger(command_spec& app, context& c);
 /// Why the ledger file is incomplete; empty: the file is complete, or none is kept.
 [[nodiscard]] std::string ledger_trouble(client& depot);
 /// An option whose value is a span of time, or a time.
-CLI::Option* add_when(CLI::App& app, const std::string& names, std::optional<when>& target,
+option_spec* add_when(command_spec& app, const std::string& names, std::optional<when>& target,
                       const std::string& description);
 /// `--compress` or `--compress=LEVEL`. The option is a flag, so the next word is never taken for
 /// the level. `level` stays 0 unless the option is given.
-CLI::Option* add_compress(CLI::App& app, int& level);
+option_spec* add_compress(command_spec& app, int& level);
 /// Sets the compression that `--compress` asked for.
 void compress(producer_options& options, int level);
-/// `--from WHERE`, for commands that may make a group.
-void add_from(CLI::App& app, std::string& from);
 /// Call before using a group that may be new. A new group is announced, since a mistyped name makes
 /// one too. The group begins at `from`, a place as `waybill group seek` takes it; empty: at the
 /// oldest message.
@@ -85,40 +87,39 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
 /// Asks on the terminal. @throws usage_error when there is no terminal
 [[nodiscard]] bool confirmed_by_user(const std::string& question);
 
-/// What the program is, in a line.
-inline constexpr const char* summary =
-    "Waybill: publish, consume and manage messages that are never lost.";
-/// Adds the global options and all commands to an empty `app`. `c` outlives `app`.
-void add_all_commands(CLI::App& app, context& c);
+/// The program, with its global options and all commands. `c` outlives it.
+[[nodiscard]] std::unique_ptr<command_spec> all_commands(context& c);
+/// Parses the arguments, runs the chosen command, and reports its error.
+[[nodiscard]] status run_command_line(context& c, int argc, char** argv);
 // Each adds its commands to `app`.
-void add_topic_commands(CLI::App& app, context& c);
-void add_publish_command(CLI::App& app, context& c);
-void add_consume_command(CLI::App& app, context& c);
-void add_browse_command(CLI::App& app, context& c);
-void add_export_command(CLI::App& app, context& c);
-void add_import_command(CLI::App& app, context& c);
-void add_copy_command(CLI::App& app, context& c);
-void add_group_commands(CLI::App& app, context& c);
-void add_seek_command(CLI::App& group, context& c);  ///< of `group`
-void add_purge_command(CLI::App& topic, context& c); ///< of `topic`
-void add_dlq_commands(CLI::App& app, context& c);
-void add_audit_command(CLI::App& app, context& c);
-void add_verify_command(CLI::App& app, context& c);
-void add_lost_command(CLI::App& app, context& c);
-void add_trace_command(CLI::App& app, context& c);
-void add_alarms_command(CLI::App& app, context& c);
-void add_bench_commands(CLI::App& app, context& c);
-void add_user_commands(CLI::App& app, context& c);
-void add_user_views(CLI::App& user, context& c); ///< of `user`: the commands that only read
-void add_login_commands(CLI::App& app, context& c);
-void add_certs_commands(CLI::App& app, context& c);
-void add_node_commands(CLI::App& app, context& c);
-void add_partition_commands(CLI::App& app, context& c);
-void add_rebalance_command(CLI::App& app, context& c);
-void add_relay_command(CLI::App& app, context& c);
-void add_outbox_commands(CLI::App& app, context& c);
-void add_inbox_commands(CLI::App& app, context& c);
-void add_amqp_commands(CLI::App& app, context& c);
-void add_cluster_commands(CLI::App& app, context& c);
+void add_topic_commands(command_spec& app, context& c);
+void add_publish_command(command_spec& app, context& c);
+void add_consume_command(command_spec& app, context& c);
+void add_browse_command(command_spec& app, context& c);
+void add_export_command(command_spec& app, context& c);
+void add_import_command(command_spec& app, context& c);
+void add_copy_command(command_spec& app, context& c);
+void add_group_commands(command_spec& app, context& c);
+void add_seek_command(command_spec& group, context& c);  ///< of `group`
+void add_purge_command(command_spec& topic, context& c); ///< of `topic`
+void add_dlq_commands(command_spec& app, context& c);
+void add_audit_command(command_spec& app, context& c);
+void add_verify_command(command_spec& app, context& c);
+void add_lost_command(command_spec& app, context& c);
+void add_trace_command(command_spec& app, context& c);
+void add_alarms_command(command_spec& app, context& c);
+void add_bench_commands(command_spec& app, context& c);
+void add_user_commands(command_spec& app, context& c);
+void add_user_views(command_spec& user, context& c); ///< of `user`: the commands that only read
+void add_login_commands(command_spec& app, context& c);
+void add_certs_commands(command_spec& app, context& c);
+void add_node_commands(command_spec& app, context& c);
+void add_partition_commands(command_spec& app, context& c);
+void add_rebalance_command(command_spec& app, context& c);
+void add_relay_command(command_spec& app, context& c);
+void add_outbox_commands(command_spec& app, context& c);
+void add_inbox_commands(command_spec& app, context& c);
+void add_amqp_commands(command_spec& app, context& c);
+void add_cluster_commands(command_spec& app, context& c);
 
 } // namespace waybill::cli

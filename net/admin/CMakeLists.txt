@@ -3,6 +3,7 @@ add_library(waybill_admin STATIC
   answer_json.cpp answer_schema.cpp blocking_api.cpp duration.cpp invisible.cpp letter_id.cpp operation.cpp text.cpp when.cpp
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
+  argument.cpp given_arguments.cpp requests.cpp
   upgrading.cpp edges.cpp)
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -5,15 +5,9 @@
 
 namespace waybill::admin {
 
-namespace {
-
-constexpr std::chrono::hours longest{10'000 * 24};
-
-} // namespace
-
 std::optional<milliseconds> parse_duration(std::string_view text) {
   const auto span = parse_span(text);
-  if (span.how != amount_is::fine || span.value > longest)
+  if (span.how != amount_is::fine || span.value > duration_max)
     return std::nullopt;
   return std::chrono::floor<milliseconds>(span.value + std::chrono::microseconds{500});
 }

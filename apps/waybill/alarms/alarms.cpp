@@ -219,7 +219,7 @@ status alarms(context& c, const alarms_settings& s) {
 
 } // namespace
 
-void add_alarms_command(CLI::App& app, context& c) {
+void add_alarms_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("alarms", "List the active alarms (alerts) of all nodes");
   auto s = std::make_shared<alarms_settings>();
   command->add_flag("-f,--follow", s->follow,

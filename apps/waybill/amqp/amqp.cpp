@@ -63,7 +63,7 @@ status list_queues(context& c) {
 
 } // namespace
 
-void add_amqp_commands(CLI::App& app, context& c) {
+void add_amqp_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand("amqp", "List the exchanges and queues of AMQP 0-9-1 clients");
   all.require_subcommand(1);
   all.footer("Example: waybill amqp queues");

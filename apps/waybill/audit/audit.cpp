@@ -266,7 +266,7 @@ private:
 
 } // namespace
 
-void add_audit_command(CLI::App& app, context& c) {
+void add_audit_command(command_spec& app, context& c) {
   auto* command =
       app.add_subcommand("audit", "Check that every confirmed message is accounted for");
   auto topic = std::make_shared<std::string>();
@@ -276,8 +276,7 @@ void add_audit_command(CLI::App& app, context& c) {
   command->add_flag("--deep", *deep, "Audit every replica, not only the leaders");
   auto files = std::make_shared<std::vector<std::string>>();
   command->add_option("--with", *files, "Compare with a ledger that a client wrote with --ledger")
-      ->type_name("FILE")
-      ->allow_extra_args(false);
+      ->type_name("FILE");
   command->footer(audit_explanation);
   command->callback([topic, deep, files, &c] {
     c.run = [topic, deep, files, &c] {

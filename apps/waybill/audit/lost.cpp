@@ -174,7 +174,7 @@ private:
 
 } // namespace
 
-void add_lost_command(CLI::App& app, context& c) {
+void add_lost_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand(
       "lost", "After a restore, find messages that only an old data directory has");
   auto s = std::make_shared<lost_settings>();

@@ -80,7 +80,7 @@ status trace(context& c, const trace_settings& s) {
 
 } // namespace
 
-void add_trace_command(CLI::App& app, context& c) {
+void add_trace_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("trace", "Show the history of a message");
   auto s = std::make_shared<trace_settings>();
   command->add_option("MESSAGE", s->what, "TOPIC/PARTITION/OFFSET, or with --key a topic")

@@ -186,7 +186,7 @@ private:
 
 } // namespace
 
-void add_verify_command(CLI::App& app, context& c) {
+void add_verify_command(command_spec& app, context& c) {
   auto* command =
       app.add_subcommand("verify", "Check that the messages of receipts are in the log");
   auto s = std::make_shared<verify_settings>();

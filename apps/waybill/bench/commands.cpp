@@ -34,7 +34,7 @@ status run(context& c, wanted w) {
   return found.faults.empty() ? status::done : status::failed;
 }
 
-void add_number(CLI::App& command, const char* name, std::uint32_t& target, std::uint64_t most,
+void add_number(command_spec& command, const char* name, std::uint32_t& target, std::uint64_t most,
                 const char* about) {
   command.add_option(name, target, about)
       ->type_name("N")
@@ -43,7 +43,7 @@ void add_number(CLI::App& command, const char* name, std::uint32_t& target, std:
 }
 
 /// The options that every workload has.
-void add_common(CLI::App& command, const std::shared_ptr<wanted>& w) {
+void add_common(command_spec& command, const std::shared_ptr<wanted>& w) {
   const bool is_stamped = bench::has_consumer(w->what.what);
   command.add_option("--size", w->what.size, "Message body size in bytes")
       ->type_name("N")
@@ -74,7 +74,7 @@ void add_common(CLI::App& command, const std::shared_ptr<wanted>& w) {
 }
 
 /// For the workloads in which several messages are under way together.
-void add_window(CLI::App& command, const std::shared_ptr<wanted>& w) {
+void add_window(command_spec& command, const std::shared_ptr<wanted>& w) {
   add_number(command, "--window", w->what.window, 10'000'000,
              "Maximum unconfirmed messages per producer");
   add_number(command, "--batch", w->what.batch, 10'000, "Maximum messages per batch");
@@ -91,7 +91,7 @@ struct about {
   const char* example;
 };
 
-CLI::App& add(CLI::App& app, context& c, const std::shared_ptr<wanted>& w, const about& a) {
+command_spec& add(command_spec& app, context& c, const std::shared_ptr<wanted>& w, const about& a) {
   auto& command = *app.add_subcommand(a.name, a.description);
   add_common(command, w);
   command.footer(std::string{"Example: "} + a.example);
@@ -105,7 +105,7 @@ std::shared_ptr<wanted> usual(workload what) {
 
 } // namespace
 
-void add_bench_commands(CLI::App& app, context& c) {
+void add_bench_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand("bench", "Benchmark a node and compare it with the raw disk");
   all.require_subcommand(1);
   all.footer("Each benchmark creates its own topics and deletes them afterwards. --json prints a "

@@ -196,7 +196,7 @@ status browse(context& c, const browse_settings& s) {
 
 } // namespace
 
-void add_browse_command(CLI::App& app, context& c) {
+void add_browse_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("browse", "Show messages without consuming them");
   auto s = std::make_shared<browse_settings>();
   command->add_option("TOPIC", s->what, "A topic, or one message: TOPIC/PARTITION/OFFSET")
@@ -216,7 +216,7 @@ void add_browse_command(CLI::App& app, context& c) {
       ->check(whole_number(1, std::numeric_limits<std::uint64_t>::max()));
   command->add_flag("-f,--follow", s->follow, "Keep showing new messages until interrupted");
   command->add_option("--format", s->format, "text, raw (bodies) or json")
-      ->check(CLI::IsMember({"text", "raw", "json"}))
+      ->check(one_of({"text", "raw", "json"}))
       ->capture_default_str();
   command->footer(browse_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return browse(c, *s); }; });

@@ -6,6 +6,7 @@
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/cluster.hpp"
+#include "net/admin/requests.hpp"
 
 #include <algorithm>
 
@@ -36,7 +37,6 @@ Exit status: 0 everything is served, or --dry-run succeeded; 1 something is not 
 
 struct adopt_settings {
   adoption_wish wish;
-  std::vector<std::string> names;
   bool yes = false;
 };
 
@@ -87,7 +87,6 @@ std::string to_text(const adoption_info& told) {
 }
 
 status adopt(context& c, adopt_settings s) {
-  s.wish.names = new_names(s.names);
   client depot = c.connect();
   auto plan = s.wish;
   plan.dry_run = true;
@@ -117,18 +116,11 @@ status adopt(context& c, adopt_settings s) {
 
 } // namespace
 
-void add_adopt_command(CLI::App& group, context& c) {
+void add_adopt_command(command_spec& group, context& c) {
   auto s = std::make_shared<adopt_settings>();
   auto* command = group.add_subcommand(
       "adopt", "Recover replicas that ZooKeeper has no record of, or those of a single node");
-  command->add_option("TOPIC", s->wish.topics, "Only these topics, by name or id (default: all)");
-  command->add_flag("--dry-run", s->wish.dry_run, "Show the plan without changing anything");
-  command->add_option("--as", s->names, "Rename a topic whose name is already in use")
-      ->type_name("TOPIC=NAME")
-      ->allow_extra_args(false);
-  command->add_option("--replicas", s->wish.replicas, "Replicas per partition (default: as before)")
-      ->type_name("N")
-      ->check(whole_number(1, 100));
+  add_arguments(*command, adopt_arguments(s->wish));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(adopt_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return adopt(c, *s); }; });

@@ -6,6 +6,6 @@
 
 namespace waybill::cli::cluster {
 
-void add_adopt_command(CLI::App& group, context& c);
+void add_adopt_command(command_spec& group, context& c);
 
 } // namespace waybill::cli::cluster

@@ -65,13 +65,13 @@ status list(context& c, const target& t) {
   return status::done;
 }
 
-void add_directory(CLI::App& command, std::string& directory) {
+void add_directory(command_spec& command, std::string& directory) {
   command.add_option("--dir", directory, "The cluster's directory")
       ->type_name("DIR")
       ->capture_default_str();
 }
 
-CLI::Validator name_of_process() {
+described_check name_of_process() {
   const auto check = [](const std::string& text) {
     const bool is_node = text.size() == 1 && text.front() >= '1' && text.front() <= '9';
     return is_node || text == "zookeeper"
@@ -82,7 +82,7 @@ CLI::Validator name_of_process() {
   return {check, ""};
 }
 
-void add_up(CLI::App& all, context& c) {
+void add_up(command_spec& all, context& c) {
   auto o = std::make_shared<up_options>();
   auto* up = all.add_subcommand("up", "Run a local cluster until Ctrl-C");
   up->add_option("--nodes", o->nodes, "Number of nodes (3, or as many as the directory has)")
@@ -95,8 +95,7 @@ void add_up(CLI::App& all, context& c) {
       ->type_name("PORT")
       ->check(whole_number(1'024, 65'535 - cluster::ports_per_cluster));
   up->add_option("--set", o->settings, "A setting for every node; see waybilld --help-all")
-      ->type_name("KEY=VALUE")
-      ->allow_extra_args(false);
+      ->type_name("KEY=VALUE");
   up->add_option("--waybilld", o->waybilld, "Path of waybilld (default: next to this program)")
       ->type_name("FILE");
   up->footer(
@@ -111,7 +110,7 @@ void add_up(CLI::App& all, context& c) {
 
 } // namespace
 
-void add_cluster_commands(CLI::App& app, context& c) {
+void add_cluster_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand(
       "cluster", "Check or upgrade a cluster, or run a local one to test failures");
   all.require_subcommand(1);

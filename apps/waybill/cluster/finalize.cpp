@@ -3,6 +3,7 @@
 
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/upgrading.hpp"
 
 #include <atomic>
@@ -48,11 +49,11 @@ status finalize(context& c, const admin::finalize_options& options) {
 
 } // namespace
 
-void add_finalize_command(CLI::App& group, context& c) {
+void add_finalize_command(command_spec& group, context& c) {
   auto options = std::make_shared<admin::finalize_options>();
   auto* command = group.add_subcommand(
       "finalize", "Complete a rolling upgrade and enable the new features; irreversible");
-  command->add_flag("--dry-run", options->dry_run, "Run the checks and the audit; change nothing");
+  add_arguments(*command, finalize_arguments(*options));
   command->footer(finalize_explanation);
   command->callback([options, &c] { c.run = [options, &c] { return finalize(c, *options); }; });
 }

@@ -5,6 +5,6 @@
 
 namespace waybill::cli::cluster {
 
-void add_finalize_command(CLI::App& group, context& c);
+void add_finalize_command(command_spec& group, context& c);
 
 } // namespace waybill::cli::cluster

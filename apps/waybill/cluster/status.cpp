@@ -161,7 +161,7 @@ status show(context& c) {
 
 } // namespace
 
-void add_status_command(CLI::App& group, context& c) {
+void add_status_command(command_spec& group, context& c) {
   auto* command = group.add_subcommand("status", "Show the health of a cluster");
   command->footer("Shows partitions waiting for replicas, the nodes and what they lead, offline "
                   "and under-replicated partitions, and the alarms of all reachable nodes. "

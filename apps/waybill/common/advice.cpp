@@ -78,16 +78,15 @@ std::string usage_text(const CLI::App& app, const std::string& what) {
   return sentence(what) + " See `" + full_name(chosen_command(app)) + " --help`.";
 }
 
-std::string usage_text(const CLI::App& app, const CLI::ParseError& e) {
+std::string parse_error_text(const CLI::App& app, const std::string& what) {
   const auto& command = chosen_command(app);
   if (const auto word = unknown_word(app, true); !word.empty())
     return usage_text(app, unknown_option_text(command, word));
   std::vector<std::string> known;
   for (const auto* each : command.get_subcommands([](const CLI::App*) { return true; }))
     known.push_back(each->get_name());
-  return usage_text(app, known.empty()
-                             ? e.what()
-                             : unknown_command_text(command, unknown_word(app, false), known));
+  return usage_text(
+      app, known.empty() ? what : unknown_command_text(command, unknown_word(app, false), known));
 }
 
 std::string what_was_meant(context& c, const CLI::App& app, ec code) {

@@ -31,8 +31,8 @@ void add_others(const char* words, const std::set<CLI::Option*>& others, option_
     to.others.push_back(words + joined(names, ", "));
 }
 
-/// The parser's type is a word, a colon, and what its checks say of themselves: `N:UINT in [1 -
-/// 5]`, `TEXT:{raw,json}`.
+/// The parser's type is a word, a colon, and what its checks say of themselves: `N:1 to 5`,
+/// `TEXT:{raw,json}`.
 void read_type(const std::string& type, option_facts& to) {
   const auto colon = type.find(':');
   to.value = type.substr(0, colon);
@@ -42,8 +42,7 @@ void read_type(const std::string& type, option_facts& to) {
     return;
   const auto check = type.substr(colon + 1);
   if (!check.starts_with('{') || !check.ends_with('}')) {
-    if (const auto range = check.find(" in ["); range != std::string::npos)
-      to.others.push_back(check.substr(range + 1));
+    to.others.push_back(check);
     return;
   }
   const auto words = check.substr(1, check.size() - 2);

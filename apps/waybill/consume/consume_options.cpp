@@ -1,5 +1,6 @@
 // The options of `waybill consume`, and its explanation.
 #include "apps/waybill/consume/consume.hpp"
+#include "net/admin/requests.hpp"
 
 namespace waybill::cli {
 
@@ -97,7 +98,7 @@ std::string objection_to_empty(const std::string& text) {
   return text.empty() ? "must not be empty" : "";
 }
 
-void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look) {
+void add_work_options(command_spec& command, consume_settings& s, option_spec* look) {
   auto* exec = command.add_option("--exec", s.exec, "Run this shell command for each message")
                    ->type_name("CMD")
                    ->excludes(look);
@@ -106,11 +107,11 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
                                  "Pass each message to this long-running program as a JSON line")
                      ->type_name("PROGRAM")
                      ->check(objection_to_empty)
-                     ->excludes(look, exec);
+                     ->excludes({look, exec});
   auto* post = command.add_option("--post", s.post, "POST each message to this URL")
                    ->type_name("URL")
                    ->check(objection_to_empty)
-                   ->excludes(look, exec, worker);
+                   ->excludes({look, exec, worker});
   command
       .add_option("--post-headers", s.post_headers,
                   "File with `Name: value` headers to add to each request")
@@ -126,9 +127,8 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
                   .add_option("--sql", s.sql,
                               "Run this statement in the inbox database, exactly once per message")
                   ->type_name("STATEMENT")
-                  ->allow_extra_args(false)
                   ->needs(inbox)
-                  ->excludes(look, exec, worker, post);
+                  ->excludes({look, exec, worker, post});
   command
       .add_option("--batch,--together", s.together,
                   "Maximum messages per --sql transaction or --worker line")
@@ -136,7 +136,7 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
       ->check(whole_number(1, 1'000));
   command.add_option("--jobs", s.jobs, "Number of messages processed concurrently (1)")
       ->type_name("N")
-      ->check(CLI::Range(1u, 1'000u));
+      ->check(whole_number(1, 1'000));
   add_duration(command, "--exec-timeout", s.exec_timeout,
                "Abort and fail an attempt that takes longer (--post, --sql: 60s)");
   command
@@ -148,7 +148,7 @@ void add_work_options(CLI::App& command, consume_settings& s, CLI::Option* look)
 }
 
 /// Checks what the parser of options cannot see. @throws usage_error
-void check_work_options(const CLI::App& command, const consume_settings& s) {
+void check_work_options(const command_spec& command, const consume_settings& s) {
   for (const std::string name : {"--jobs", "--exec-timeout", "--dead-letter-on", "--inbox"})
     if (!s.has_work() && command.count(name) > 0)
       throw usage_error{name + " requires --exec, --worker, --post or --sql"};
@@ -165,7 +165,7 @@ void check_work_options(const CLI::App& command, const consume_settings& s) {
 
 } // namespace
 
-void add_consume_command(CLI::App& app, context& c) {
+void add_consume_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand(
       "consume", "Receive messages, print or process them, and acknowledge them");
   auto s = std::make_shared<consume_settings>();
@@ -173,11 +173,11 @@ void add_consume_command(CLI::App& app, context& c) {
   command->add_option("-g,--group", s->group, "The consumer group; created if it does not exist")
       ->type_name("GROUP")
       ->required();
-  add_from(*command, s->from);
+  add_argument(*command, from_argument(s->from));
   command->add_option("-n,--max", s->max, "Exit after N messages")->type_name("N");
   add_duration(*command, "--idle-exit", s->idle_exit, "Exit after this long without a message");
   command->add_option("--format", s->format, "raw (bodies) or json; with --json: json")
-      ->check(CLI::IsMember({"raw", "json"}));
+      ->check(one_of({"raw", "json"}));
   auto* look = command->add_flag("--no-ack", s->no_ack,
                                  "Peek: requeue all messages without counting an attempt");
   add_work_options(*command, *s, look);
@@ -185,7 +185,7 @@ void add_consume_command(CLI::App& app, context& c) {
       ->add_option("--prefetch,--credit", s->credit,
                    "Maximum unacked messages (1,000; with --exec, twice --jobs)")
       ->type_name("N")
-      ->check(CLI::Range(1u, 100'000u));
+      ->check(whole_number(1, 100'000));
   command->add_option("--ids", s->ids, "Write the id of each printed message to this file")
       ->type_name("FILE");
   command->add_option("--name", s->name,

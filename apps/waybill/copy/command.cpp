@@ -226,7 +226,7 @@ private:
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
 };
 
-void add_target_options(CLI::App& command, copy_settings& s) {
+void add_target_options(command_spec& command, copy_settings& s) {
   auto& to = s.to_access.given;
   command.add_option("--to-server", s.to_servers, "The target's nodes, as for --server")
       ->type_name("HOST");
@@ -256,7 +256,7 @@ void add_target_options(CLI::App& command, copy_settings& s) {
 
 } // namespace
 
-void add_copy_command(CLI::App& app, context& c) {
+void add_copy_command(command_spec& app, context& c) {
   auto* command =
       app.add_subcommand("copy", "Copy messages to another topic or cluster, without duplicates");
   auto s = std::make_shared<copy_settings>();

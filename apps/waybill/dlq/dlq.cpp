@@ -9,6 +9,7 @@
 #include "apps/waybill/group/backlog.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/groups.hpp"
+#include "net/admin/requests.hpp"
 
 #include <limits>
 
@@ -201,41 +202,14 @@ status purge(context& c, const settings& s) {
   return move_letters(c, depot, s, letter_action::purge, "purged");
 }
 
-void add_choice(CLI::App& command, letter_choice& choice) {
-  command.add_option("--why", choice.why, "Only dead letters with this cause")
-      ->type_name("WHY")
-      ->check(CLI::IsMember(std::vector<std::string>{letter_whys.begin(), letter_whys.end()}));
-  command.add_option("--reason", choice.reason, "Only those whose reason contains this text")
-      ->type_name("TEXT");
-  command
-      .add_option("--pattern,--shape", choice.shapes,
-                  "Only those whose reason matches this pattern, with ‹id› for each number or id; "
-                  "repeatable")
-      ->type_name("PATTERN")
-      ->allow_extra_args(false);
-  add_when(command, "--since", choice.since,
-           "Only those dead-lettered since this time, or within this duration");
-  command.add_option("-k,--key", choice.key, "Only those with this message key");
+void add_moving(command_spec& command, settings& s, const argument_list& table) {
+  add_arguments(command, table);
+  add_argument(command,
+               argument{"id", value_type::text, "The same as ID", &s.ids}.as_option("--id", "ID"));
 }
 
-void add_moving(CLI::App& command, settings& s) {
-  command.add_option("ID", s.ids, "TOPIC/PARTITION/OFFSET or PARTITION/OFFSET");
-  command
-      .add_option_function<std::vector<std::string>>(
-          "--id",
-          [&s](const std::vector<std::string>& more) {
-            s.ids.insert(s.ids.end(), more.begin(), more.end());
-          },
-          "The same as ID")
-      ->type_name("ID")
-      ->allow_extra_args(false);
-  add_choice(command, s.choice);
-  command.add_flag("--all", s.all, "All current dead letters");
-  command.add_flag("--dry-run", s.dry_run,
-                   "List the selected dead letters without changing anything");
-}
-
-CLI::App* add(CLI::App& dlq, const std::string& name, const std::string& about, settings& s) {
+command_spec* add(command_spec& dlq, const std::string& name, const std::string& about,
+                  settings& s) {
   auto* command = dlq.add_subcommand(name, about);
   command->add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
   command->add_option("-g,--group", s.group, "The group that the dead letters belong to")
@@ -247,7 +221,7 @@ CLI::App* add(CLI::App& dlq, const std::string& name, const std::string& about, 
 
 } // namespace
 
-void add_dlq_commands(CLI::App& app, context& c) {
+void add_dlq_commands(command_spec& app, context& c) {
   auto* dlq = app.add_subcommand("dlq", "List, inspect, redrive and delete dead letters");
   dlq->require_subcommand(1);
   dlq->footer("Example: waybill dlq list orders --group billing");
@@ -257,7 +231,7 @@ void add_dlq_commands(CLI::App& app, context& c) {
   all->add_option("-n,--max,--limit", s->limit, "List at most N")
       ->type_name("N")
       ->check(whole_number(0, std::numeric_limits<std::uint64_t>::max()));
-  add_choice(*all, s->choice);
+  add_arguments(*all, letter_filter_arguments(s->choice));
   all->footer(
       "ATTEMPTS is the number of failed deliveries, and AGE the time since the message became a "
       "dead letter. `waybill dlq show` prints the full reason, and --json prints all fields.\n"
@@ -266,9 +240,7 @@ void add_dlq_commands(CLI::App& app, context& c) {
   all->callback([s, &c] { c.run = [s, &c] { return list(c, *s); }; });
 
   auto* one = add(*dlq, "show", "Show dead letters in full", *s);
-  one->add_option("ID", s->ids, "TOPIC/PARTITION/OFFSET or PARTITION/OFFSET");
-  add_choice(*one, s->choice);
-  one->add_flag("--all", s->all, "All current dead letters");
+  add_arguments(*one, select_letters_arguments(*s));
   one->footer("Examples: waybill dlq show orders --group billing orders/0/17\n"
               "          waybill dlq show orders --group billing --key order-17");
   one->callback([s, &c] { c.run = [s, &c] { return show(c, *s); }; });
@@ -276,24 +248,9 @@ void add_dlq_commands(CLI::App& app, context& c) {
   auto* back =
       add(*dlq, "redrive",
           "Send dead letters back to their group or to another topic, and print their new ids", *s);
-  add_moving(*back, *s);
-  back->add_option_function<std::string>(
-          "--to",
-          [s](const std::string& text) {
-            s->to = parse_redrive_target(text);
-            if (!s->to)
-              throw CLI::ValidationError{
-                  "--to", "`" + text + "` is not a valid target: use TOPIC or TOPIC/PARTITION"};
-          },
-          "Send to this topic instead, for all its groups; without a partition, the key selects "
-          "one")
-      ->type_name("TOPIC[/PARTITION]");
-  back->add_flag("--again", s->again, "Resend those that are in doubt, at the risk of duplicates");
+  add_moving(*back, *s, redrive_arguments(*s));
   back->add_flag("--give-up", s->give_up,
                  "Cancel the transfer of those in doubt; they remain dead letters");
-  back->add_option("--rate", s->rate, "Maximum messages per second")
-      ->type_name("N")
-      ->check(whole_number(1, 1'000'000));
   back->footer(
       "Redriven messages get new offsets, and keep their original id in the header "
       "waybill-original-id. Messages that become dead letters after the command has started are "
@@ -310,7 +267,7 @@ void add_dlq_commands(CLI::App& app, context& c) {
   back->callback([s, &c] { c.run = [s, &c] { return redrive(c, *s); }; });
 
   auto* gone = add(*dlq, "purge", "Permanently delete dead letters, after confirmation", *s);
-  add_moving(*gone, *s);
+  add_moving(*gone, *s, move_letters_arguments(*s));
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   gone->footer("Example: waybill dlq purge orders --group billing orders/0/17 --yes");
   gone->callback([s, &c] { c.run = [s, &c] { return purge(c, *s); }; });

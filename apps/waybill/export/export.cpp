@@ -174,7 +174,7 @@ private:
 
 } // namespace
 
-void add_export_command(CLI::App& app, context& c) {
+void add_export_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("export", "Write messages to a file without consuming them");
   auto s = std::make_shared<export_settings>();
   command->add_option("TOPIC", s->topic, "The topic to export")

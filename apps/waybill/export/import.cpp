@@ -273,7 +273,7 @@ private:
 
 } // namespace
 
-void add_import_command(CLI::App& app, context& c) {
+void add_import_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("import", "Publish the messages of a file written by export");
   auto s = std::make_shared<import_settings>();
   command->add_option("TOPIC", s->topic, "The topic to publish to")

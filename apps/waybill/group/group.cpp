@@ -6,6 +6,7 @@
 #include "apps/waybill/group/backlog.hpp"
 #include "apps/waybill/group/why_text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/requests.hpp"
 
 #include <algorithm>
 
@@ -13,12 +14,9 @@ namespace waybill::cli {
 
 namespace {
 
-struct group_settings {
-  std::string topic, group, from;
-  std::optional<milliseconds> lease, delay, delay_max;
-  std::optional<std::uint32_t> attempts;
-  std::optional<double> factor, jitter;
-  bool ordered = false, unordered = false;
+struct group_settings : group_request {
+  std::string topic, group;
+  bool unordered = false;
   bool yes = false;
 };
 
@@ -147,15 +145,9 @@ bool is_known_to_be_new(client& depot, const group_settings& s) {
 
 status set(context& c, const group_settings& s) {
   client depot = c.connect();
-  policy_change change;
-  change.lease = s.lease;
-  change.delay = s.delay;
-  change.delay_max = s.delay_max;
-  change.attempts_max = s.attempts;
-  change.factor = s.factor;
-  change.jitter = s.jitter;
-  if (s.ordered || s.unordered)
-    change.ordered = s.ordered;
+  auto change = s.policy;
+  if (s.unordered)
+    change.ordered = false;
   const bool is_new = s.from.empty() ? !c.json_wanted && is_known_to_be_new(depot, s)
                                      : begin_group(c, depot, s.topic, s.group, s.from);
   depot.set_group(s.topic, s.group, change);
@@ -179,32 +171,17 @@ status remove(context& c, const group_settings& s) {
   return status::done;
 }
 
-void add_names(CLI::App& command, group_settings& s) {
+void add_names(command_spec& command, group_settings& s) {
   command.add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
   command.add_option("GROUP", s.group, "The group")->required()->check(name_of_something());
 }
 
-void add_set_command(CLI::App& group, context& c, const std::shared_ptr<group_settings>& s) {
+void add_set_command(command_spec& group, context& c, const std::shared_ptr<group_settings>& s) {
   auto* change =
       group.add_subcommand("set", "Set a group's delivery policy; creates the group if needed");
   add_names(*change, *s);
-  add_duration(*change, "--lease", s->lease,
-               "Time within which a consumer must acknowledge a message");
-  change
-      ->add_option("--attempts", s->attempts,
-                   "Delivery attempts before a message becomes a dead letter")
-      ->check(whole_number(1, 1'000'000));
-  add_duration(*change, "--delay", s->delay, "Delay before the first retry");
-  change->add_option("--factor", s->factor, "Factor by which the delay grows with each retry")
-      ->check(number(1, 100));
-  add_duration(*change, "--max-delay", s->delay_max, "Maximum delay between retries");
-  change->add_option("--jitter", s->jitter, "Random fraction of the delay, from 0 to 1")
-      ->check(number(0, 1));
-  auto* ordered =
-      change->add_flag("--ordered", s->ordered,
-                       "Deliver each key's messages in order, one at a time, to one consumer");
-  change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes(ordered);
-  add_from(*change, s->from);
+  add_arguments(*change, set_group_arguments(*s));
+  change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes("--ordered");
   change->footer("Omitted settings stay unchanged. A group becomes ordered once it has no unacked "
                  "messages; until then it gets no new ones. BLOCKED in `group describe` counts the "
                  "messages that wait for an earlier one with the same key.\n"
@@ -214,7 +191,7 @@ void add_set_command(CLI::App& group, context& c, const std::shared_ptr<group_se
 
 } // namespace
 
-void add_group_commands(CLI::App& app, context& c) {
+void add_group_commands(command_spec& app, context& c) {
   auto* group = app.add_subcommand("group", "Inspect, configure, seek and delete consumer groups");
   group->require_subcommand(1);
   group->footer("Example: waybill group list orders");

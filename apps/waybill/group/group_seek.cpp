@@ -6,6 +6,7 @@
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/groups.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/seeking.hpp"
 #include "net/admin/topics.hpp"
 
@@ -101,14 +102,6 @@ Examples: waybill group seek orders billing latest --dry-run
 
 } // namespace
 
-void add_from(CLI::App& command, std::string& from) {
-  command
-      .add_option(
-          "--from", from,
-          "Where a new group starts: earliest, latest, a TIME, or a DURATION ago (earliest)")
-      ->type_name("POSITION");
-}
-
 std::string missed_by_new_group(client& depot, const std::string& topic, const std::string& group) {
   try {
     const auto before = depot.describe_topic(topic);
@@ -156,21 +149,13 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
   return begins;
 }
 
-void add_seek_command(CLI::App& group, context& c) {
+void add_seek_command(command_spec& group, context& c) {
   auto s = std::make_shared<seek_settings>();
   auto* command =
       group.add_subcommand("seek", "Reset a group's offsets, to replay or skip messages");
   command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
   command->add_option("GROUP", s->group, "The group")->required()->check(name_of_something());
-  command
-      ->add_option("POSITION", s->target, "earliest, latest, an OFFSET, a TIME, or a DURATION ago")
-      ->required();
-  command->add_option("-p,--partition", s->partition, "Only this partition");
-  command->add_flag("--dry-run", s->dry_run,
-                    "Show what would be skipped and replayed, without changing anything");
-  command->add_flag("--permanent,--for-good", s->for_good,
-                    "Skip permanently, including messages skipped there earlier, so that they can "
-                    "be deleted from disk immediately");
+  add_arguments(*command, seek_arguments(*s));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(seek_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return seek_group(c, *s); }; });

@@ -8,6 +8,7 @@
 #include "apps/waybill/node/partition_moves.hpp"
 #include "net/admin/cluster.hpp"
 #include "net/admin/placement.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/upgrading.hpp"
 
 namespace waybill::cli {
@@ -63,7 +64,7 @@ status drain(context& c, const drain_wish& s) {
   return status::done;
 }
 
-void add_standing(CLI::App& command, context& c, node_standing how) {
+void add_standing(command_spec& command, context& c, node_standing how) {
   auto node = std::make_shared<std::string>();
   command.add_option("NODE", *node, "The node's name")->required()->check(name_of_something());
   command.callback([node, &c, how] {
@@ -79,7 +80,7 @@ void add_standing(CLI::App& command, context& c, node_standing how) {
 
 } // namespace
 
-void add_node_commands(CLI::App& app, context& c) {
+void add_node_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand("node", "List, drain and ban the nodes of a cluster");
   all.require_subcommand(1);
   all.footer("Example: waybill node list");
@@ -94,10 +95,7 @@ void add_node_commands(CLI::App& app, context& c) {
 
   auto* empty = all.add_subcommand("drain", "Move all replicas of a node to other nodes");
   empty->add_option("NODE", s->node, "The node's name")->required();
-  empty->add_flag("--fewer-replicas", s->fewer,
-                  "If every other node already has a replica, run with one fewer until a rebalance "
-                  "can place it");
-  add_within(*empty, s->within);
+  add_arguments(*empty, drain_arguments(*s));
   empty->footer(
       "Leadership and replicas move to other nodes while clients keep working. Stop the node as "
       "soon as the command returns, because new topics may place replicas on it again.\n"

@@ -85,7 +85,7 @@ status run_can_stop(context& c, const can_stop_options& options) {
 
 } // namespace
 
-void add_can_stop_command(CLI::App& node, context& c) {
+void add_can_stop_command(command_spec& node, context& c) {
   auto options = std::make_shared<can_stop_options>();
   auto* command =
       node.add_subcommand("can-stop", "Check whether this machine's node is safe to restart");

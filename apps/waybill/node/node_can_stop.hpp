@@ -5,6 +5,6 @@
 
 namespace waybill::cli {
 
-void add_can_stop_command(CLI::App& node, context& c);
+void add_can_stop_command(command_spec& node, context& c);
 
 } // namespace waybill::cli

@@ -6,6 +6,7 @@
 #include "apps/waybill/node/partition_moves.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/cluster.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/topics.hpp"
 
 #include <iostream>
@@ -15,12 +16,10 @@ namespace waybill::cli {
 
 namespace {
 
-struct partition_settings {
+struct partition_settings : move_request {
   std::string topic;
   std::optional<std::uint32_t> number;
   std::string node;
-  std::vector<std::string> nodes;
-  std::optional<milliseconds> within;
   bool yes = false, all = false;
 };
 
@@ -198,22 +197,22 @@ status force_leader(context& c, const partition_settings& s) {
   return status::done;
 }
 
-CLI::App* add(CLI::App& group, const char* name, const char* about, const char* footer) {
+command_spec* add(command_spec& group, const char* name, const char* about, const char* footer) {
   auto* command = group.add_subcommand(name, about);
   command->footer(footer);
   return command;
 }
 
-void add_partition(CLI::App& command, partition_settings& s, bool is_required) {
+/// @returns the argument N
+option_spec* add_partition(command_spec& command, partition_settings& s) {
   command.add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
-  command.add_option("N", s.number, "The partition number, starting at 0")
-      ->required(is_required)
-      ->check(whole_number(0, 100'000));
+  return command.add_option("N", s.number, "The partition number, starting at 0")
+      ->check(whole_number(0, partition_counts.high).check);
 }
 
 } // namespace
 
-void add_partition_commands(CLI::App& app, context& c) {
+void add_partition_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand("partition",
                                   "Show the leaders and replicas of partitions, and move them");
   all.require_subcommand(1);
@@ -229,7 +228,7 @@ void add_partition_commands(CLI::App& app, context& c) {
       add(all, "describe", "Show details of one partition, or of all partitions of a topic",
           "With --json, each partition is one object per line; `leader` is the node's name.\n"
           "Example: waybill partition describe orders 0");
-  add_partition(*one, *s, false);
+  add_partition(*one, *s);
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
   auto* there = add(all, "move", "Move a partition's replicas to other nodes",
@@ -237,12 +236,9 @@ void add_partition_commands(CLI::App& app, context& c) {
                     "returns when all these replicas are in sync, the old ones are removed, and "
                     "the first node leads. Clients keep working meanwhile.\n"
                     "Example: waybill partition move orders 0 --to 2,3");
-  add_partition(*there, *s, true);
-  there->add_option("--to", s->nodes, "Comma-separated node names")
-      ->required()
-      ->delimiter(',')
-      ->type_name("NODE,...");
-  add_within(*there, s->within);
+  add_partition(*there, *s)->required();
+  add_arguments(*there, move_arguments(*s));
+  there->get_option("--to")->delimiter(',');
   there->callback([s, &c] { c.run = [s, &c] { return move(c, *s); }; });
 
   auto* forced =
@@ -255,8 +251,8 @@ void add_partition_commands(CLI::App& app, context& c) {
           "log.\n"
           "Example: waybill partition force-leader orders 0 3\n"
           "         waybill partition force-leader --all");
-  add_partition(*forced, *s, false);
-  forced->get_option("TOPIC")->required(false);
+  add_partition(*forced, *s);
+  forced->get_option("TOPIC")->optional();
   forced->add_option("NODE", s->node, "The node whose replica becomes the leader");
   forced->add_flag("--all", s->all, "All restored partitions, or those of TOPIC")->excludes("N");
   forced->add_flag("--yes-lose-data", s->yes, "Do not ask for confirmation");

@@ -19,9 +19,4 @@ moving_hooks shown_moves::hooks() {
           }};
 }
 
-void add_within(CLI::App& command, std::optional<milliseconds>& within) {
-  add_duration(command, "--within", within,
-               "Maximum time to wait for completion (default: no limit)");
-}
-
 } // namespace waybill::cli

@@ -23,7 +23,4 @@ private:
   progress shown_;
 };
 
-/// `--within`.
-void add_within(CLI::App& command, std::optional<milliseconds>& within);
-
 } // namespace waybill::cli

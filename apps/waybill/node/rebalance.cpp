@@ -2,15 +2,11 @@
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/node/partition_moves.hpp"
 #include "net/admin/placement.hpp"
+#include "net/admin/requests.hpp"
 
 namespace waybill::cli {
 
 namespace {
-
-struct rebalance_settings {
-  std::optional<milliseconds> within;
-  bool dry = false;
-};
 
 status show_plan(context& c, client& depot) {
   const auto moves = planned_moves(depot);
@@ -21,9 +17,9 @@ status show_plan(context& c, client& depot) {
   return status::done;
 }
 
-status rebalance(context& c, const rebalance_settings& s) {
+status rebalance(context& c, const rebalance_request& s) {
   client depot = c.connect();
-  if (s.dry)
+  if (s.dry_run)
     return show_plan(c, depot);
   const auto done = admin::rebalance(depot, s.within, shown_moves{c}.hooks());
   const std::uint64_t moved = done["partitions"];
@@ -35,11 +31,10 @@ status rebalance(context& c, const rebalance_settings& s) {
 
 } // namespace
 
-void add_rebalance_command(CLI::App& app, context& c) {
+void add_rebalance_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("rebalance", "Spread leaders and replicas evenly over nodes");
-  auto s = std::make_shared<rebalance_settings>();
-  command->add_flag("--dry-run", s->dry, "Show the moves without making them");
-  add_within(*command, s->within);
+  auto s = std::make_shared<rebalance_request>();
+  add_arguments(*command, rebalance_arguments(*s));
   command->footer(
       "Use this after adding a node, for example. Partitions with fewer replicas than configured "
       "get the missing ones, if there are enough nodes. Replicas move to nodes that have fewer, "

@@ -29,24 +29,25 @@ std::optional<column> parse_column(const std::string& text) {
 
 /// An option whose text `parse` reads. `parse` returns nothing for a wrong text.
 template <class Value>
-CLI::Option* add_parsed(CLI::App& command, const std::string& name, std::optional<Value>& to,
+option_spec* add_parsed(command_spec& command, const std::string& name, std::optional<Value>& to,
                         std::optional<Value> (*parse)(const std::string&), const char* says,
                         const char* wanted) {
   const auto read = [&to, parse, name, wanted](const std::string& text) {
     to = parse(text);
     if (!to)
-      throw CLI::ValidationError{name, "must be " + std::string{wanted} + ", not `" +
-                                           printable(text, 80) + "`"};
+      throw option_error{name,
+                         "must be " + std::string{wanted} + ", not `" + printable(text, 80) + "`"};
   };
-  return command.add_option_function<std::string>(name, read, says);
+  return command.add_option_function(name, read, says);
 }
 
 } // namespace
 
-void add_input_options(CLI::App& command, input_choice& to, CLI::Option* key, CLI::Option* whole) {
-  const auto as = [&to](input_form form) { return [&to, form](std::int64_t) { to.form = form; }; };
+void add_input_options(command_spec& command, input_choice& to, option_spec* key,
+                       option_spec* whole) {
+  const auto as = [&to](input_form form) { return [&to, form] { to.form = form; }; };
   auto* csv =
-      command.add_flag_function("--csv", as(input_form::csv), "Send each CSV record as a message")
+      command.add_flag_callback("--csv", as(input_form::csv), "Send each CSV record as a message")
           ->excludes(whole);
   command
       .add_flag("--header-line", to.has_header_line,
@@ -63,7 +64,7 @@ void add_input_options(CLI::App& command, input_choice& to, CLI::Option* key, CL
              "one character (of one byte), or `tab`")
       ->type_name("C");
   command
-      .add_flag_function("--raw", as(input_form::as_it_is),
+      .add_flag_callback("--raw", as(input_form::as_it_is),
                          "Send lines byte for byte, without any conversion")
       ->excludes(csv);
 }

@@ -17,7 +17,8 @@ struct input_choice {
 /// `--csv`, `--header-line`, `--key-field`, `--separator` and `--raw`; `to` outlives the command.
 /// @param key the option that gives all messages one key
 /// @param whole the option that makes the whole input one message
-void add_input_options(CLI::App& command, input_choice& to, CLI::Option* key, CLI::Option* whole);
+void add_input_options(command_spec& command, input_choice& to, option_spec* key,
+                       option_spec* whole);
 /// Checks what the parser of options cannot see. @throws usage_error
 void check(const input_choice& given);
 

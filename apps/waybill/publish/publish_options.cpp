@@ -76,7 +76,7 @@ interrupted or any other failure (including an output file that could not be wri
 line was read.)";
 
 /// A relay numbers, compresses and repeats as it sees fit, and keeps no receipts.
-void add_outbox_options(CLI::App& command, publish_settings& s) {
+void add_outbox_options(command_spec& command, publish_settings& s) {
   auto* box =
       command.add_option("--outbox", s.outbox, "Write the lines to this outbox first; see below")
           ->type_name("DB")
@@ -95,7 +95,7 @@ void add_outbox_options(CLI::App& command, publish_settings& s) {
 
 } // namespace
 
-void add_publish_command(CLI::App& app, context& c) {
+void add_publish_command(command_spec& app, context& c) {
   auto* command =
       app.add_subcommand("publish", "Publish each input line as a message, and wait for confirms");
   auto s = std::make_shared<publish_settings>();
@@ -114,8 +114,7 @@ void add_publish_command(CLI::App& app, context& c) {
   add_input_options(*command, s->input, key, whole);
   body->excludes("--csv"); // the body would be a record, and the key a column
   command->add_option("--header", s->headers, "Add this header to every message")
-      ->type_name("NAME=VALUE")
-      ->allow_extra_args(false);
+      ->type_name("NAME=VALUE");
   add_when(*command, "--deliver-at", s->deliver_at,
            "Delay delivery until this time, or by this duration");
   add_when(*command, "--expires", s->expires,
@@ -129,7 +128,7 @@ void add_publish_command(CLI::App& app, context& c) {
       ->excludes(whole)
       ->excludes(body);
   command->add_option("--attempts", s->attempts, "Maximum send attempts per batch")
-      ->check(CLI::Range(1u, 1'000'000u))
+      ->check(whole_number(1, 1'000'000))
       ->capture_default_str();
   add_duration(*command, "--retry-interval", s->retry_interval, "Delay between attempts (1s)");
   add_duration(*command, "--attempt-timeout", s->attempt_timeout, "Timeout of one attempt (10s)");

@@ -13,7 +13,7 @@ constexpr milliseconds default_statement_timeout{60'000};
 
 } // namespace
 
-void add_database_options(CLI::App& command, database_options& to, CLI::Option* needs) {
+void add_database_options(command_spec& command, database_options& to, option_spec* needs) {
   auto* timeout = add_duration(command, "--db-timeout", to.timeout,
                                "Timeout of each routine PostgreSQL call (10s)");
   auto* home = command

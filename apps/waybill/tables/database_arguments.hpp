@@ -8,7 +8,8 @@ namespace waybill::cli {
 
 /// Adds `--db-timeout` and `--outbox-home`.
 /// @param needs the option that names the database; null: the command always has one
-void add_database_options(CLI::App& command, database_options& to, CLI::Option* needs = nullptr);
+void add_database_options(command_spec& command, database_options& to,
+                          option_spec* needs = nullptr);
 
 /// `open_database`, with the command line's timeouts. A signal shortens them.
 /// @throws client_error, usage_error

@@ -226,7 +226,7 @@ status replay(context& c, const wishes& w) {
   return tell_replayed(c, w, all);
 }
 
-CLI::Option* add_group(CLI::App& command, wishes& w, const char* about) {
+option_spec* add_group(command_spec& command, wishes& w, const char* about) {
   return command.add_option("-g,--group", w.group, about)
       ->type_name("GROUP")
       ->check(name_of_something());
@@ -236,7 +236,7 @@ CLI::Option* add_group(CLI::App& command, wishes& w, const char* about) {
 
 } // namespace inbox_commands
 
-void add_inbox_commands(CLI::App& app, context& c) {
+void add_inbox_commands(command_spec& app, context& c) {
   namespace own = inbox_commands;
   auto* parent = app.add_subcommand(
       "inbox", "Manage the record of processed messages in a consumer's database");

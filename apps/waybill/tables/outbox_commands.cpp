@@ -288,18 +288,18 @@ status seen(context& c, const wishes& w) {
 
 /// Adds the commands of `waybill outbox`.
 struct adder {
-  CLI::App& parent;
+  command_spec& parent;
   context& c;
   std::shared_ptr<wishes> w = std::make_shared<wishes>();
 
-  CLI::App& operator()(const char* name, status (*run)(context&, const wishes&),
-                       const char* about) const {
+  command_spec& operator()(const char* name, status (*run)(context&, const wishes&),
+                           const char* about) const {
     auto* command = parent.add_subcommand(name, about);
     add_database(*command, w->db);
     command->callback([&to = c, w = w, run] { to.run = [&to, w, run] { return run(to, *w); }; });
     return *command;
   }
-  CLI::Option* ids(CLI::App& command) const {
+  option_spec* ids(command_spec& command) const {
     return command.add_option("ID", w->ids, "A row id, as shown by `list`")
         ->check(whole_number(1, std::numeric_limits<std::int64_t>::max()));
   }
@@ -362,7 +362,7 @@ void add_deciding(const adder& add) {
 
 } // namespace outbox_commands
 
-void add_outbox_commands(CLI::App& app, context& c) {
+void add_outbox_commands(command_spec& app, context& c) {
   auto* parent =
       app.add_subcommand("outbox", "Manage the outbox table in an application's database");
   parent->require_subcommand(1);

@@ -18,7 +18,7 @@ public:
               std::optional<outbox_state>& left)
       : s_{s}, envelope_{std::move(e)}, state_{std::move(state)}, left_{left},
         depot_{c.connect_later()} {
-    if (const auto why = name_of_something()(s.topic); !why.empty())
+    if (const auto why = name_of_something().check(s.topic); !why.empty())
       throw client_error{{ec::bad_name, why + "."}};
     const auto where = database_from(s.outbox, missing_file::make, s.db_options);
     auto options = noting_options(c);

@@ -27,7 +27,7 @@ std::string as_shell_word(const std::string& typed) {
 
 } // namespace
 
-void add_database(CLI::App& command, database_argument& to) {
+void add_database(command_spec& command, database_argument& to) {
   command
       .add_option("DB", to.typed, "An SQLite file, or `postgresql:` and a libpq connection string")
       ->required();

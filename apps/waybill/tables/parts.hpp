@@ -15,7 +15,7 @@ struct database_argument {
 };
 
 /// The argument `DB`, and its options.
-void add_database(CLI::App& command, database_argument& to);
+void add_database(command_spec& command, database_argument& to);
 /// A connection to a database that exists and has the tables. @throws client_error
 [[nodiscard]] std::unique_ptr<session> open_with_tables(const database_argument& which);
 /// The usual options, with the relay's lines as notes. `c` outlives the outbox.

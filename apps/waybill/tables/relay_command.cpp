@@ -188,7 +188,7 @@ status relay_all(context& c, const relay_settings& s) {
 
 } // namespace
 
-void add_relay_command(CLI::App& app, context& c) {
+void add_relay_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand(
       "relay", "Publish the rows that applications write to their outbox tables");
   auto s = std::make_shared<relay_settings>();

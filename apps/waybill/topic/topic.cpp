@@ -6,6 +6,7 @@
 #include "apps/waybill/group/backlog.hpp"
 #include "apps/waybill/node/partition_moves.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/topics.hpp"
 
 #include <algorithm>
@@ -14,13 +15,8 @@ namespace waybill::cli {
 
 namespace {
 
-struct topic_settings {
+struct topic_settings : topic_request {
   std::string name;
-  std::uint32_t partitions = 1;
-  std::optional<milliseconds> keep, retain_age;
-  std::optional<std::uint64_t> retain_bytes;
-  replication_choice kept;
-  std::string durability = "replicated";
   std::optional<std::uint32_t> other_partitions; ///< asked of `set`, which cannot do that
   bool yes = false;
 };
@@ -64,10 +60,6 @@ std::string serving_text(const topic_info& topic) {
   return text.empty() ? "serving" : text;
 }
 
-retention_change retention_of(const topic_settings& s) {
-  return {s.keep, s.retain_age, s.retain_bytes};
-}
-
 /// The topic's retention settings that differ from the usual ones; empty: none.
 std::string retention_text(const retention_change& r) {
   std::string text;
@@ -83,10 +75,8 @@ std::string retention_text(const retention_change& r) {
 }
 
 status create(context& c, const topic_settings& s) {
-  auto kept = s.kept;
-  kept.local = s.durability == "local";
   client depot = c.connect();
-  depot.create_topic(s.name, s.partitions, retention_of(s), kept);
+  depot.create_topic(s.name, s.partitions, s.retention, s.kept);
   const auto made = depot.describe_topic(s.name);
   const auto replicas = first_replicas(made);
   answer(c, created_json(made),
@@ -128,11 +118,10 @@ status set(context& c, const topic_settings& s) {
         other + " --partitions " + count + "`, then `waybill copy " + s.name + " " + other +
         " --follow`."};
   }
-  const topic_change change{retention_of(s), s.kept};
-  if (change.is_empty())
+  if (s.is_empty())
     throw usage_error{"nothing to set: use --replicas, --keep, --retain-age or --retain-bytes"};
   client depot = c.connect();
-  const auto now = change_topic(depot, s.name, change);
+  const auto now = change_topic(depot, s.name, s);
   const auto text = retention_text(now.retention) + taken_early(now);
   answer(c, changed_json(now),
          "Topic " + s.name + " was updated.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
@@ -227,30 +216,14 @@ constexpr const char* on_retention =
     "0 disables an option. The alarm `unread-dropped` is raised before unread messages are "
     "deleted, and `waybill audit` counts them.\n";
 
-void add_retention(CLI::App& command, topic_settings& s) {
-  add_duration(command, "--keep", s.keep, "Minimum retention: keep settled messages this long");
-  add_duration(command, "--retain-age", s.retain_age,
-               "Maximum retention: delete older messages, even if unread");
-  add_size(command, "--retain-bytes", s.retain_bytes,
-           "Maximum size per partition: delete the oldest messages, even if unread (500000, 10GB, "
-           "4GiB)");
-}
-
-void add_set_command(CLI::App& topic, context& c, const std::shared_ptr<topic_settings>& s) {
+void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topic_settings>& s) {
   auto* change = topic.add_subcommand("set", "Change a topic's replica count and retention");
   change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
-  change
-      ->add_option("--replicas", s->kept.replicas,
-                   "Replicas per partition. New replicas catch up and join, and extra ones are "
-                   "removed. Cannot be less than the topic's --min-in-sync")
-      ->check(whole_number(1, 100));
-  change->add_flag("--allow-single-replica", s->kept.allow_single_replica,
-                   "Allow a single replica in a cluster; its data is lost with its node");
+  add_arguments(*change, set_topic_arguments(*s));
   change
       ->add_option("-p,--partitions", s->other_partitions,
                    "Cannot be changed: use `waybill copy` to move the messages to a new topic")
-      ->check(whole_number(1, 100'000));
-  add_retention(*change, *s);
+      ->check(whole_number(partition_counts.low, partition_counts.high).check);
   change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
@@ -258,7 +231,7 @@ void add_set_command(CLI::App& topic, context& c, const std::shared_ptr<topic_se
 
 } // namespace
 
-void add_topic_commands(CLI::App& app, context& c) {
+void add_topic_commands(command_spec& app, context& c) {
   auto* topic = app.add_subcommand("topic", "Create, configure, inspect, purge and delete topics");
   topic->require_subcommand(1);
   topic->footer("Example: waybill topic create orders --partitions 4");
@@ -268,24 +241,7 @@ void add_topic_commands(CLI::App& app, context& c) {
   make->add_option("NAME", s->name, "1 to 128 of a-z A-Z 0-9 . _ -")
       ->required()
       ->check(name_of_something());
-  make->add_option(
-          "-p,--partitions", s->partitions,
-          "Number of partitions, the units of ordering and parallelism; cannot be changed later")
-      ->check(whole_number(1, 100'000))
-      ->capture_default_str();
-  make->add_option("--replicas", s->kept.replicas, "Replicas per partition (3; 1 on a single node)")
-      ->check(whole_number(1, 100));
-  make->add_option("--min-in-sync", s->kept.min_in_sync,
-                   "Minimum in-sync replicas needed to confirm a message (2)")
-      ->check(whole_number(1, 100));
-  make->add_option("--durability", s->durability,
-                   "When a message is confirmed: replicated (on the disk of every in-sync replica) "
-                   "or local (on the leader's disk; a failover can lose the latest messages)")
-      ->check(CLI::IsMember({"replicated", "local"}))
-      ->capture_default_str();
-  make->add_flag("--allow-single-replica", s->kept.allow_single_replica,
-                 "Allow a single replica in a cluster; its data is lost with its node");
-  add_retention(*make, *s);
+  add_arguments(*make, create_topic_arguments(*s));
   make->footer(std::string{"Nodes that are down, but have replicas of other topics, get their "
                            "replicas when they return.\n"} +
                on_retention + "Example: waybill topic create orders --partitions 4 --keep 1d");

@@ -5,6 +5,7 @@
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/purging.hpp"
+#include "net/admin/requests.hpp"
 
 namespace waybill::cli {
 
@@ -66,16 +67,12 @@ Examples: waybill topic purge orders --dry-run
 
 } // namespace
 
-void add_purge_command(CLI::App& topic, context& c) {
+void add_purge_command(command_spec& topic, context& c) {
   auto s = std::make_shared<purge_settings>();
   auto* command =
       topic.add_subcommand("purge", "Delete a topic's pending messages, after confirmation");
   command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
-  command->add_option("-g,--group", s->group, "Purge only this group's messages")
-      ->type_name("GROUP")
-      ->check(name_of_something());
-  command->add_flag("--dry-run", s->dry_run,
-                    "Show what would be purged, without changing anything");
+  add_arguments(*command, purge_arguments(*s));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(purge_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return purge(c, *s); }; });

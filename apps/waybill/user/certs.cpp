@@ -7,8 +7,10 @@
 #include "config/wrap.hpp"
 #include "tls/socket_session.hpp"
 
+#include <map>
 #include <netdb.h>
 #include <poll.h>
+#include <sstream>
 
 namespace waybill::cli {
 
@@ -181,13 +183,13 @@ status change_authority(context& c, const certs_settings& s) {
 
 } // namespace
 
-void add_certs_commands(CLI::App& app, context& c) {
+void add_certs_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand("certs", "Create and renew the TLS certificates of a cluster");
   all.require_subcommand(1);
   all.footer("Example: waybill certs new certs depot-1=10.0.0.1 depot-2=10.0.0.2");
   const auto s = std::make_shared<certs_settings>();
   const auto add = [&](const char* name, const char* about, const char* footer,
-                       status (*run)(context&, const certs_settings&)) -> CLI::App& {
+                       status (*run)(context&, const certs_settings&)) -> command_spec& {
     auto& command = *all.add_subcommand(name, about);
     command
         .add_option("DIRECTORY", s->folder,

@@ -69,7 +69,7 @@ status log_out(context& c) {
 
 } // namespace
 
-void add_login_commands(CLI::App& app, context& c) {
+void add_login_commands(command_spec& app, context& c) {
   auto servers = std::make_shared<std::string>();
   auto* in = app.add_subcommand("login", "Log in with a password, for 12 hours");
   in->add_option("HOST", *servers, "Comma-separated HOST:PORT");

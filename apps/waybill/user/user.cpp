@@ -3,6 +3,7 @@
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/user/user_views.hpp"
+#include "net/admin/requests.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -11,12 +12,9 @@ namespace waybill::cli {
 
 namespace {
 
-struct user_settings {
+struct user_settings : user_request {
   std::string name;
-  user_update update;
-  bool asks_password = false, wants_token = false, yes = false;
-  token_wish token;
-  std::optional<milliseconds> expires;
+  bool asks_password = false, yes = false;
   std::string url_host; ///< empty: the token is printed alone
 };
 using user_settings_ptr = std::shared_ptr<user_settings>;
@@ -66,11 +64,8 @@ std::string url_tail_of(client& depot, const std::string& host) {
 
 status change_user(context& c, user_settings s, user_change::kind how) {
   if (s.wants_token || !s.url_host.empty()) {
-    if (s.expires == milliseconds{0})
-      throw usage_error{"--expires must be greater than 0."};
-    s.token.lasts = s.expires.value_or(milliseconds{0});
     s.update.token = s.token;
-  } else if (s.expires || !s.token.from.empty()) {
+  } else if (s.has_token_settings()) {
     throw usage_error{"--expires and --from apply to a token: add --token."};
   }
   client depot = c.connect();
@@ -103,55 +98,27 @@ status remove_user(context& c, const user_settings& s) {
 
 // ---- Options
 
-/// An option that may be repeated, with one value each time.
-template <class Take>
-CLI::Option* add_each(CLI::App& command, const std::string& name, const std::string& about,
-                      Take take) {
-  return command
-      .add_option_function<std::vector<std::string>>(
-          name,
-          [take](const std::vector<std::string>& all) {
-            for (const auto& each : all)
-              take(each);
-          },
-          about)
-      ->allow_extra_args(false);
-}
-
 /// The last word of `names` is the verb that is sent, which nodes of every release know.
-void add_grant(CLI::App& command, const std::string& names, const std::string& about,
+void add_grant(command_spec& command, const std::string& names, const std::string& about,
                std::vector<std::string>& to) {
   const auto option = names.substr(0, names.find(','));
   const auto verb = names.substr(names.rfind('-') + 1);
-  add_each(command, names, about, [&to, option, verb](const std::string& over) {
+  const auto take = [&to, option, verb](const std::string& over) {
     if (const auto known = parse_grant(verb + " " + over); !known)
-      throw CLI::ValidationError{option, known.error().detail};
+      throw option_error{option, known.error().detail};
     to.push_back(verb + " " + over);
-  })->type_name(verb == "consume" ? "TOPIC/GROUP" : "TOPIC");
+  };
+  command.add_repeated(names, take, about)->type_name(verb == "consume" ? "TOPIC/GROUP" : "TOPIC");
 }
 
-void take_limit(user_update& to, const std::string& text) {
-  const auto equals = std::min(text.find('='), text.size());
-  const auto name = text.substr(0, equals), value = text.substr(std::min(equals + 1, text.size()));
-  if (!set_limit(to, name, value))
-    throw CLI::ValidationError{
-        "--limit",
-        "must be connections=N, partitions=N, publish-bytes=SIZE or deliver-bytes=SIZE, not `" +
-            printable(text, 80) + "`"};
-}
-
-void add_token_options(CLI::App& command, user_settings& s) {
-  add_duration(command, "--expires", s.expires, "The token expires after this long (never)");
-  add_each(command, "--from", "Accept the token only from this network, such as 10.0.0.0/8",
-           [&s](const std::string& network) { s.token.from.push_back(network); })
-      ->type_name("NETWORK");
+void add_url_option(command_spec& command, user_settings& s) {
   command
       .add_option("--url", s.url_host,
                   "Print a connection URL for this host, with a token and the CA")
       ->type_name("HOST");
 }
 
-void add_granting_options(CLI::App& command, user_settings& s) {
+void add_granting_options(command_spec& command, user_settings& s) {
   auto& u = s.update;
   add_grant(command, "--publish", "Allow publishing to these topics; * matches any characters",
             u.grant);
@@ -163,21 +130,9 @@ void add_granting_options(CLI::App& command, user_settings& s) {
   command.add_flag_callback(
       "--administer", [&u] { u.grant.emplace_back("administer"); }, "Allow everything");
   command.add_flag("--password", s.asks_password, "Prompt for a password to log in with");
-  command.add_flag_callback(
-      "--local", [&u] { u.is_local = true; },
-      "Let the system user of the same name log in on a node's machine");
-  add_each(command, "--certificate",
-           "Accept a client certificate with this DNS name, e-mail address or URI",
-           [&u](const std::string& name) { u.certify.push_back(name); })
-      ->type_name("NAME");
-  add_each(command, "--limit",
-           "Set a quota: connections, partitions, or publish-bytes or deliver-bytes per second. 0 "
-           "is unlimited; default uses each node's setting",
-           [&u](const std::string& text) { take_limit(u, text); })
-      ->type_name("WHAT=N");
 }
 
-void add_withdrawing_options(CLI::App& command, user_update& u) {
+void add_withdrawing_options(command_spec& command, user_update& u) {
   for (const auto* names :
        {"--no-publish", "--no-consume", "--no-monitor,--no-look", "--no-manage"})
     add_grant(command, names, "Revoke this grant", u.withdraw);
@@ -187,9 +142,6 @@ void add_withdrawing_options(CLI::App& command, user_update& u) {
       "--no-password", [&u] { u.password = ""; }, "Remove the password");
   command.add_flag_callback(
       "--no-local", [&u] { u.is_local = false; }, "Require a secret from the system user again");
-  add_each(command, "--no-certificate", "Stop accepting this certificate",
-           [&u](const std::string& name) { u.uncertify.push_back(name); })
-      ->type_name("NAME");
 }
 
 struct user_command {
@@ -197,8 +149,8 @@ struct user_command {
 };
 
 /// @param prepare sets the command's own values, before the command runs
-CLI::App& add_changing(
-    CLI::App& all, context& c, const user_settings_ptr& s, const user_command& what,
+command_spec& add_changing(
+    command_spec& all, context& c, const user_settings_ptr& s, const user_command& what,
     void (*prepare)(user_settings&) = [](user_settings&) {}) {
   auto& command = *all.add_subcommand(what.name, what.about);
   command.add_option("USER", s->name, "The user")->required()->check(name_of_something());
@@ -216,15 +168,13 @@ CLI::App& add_changing(
 
 } // namespace
 
-void add_user_commands(CLI::App& app, context& c) {
+void add_user_commands(command_spec& app, context& c) {
   auto& all = *app.add_subcommand("user", "Manage users, their credentials and their permissions");
   all.require_subcommand(1);
   all.footer("The system user that runs the node needs no credentials and may do everything. So "
              "may root, over the service's socket.\n"
              "Example: waybill user add shop --publish 'orders*' --token");
   const auto s = std::make_shared<user_settings>();
-  constexpr const char* ends_all =
-      "Close all the user's connections, for example after a secret was stolen";
 
   auto& add = add_changing(
       all, c, s,
@@ -233,8 +183,8 @@ void add_user_commands(CLI::App& app, context& c) {
        "Examples: waybill user add shop --publish 'orders*' --consume 'mails/*' --token\n"
        "          waybill user add anna --administer --password"});
   add_granting_options(add, *s);
-  add.add_flag("--token", s->wants_token, "Create a token to log in with, and print it");
-  add_token_options(add, *s);
+  add_arguments(add, add_user_arguments(*s));
+  add_url_option(add, *s);
 
   auto& set = add_changing(
       all, c, s,
@@ -243,7 +193,7 @@ void add_user_commands(CLI::App& app, context& c) {
        "Example: waybill user set shop --publish 'returns*' --limit publish-bytes=10MiB"});
   add_granting_options(set, *s);
   add_withdrawing_options(set, s->update);
-  set.add_flag("--end-connections", s->update.end_connections, ends_all);
+  add_arguments(set, set_user_arguments(s->update));
 
   auto& token = add_changing(all, c, s,
                              {"token", "Create an additional token for a user",
@@ -251,10 +201,8 @@ void add_user_commands(CLI::App& app, context& c) {
                               "show` that the old one is no longer used, and revoke it.\n"
                               "Example: waybill user token shop --name ci --expires 90d"},
                              [](user_settings& to) { to.wants_token = true; });
-  token.add_option("--name", s->token.name, "A name for listing and revoking the token")
-      ->type_name("NAME")
-      ->check(name_of_something());
-  add_token_options(token, *s);
+  add_arguments(token, token_arguments(s->token));
+  add_url_option(token, *s);
 
   add_changing(all, c, s,
                {"revoke", "Revoke a token and close its connections",
@@ -262,13 +210,14 @@ void add_user_commands(CLI::App& app, context& c) {
       .add_option("TOKEN", s->update.revoke, "The token's name, as listed by waybill user show")
       ->required()
       ->check(name_of_something());
-  add_changing(all, c, s,
-               {"password", "Change a user's password",
-                "Prompts for the password; in a script, it is read from the first line of standard "
-                "input. Tokens from `waybill login` stay valid until they expire or are revoked.\n"
-                "Example: waybill user password anna"},
-               [](user_settings& to) { to.asks_password = true; })
-      .add_flag("--end-connections", s->update.end_connections, ends_all);
+  auto& password = add_changing(
+      all, c, s,
+      {"password", "Change a user's password",
+       "Prompts for the password; in a script, it is read from the first line of standard "
+       "input. Tokens from `waybill login` stay valid until they expire or are revoked.\n"
+       "Example: waybill user password anna"},
+      [](user_settings& to) { to.asks_password = true; });
+  add_argument(password, end_connections_argument(s->update));
   add_changing(all, c, s,
                {"remove", "Remove a user and close its connections, after confirmation",
                 "Example: waybill user remove anonymous"})

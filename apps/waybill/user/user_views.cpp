@@ -142,7 +142,7 @@ std::vector<node_visit> visits_of(context& c, client& depot, const user_info& wh
   return all;
 }
 
-void add_user_views(CLI::App& user, context& c) {
+void add_user_views(command_spec& user, context& c) {
   auto* list = user.add_subcommand("list", "List users with their login methods and grants");
   list->footer("Example: waybill user list");
   list->callback([&c] { c.run = [&c] { return list_users(c); }; });

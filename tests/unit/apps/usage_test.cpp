@@ -44,9 +44,7 @@ TEST_CASE("a name that is nearly right is proposed, and no other", "[known_names
 
 TEST_CASE("the help of every command fits a terminal of 80 columns", "[help]") {
   context c;
-  CLI::App app{summary, "waybill"};
-  add_all_commands(app, c);
-  visit(app, [](const CLI::App& command) {
+  visit(all_commands(c)->parser(), [](const CLI::App& command) {
     std::istringstream help{help_of(command)};
     for (std::string line; std::getline(help, line);) {
       INFO(full_name(command) + ": " + line);

@@ -1,0 +1,302 @@
+// The tables of the requests: names, types, bounds, and one sentence for each argument.
+#include "net/admin/requests.hpp"
+
+#include "net/admin/users.hpp"
+
+namespace waybill::admin {
+
+namespace {
+
+constexpr number_range replica_counts{1, 100};
+/// In one HTTP request.
+constexpr std::size_t letter_ids_max = 1'000, letter_patterns_max = 1'000;
+
+argument replicas_argument(std::uint32_t& replicas, std::string_view description) {
+  return argument{"replicas", value_type::count, description, &replicas}.within(replica_counts);
+}
+
+argument dry_run_argument(bool& dry_run, std::string_view description) {
+  return {"dry_run", value_type::flag, description, &dry_run};
+}
+
+argument within_argument(std::optional<milliseconds>& within) {
+  return {"within", value_type::duration,
+          "Maximum time to wait for the moves, which continue afterwards (default: no limit)",
+          &within};
+}
+
+argument_list common_topic_arguments(topic_change& r) {
+  using enum value_type;
+  return {
+      {"allow_single_replica", flag,
+       "Allow a single replica in a cluster; its data is lost with its node",
+       &r.kept.allow_single_replica},
+      {"keep", duration, "Minimum retention: keep settled messages this long", &r.retention.keep},
+      {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
+       &r.retention.age},
+      {"retain_bytes", size,
+       "Maximum size per partition: delete the oldest messages, even if unread",
+       &r.retention.bytes}};
+}
+
+argument_list common_user_arguments(user_update& r) {
+  using enum value_type;
+  const auto add_limit = [&r](const std::string& pair) {
+    const auto equals = pair.find('=');
+    return equals != std::string::npos &&
+           set_limit(r, pair.substr(0, equals), pair.substr(equals + 1));
+  };
+  return {argument{"grant", text,
+                   "Such as `publish orders*`, `consume invoices/billing`, `monitor *`, "
+                   "`administer`. Responses list `monitor` under its older name, `look`.",
+                   &r.grant}
+              .no_option(),
+          argument{"password", text, "At least 15 characters; empty for no password", &r.password}
+              .no_option(),
+          {"local", flag, "Let the system user of the same name log in on a node's machine",
+           &r.is_local},
+          argument{"certificate", text,
+                   "Accept a client certificate with this DNS name, e-mail address or URI",
+                   &r.certify}
+              .formerly("certify")
+              .as_option("--certificate", "NAME"),
+          argument{"limits", pairs,
+                   "Set a quota: connections, partitions, or publish-bytes or deliver-bytes per "
+                   "second. 0 is unlimited; default uses each node's setting"}
+              .parsed_by(add_limit,
+                         "connections=N, partitions=N, publish-bytes=SIZE or deliver-bytes=SIZE")
+              .as_option("--limit", "WHAT=N")};
+}
+
+argument_list common_token_arguments(token_wish& r) {
+  using enum value_type;
+  return {
+      argument{"expires", duration, "The token expires after this long (never)", &r.lasts}.within(
+          {1, UINT64_MAX}),
+      argument{"from", text, "Accept the token only from this network, such as 10.0.0.0/8", &r.from}
+          .as_option("--from", "NETWORK")};
+}
+
+} // namespace
+
+argument_list create_topic_arguments(topic_request& r) {
+  using enum value_type;
+  return argument_list{
+             argument{"partitions", count,
+                      "Number of partitions, the units of ordering and parallelism; cannot be "
+                      "changed later",
+                      &r.partitions}
+                 .within(partition_counts)
+                 .by_default(std::to_string(r.partitions))
+                 .as_option("-p,--partitions"),
+             replicas_argument(r.kept.replicas, "Replicas per partition (3; 1 on a single node)"),
+             argument{"min_in_sync", count,
+                      "Minimum in-sync replicas needed to confirm a message (2)",
+                      &r.kept.min_in_sync}
+                 .within(replica_counts),
+             argument{"durability", text,
+                      "When a message is confirmed: replicated (on the disk of every in-sync "
+                      "replica) or local (on the leader's disk; a failover can lose the latest "
+                      "messages)",
+                      &r.kept.local}
+                 .one_of({"replicated", "local"})
+                 .by_default("replicated")} +
+         common_topic_arguments(r);
+}
+
+argument_list set_topic_arguments(topic_change& r) {
+  return argument_list{replicas_argument(
+             r.kept.replicas,
+             "Replicas per partition. New replicas catch up and join, and extra ones are removed. "
+             "Cannot be less than the topic's minimum of in-sync replicas")} +
+         common_topic_arguments(r);
+}
+
+argument_list purge_arguments(purge_wish& r) {
+  return {
+      argument{"group", value_type::name, "Purge only this group's messages", &r.group}.as_option(
+          "-g,--group", "GROUP"),
+      dry_run_argument(r.dry_run, "Show what would be purged, without changing anything")};
+}
+
+argument from_argument(std::string& from) {
+  return argument{"from", value_type::text,
+                  "Where a new group starts: earliest, latest, a time, or a duration ago "
+                  "(earliest)",
+                  &from}
+      .not_empty()
+      .as_option("--from", "POSITION");
+}
+
+argument_list set_group_arguments(group_request& request) {
+  using enum value_type;
+  auto& r = request.policy;
+  return {
+      {"lease", duration, "Time within which a consumer must acknowledge a message", &r.lease},
+      argument{"attempts", count, "Delivery attempts before a message becomes a dead letter",
+               &r.attempts_max}
+          .within({1, 1'000'000}),
+      {"delay", duration, "Delay before the first retry", &r.delay},
+      argument{"factor", real, "Factor by which the delay grows with each retry", &r.factor}.within(
+          {1, 100}),
+      {"max_delay", duration, "Maximum delay between retries", &r.delay_max},
+      argument{"jitter", real, "Random fraction of the delay", &r.jitter}.within({0, 1}),
+      from_argument(request.from),
+      {"ordered", flag, "Deliver each key's messages in order, one at a time, to one consumer",
+       &r.ordered}};
+}
+
+argument_list seek_arguments(seek_wish& r) {
+  using enum value_type;
+  return {
+      argument{"to", position, "earliest, latest, an offset, a time, or a duration ago", &r.target}
+          .required()
+          .as_option("POSITION"),
+      argument{"partition", count, "Only this partition", &r.partition}.as_option("-p,--partition"),
+      dry_run_argument(r.dry_run,
+                       "Show what would be skipped and replayed, without changing anything"),
+      argument{"permanent", flag,
+               "Skip permanently, including messages skipped there earlier, so that they can be "
+               "deleted from disk immediately",
+               &r.for_good}
+          .formerly("for_good")
+          .as_option("--permanent,--for-good")};
+}
+
+argument_list letter_filter_arguments(letter_choice& r) {
+  using type = value_type;
+  return {
+      argument{"why", type::text, "Only dead letters with this cause", &r.why}
+          .one_of(std::vector<std::string>(letter_whys.begin(), letter_whys.end()))
+          .as_option("--why", "WHY"),
+      argument{"reason", type::text, "Only those whose reason contains this text", &r.reason}
+          .not_empty(),
+      argument{"pattern", type::text,
+               "Only those whose reason matches this pattern, with ‹id› for each number or id",
+               &r.shapes}
+          .list(letter_patterns_max)
+          .not_empty()
+          .formerly("shape")
+          .as_option("--pattern,--shape", "PATTERN"),
+      {"since", type::when, "Only those dead-lettered since this time, or within this duration",
+       &r.since},
+      argument{"key", type::text, "Only those with this message key", &r.key}.not_empty().as_option(
+          "-k,--key")};
+}
+
+argument_list list_letters_arguments(letter_wish& r) {
+  return argument_list{
+             argument{"ids", value_type::text, "TOPIC/PARTITION/OFFSET or PARTITION/OFFSET", &r.ids}
+                 .list(letter_ids_max)
+                 .not_empty()
+                 .as_option("ID")} +
+         letter_filter_arguments(r.choice);
+}
+
+argument_list select_letters_arguments(letter_wish& r) {
+  return list_letters_arguments(r) +
+         argument_list{
+             argument{"all", value_type::flag, "All current dead letters", &r.all}.not_empty()};
+}
+
+argument_list move_letters_arguments(letter_wish& r) {
+  return select_letters_arguments(r) +
+         argument_list{dry_run_argument(
+             r.dry_run, "List the selected dead letters without changing anything")};
+}
+
+argument_list redrive_arguments(letter_wish& r) {
+  using enum value_type;
+  const auto set_target = [&r](const std::string& target) {
+    r.to = parse_redrive_target(target);
+    return r.to.has_value();
+  };
+  return move_letters_arguments(r) +
+         argument_list{
+             argument{"to", text,
+                      "Send to this topic instead, for all its groups; without a partition, the "
+                      "key selects one"}
+                 .parsed_by(set_target, "TOPIC or TOPIC/PARTITION")
+                 .as_option("--to", "TOPIC[/PARTITION]"),
+             argument{"rate", count, "Maximum messages per second", &r.rate}.within({1, 1'000'000}),
+             {"again", flag, "Resend those that are in doubt, at the risk of duplicates",
+              &r.again}};
+}
+
+argument_list add_user_arguments(user_request& r) {
+  return common_user_arguments(r.update) +
+         argument_list{argument{"token", value_type::flag,
+                                "Create a token to log in with, and show it", &r.wants_token}} +
+         common_token_arguments(r.token);
+}
+
+argument end_connections_argument(user_update& r) {
+  return {"end_connections", value_type::flag,
+          "Close all the user's connections, for example after a secret was stolen",
+          &r.end_connections};
+}
+
+argument_list set_user_arguments(user_update& r) {
+  using enum value_type;
+  return common_user_arguments(r) +
+         argument_list{
+             argument{"withdraw", text, "Revoke these grants", &r.withdraw}.no_option(),
+             argument{"no_certificate", text, "Stop accepting this certificate", &r.uncertify}
+                 .formerly("uncertify")
+                 .as_option("--no-certificate", "NAME"),
+             end_connections_argument(r)};
+}
+
+argument_list token_arguments(token_wish& r) {
+  return argument_list{argument{"name", value_type::name,
+                                "A name for listing and revoking the token", &r.name}
+                           .as_option("--name", "NAME")} +
+         common_token_arguments(r);
+}
+
+argument_list move_arguments(move_request& r) {
+  return {argument{"to", value_type::text, "The nodes, the preferred leader first", &r.nodes}
+              .required()
+              .not_empty()
+              .as_option("--to", "NODE,..."),
+          within_argument(r.within)};
+}
+
+argument_list drain_arguments(drain_wish& r) {
+  return {{"fewer_replicas", value_type::flag,
+           "If every other node already has a replica, run with one fewer until a rebalance can "
+           "place it",
+           &r.fewer},
+          within_argument(r.within)};
+}
+
+argument_list rebalance_arguments(rebalance_request& r) {
+  return {dry_run_argument(r.dry_run, "Show the moves without making them"),
+          within_argument(r.within)};
+}
+
+argument_list adopt_arguments(adoption_wish& r) {
+  using enum value_type;
+  const auto add_name = [&r](const std::string& pair) {
+    const auto equals = pair.find('=');
+    if (equals == 0 || equals == std::string::npos || equals + 1 == pair.size())
+      return false;
+    r.names.emplace_back(pair.substr(0, equals), pair.substr(equals + 1));
+    return true;
+  };
+  return {argument{"topics", text, "Only these topics, by name or id (default: all)", &r.topics}
+              .not_empty()
+              .as_option("TOPIC"),
+          dry_run_argument(r.dry_run, "Show the plan without changing anything"),
+          argument{"as", text, "Rename a topic whose name is already in use"}
+              .list()
+              .parsed_by(add_name, "TOPIC=NAME")
+              .as_option("--as", "TOPIC=NAME"),
+          replicas_argument(r.replicas, "Replicas per partition (default: as before)")};
+}
+
+argument_list finalize_arguments(finalize_options& r) {
+  return {dry_run_argument(r.dry_run, "Run the checks and the audit; change nothing")};
+}
+
+} // namespace waybill::admin
