@@ -111,17 +111,6 @@ json forced_json(const std::string& topic, std::uint32_t number, const std::stri
   return json_of(forced_partition{topic, number, node, forced});
 }
 
-std::vector<std::pair<std::string, std::string>> new_names(const std::vector<std::string>& texts) {
-  std::vector<std::pair<std::string, std::string>> names;
-  for (const auto& each : texts) {
-    const auto at = each.find('=');
-    if (at == 0 || at == std::string::npos || at + 1 == each.size())
-      throw usage_error{"--as must be TOPIC=NAME, not `" + printable(each, 200) + "`."};
-    names.emplace_back(each.substr(0, at), each.substr(at + 1));
-  }
-  return names;
-}
-
 json adoption_json(const adoption_info& told, const std::vector<std::string>* not_leading) {
   return json_of(adopted_topics{&told, not_leading});
 }

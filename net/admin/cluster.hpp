@@ -23,9 +23,6 @@ WAYBILL_HAS_TABLE(node_alarm);
                                const std::string& node, const forced_info& forced);
 
 inline constexpr milliseconds adopted_lead_within{30'000};
-/// Reads `TOPIC=NAME`s. @throws usage_error
-[[nodiscard]] std::vector<std::pair<std::string, std::string>>
-new_names(const std::vector<std::string>& texts);
 [[nodiscard]] bool is_hindered(const adopted_topic_info& topic);
 /// @param not_leading what `wait_for_leaders` has returned; null for a dry run
 [[nodiscard]] json adoption_json(const adoption_info& told,

@@ -2,7 +2,7 @@
 add_library(waybill_api STATIC)
 target_link_libraries(waybill_api
   PUBLIC waybill_http
-  PRIVATE waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
+  PRIVATE waybill_openapi waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
 
 # waybill_api_sources(UNIT file…)
 function(waybill_api_sources unit)
@@ -16,11 +16,10 @@ waybill_api_sources(core call.cpp callers.cpp credentials.cpp description.cpp en
 waybill_api_sources(pages pages.cpp)
 add_subdirectory(commands)
 add_subdirectory(messages)
+add_subdirectory(openapi)
 add_subdirectory(overview)
 waybill_units(waybill_api PRECOMPILED caf COLD pages "^pages" HOT core "^[^/]+$" HOT messages "^messages/")
 
 include(embed)
-file(GLOB description CONFIGURE_DEPENDS openapi/*.json)
-waybill_embed(waybill_api description_parts ${CMAKE_CURRENT_SOURCE_DIR}/openapi DEPENDS ${description})
 include(${PROJECT_SOURCE_DIR}/apps/console/pages.cmake)
 waybill_console(waybill_api)

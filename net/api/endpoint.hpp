@@ -1,5 +1,5 @@
 // The code behind one operation of the OpenAPI description (net/api/openapi). Method, path and the
-// names of the arguments stand there alone.
+// arguments stand there alone.
 #pragma once
 
 #include "net/api/call.hpp"

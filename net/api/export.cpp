@@ -21,8 +21,6 @@ list_format format_of(const call& c) {
     return list_format::ndjson;
   if (named ? named == "csv" : accept.find("text/csv") != std::string::npos)
     return list_format::csv;
-  if (named && named != "json")
-    throw bad_argument("`format` must be json, ndjson or csv, not `" + http::shown(*named) + "`");
   return list_format::page;
 }
 

@@ -2,13 +2,13 @@
 #include "net/api/live.hpp"
 
 #include "net/api/call.hpp"
+#include "net/api/openapi/operation.hpp"
 #include "net/api/problem.hpp"
 
 namespace waybill::api {
 
 namespace {
 
-constexpr std::size_t watched_max = 16;
 constexpr milliseconds frame_every{1'000};
 constexpr std::chrono::seconds sign_of_life_every{15};
 

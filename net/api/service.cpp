@@ -34,7 +34,7 @@ http::request request_for(std::string_view link) {
 
 /// @returns the operation, or the methods that the path has instead
 std::variant<routed, std::string> route_of(const http::request& what) {
-  const auto found = description::of_node().at(what.path);
+  const auto found = routes_at(what.path);
   if (found.empty())
     throw problem{{ec::not_found, "there is nothing at " + http::shown(what.path) +
                                       "; /v1/openapi.json lists all requests"}};
@@ -148,9 +148,7 @@ struct service::impl {
       if (node.only_looks && where.to->method != "GET" && code.effect == effect::changes)
         throw problem{{ec::not_allowed, "this node allows no changes over HTTP (http.access = "
                                         "read-only): use the command line"}};
-      if (const auto format = where.to->columns.empty() || where.to->method != "GET"
-                                  ? list_format::page
-                                  : format_of(c);
+      if (const auto format = where.to->columns.empty() ? list_format::page : format_of(c);
           format != list_format::page)
         return whole_list(c, *where.to, format, *as);
       auto told = code.serve(c);
@@ -201,8 +199,8 @@ struct service::impl {
         format, which.columns, c.flag("exact").value_or(false) ? exact : guarded);
     const std::string name = format == list_format::csv ? "csv" : "ndjson";
     parameters changed{{"format", name}}; // the endpoint does not see `Accept`
-    if (std::ranges::count(which.parameters, "limit") > 0 && !c.text("limit"))
-      changed.emplace_back("limit", "1000");
+    if (const auto* limit = find_argument(which.query, "limit"); limit && !c.has("limit"))
+      changed.emplace_back("limit", std::to_string(limit->range.high));
     const auto page = std::make_shared<json>(read(c.link_with(changed), as));
     const auto link = std::make_shared<std::string>();
     return {.body = {},

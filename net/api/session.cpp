@@ -69,8 +69,7 @@ area session_area(const node_parts& /*node*/) {
   return {{{"getSession", lane::board, describe_session},
            {"logIn", lane::asking, log_in, effect::looks},
            {"logOut", lane::asking, log_out, effect::looks},
-           {"getDescription", lane::board,
-            [](call&) -> reply { return description::of_node().whole(); }}}};
+           {"getDescription", lane::board, [](call&) -> reply { return openapi_document(); }}}};
 }
 
 } // namespace waybill::api

@@ -3,7 +3,6 @@
 import csv
 import io
 import json
-import pathlib
 from typing import Any, Optional
 
 from nodes import Api, Served, a_node, parse_bin
@@ -11,7 +10,6 @@ from api_client import Description
 from commands import bury, dead_in, ended, job_lines, publish, publish_expired, same
 from support.checks import must, say, until
 
-PARTS = pathlib.Path(__file__).resolve().parents[2] / "net" / "api" / "openapi"
 ORDERS = "/v1/topics/orders"
 BILLING = f"{ORDERS}/groups/billing"
 LETTERS = f"{BILLING}/dead-letters"
@@ -348,8 +346,8 @@ def main() -> None:
                      a_node_alone, grants):
             test(s)
             say(f"ok: {test.__name__}")
-    described = {each["operationId"] for part in PARTS.glob("commands*.json")
-                 for path in json.loads(part.read_text())["paths"].values() for each in path.values()}
+    described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()
+                 if each["tags"][0] not in ("session", "messages", "overview")}
     must("every operation of the commands was called", described and described <= Noting.called, described - Noting.called)
     with a_node(binaries, "--http.bodies=false", "--http.access=look", *SMALL_LOG) as s:
         for test in (gaps, only_looking):  # an unsettled message would keep the first part of the log

@@ -48,7 +48,8 @@ public:
 
   json read() {
     const bool is_csv = c_.text("format") == "csv";
-    const auto limit = c_.limit(), body_max = body_max_of(c_, is_csv ? whole_body_bytes : 4'096);
+    const auto limit = c_.limit();
+    const auto body_max = is_csv && !c_.has("body_max") ? whole_body_bytes : c_.count("body_max");
     auto items = json::array();
     std::size_t looked_at = 0, bytes = 0;
     for (auto& each : partitions_)
@@ -88,7 +89,7 @@ private:
   }
 
   void read_from(const topic_info& topic) {
-    const auto from = c_.text("from").value_or("newest");
+    const auto from = c_.required("from");
     if (from == "newest") {
       way_ = direction::backwards;
       from_.where = seek_to::kind::latest;

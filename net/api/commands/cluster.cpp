@@ -38,13 +38,13 @@ reply describe_partition(call& c) {
 
 reply move_partition(jobs& work, const call& c) {
   c.by()->require({need::kind::administer});
+  admin::move_request request;
+  c.read(admin::move_arguments(request));
   const admin::partition_move move{c.name("topic"), small_number(c, "partition").value(),
-                                   c.texts("to")};
-  if (move.nodes.empty())
-    throw bad_argument("`to` must name the nodes, the preferred leader first");
+                                   request.nodes};
   static_cast<void>(admin::find_partition(c.depot(), move.topic, move.partition));
   return work.start(c, {"move", partition_text(move.topic, move.partition)},
-                    [move, within = c.span("within")](job& j, admin_api& depot) {
+                    [move, within = request.within](job& j, admin_api& depot) {
                       admin::carry_out(depot, {move}, within, hooks_of(j));
                       return partition_now(depot, move.topic, move.partition);
                     });
@@ -62,7 +62,8 @@ reply force_leader(call& c) {
 
 reply drain_node(jobs& work, const call& c) {
   c.by()->require({need::kind::administer});
-  const admin::drain_wish wish{c.name("node"), is_on(c, "fewer_replicas"), c.span("within")};
+  admin::drain_wish wish{c.name("node")};
+  c.read(admin::drain_arguments(wish));
   const auto moves = admin::moves_off(c.depot(), wish);
   return work.start(c, {"drain", wish.node, false, moves.size()}, [wish](job& j, admin_api& depot) {
     return admin::drain_node(depot, wish, hooks_of(j));
@@ -104,11 +105,9 @@ std::uint64_t confirmed_plan(const call& c) {
 
 reply adopt_copies(jobs& work, const call& c) {
   c.by()->require({need::kind::administer});
-  adoption_wish wish{is_dry(c), c.texts("topics"), admin::new_names(c.texts("as")),
-                     small_number(c, "replicas", {1, 100}).value_or(0)};
-  if (c.field("topics") && wish.topics.empty())
-    throw bad_argument("`topics` is empty: omit it to adopt all");
-  wish.shown = wish.dry_run ? 0 : confirmed_plan(c);
+  adoption_wish wish;
+  c.read(admin::adopt_arguments(wish));
+  wish.shown = is_dry(c) ? 0 : confirmed_plan(c);
   return work.start(c, {"adopt", "", wish.dry_run},
                     [wish](job& j, admin_api& depot) { return adopt(j, depot, wish); });
 }

@@ -8,20 +8,6 @@ namespace waybill::api::commands {
 
 namespace {
 
-struct real_range {
-  int low = 0, high = 0;
-};
-
-std::optional<double> real_number(const call& c, const std::string& name, real_range within) {
-  const auto* given = c.field(name);
-  if (!given)
-    return std::nullopt;
-  if (!given->is_number() || *given < within.low || *given > within.high)
-    throw bad_argument("`" + name + "` must be a number from " + std::to_string(within.low) +
-                       " to " + std::to_string(within.high));
-  return given->get<double>();
-}
-
 reply list_groups(call& c) {
   const auto topic = c.name("topic");
   auto all = c.depot().list_groups(topic);
@@ -51,26 +37,20 @@ reply explain_group(call& c) {
 
 reply set_group(call& c) {
   const auto topic = c.name("topic"), group = c.name("group");
-  const policy_change change{.lease = c.span("lease"),
-                             .delay = c.span("delay"),
-                             .delay_max = c.span("max_delay"),
-                             .attempts_max = small_number(c, "attempts", {1, 1'000'000}),
-                             .factor = real_number(c, "factor", {1, 100}),
-                             .jitter = real_number(c, "jitter", {0, 1}),
-                             .ordered = c.flag("ordered")};
-  if (const auto from = c.text("from");
-      from && from != "earliest" && admin::is_new_group(c.depot(), topic, group))
-    admin::make_group(c.depot(), {topic, group, *from});
-  c.depot().set_group(topic, group, change);
+  admin::group_request request;
+  c.read(admin::set_group_arguments(request));
+  if (!request.from.empty() && request.from != "earliest" &&
+      admin::is_new_group(c.depot(), topic, group))
+    admin::make_group(c.depot(), {topic, group, request.from});
+  c.depot().set_group(topic, group, request.policy);
   return describe_group(c);
 }
 
 reply seek_group(call& c) {
-  const admin::seek_wish wish{c.name("topic"),  c.name("group"),
-                              c.required("to"), small_number(c, "partition"),
-                              is_dry(c),        is_on(c, c.either("permanent", "for_good"))};
+  admin::seek_wish wish{c.name("topic"), c.name("group"), ""};
+  c.read(admin::seek_arguments(wish));
   const auto target = admin::target_of(wish);
-  if (wish.for_good && !wish.dry_run)
+  if (!is_dry(c) && wish.for_good)
     c.confirm(wish.group);
   const auto topic = c.depot().describe_topic(wish.topic);
   const auto group = admin::find_group(c.depot(), wish.topic, wish.group);

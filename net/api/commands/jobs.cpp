@@ -14,7 +14,6 @@ constexpr std::size_t jobs_running_max = 16, jobs_of_user_max = 4, jobs_ended_ma
 constexpr std::size_t jobs_ended_bytes_max = 64u << 20;
 constexpr std::array<std::size_t, 2> result_bytes_max{8u << 20, 2u << 20}; ///< by `job::news`
 constexpr std::size_t results_shown = 10;
-constexpr milliseconds job_wait_max{10'000};
 
 std::shared_ptr<job> named_job(const jobs& work, const call& c) {
   const auto id = c.required("job");
@@ -78,7 +77,7 @@ std::size_t job::kept_bytes() const {
   return bytes_[0] + bytes_[1];
 }
 
-json job::parsed_results(number_range numbers) const {
+json job::parsed_results(admin::number_range numbers) const {
   auto all = json::array();
   for (auto at = numbers.low; at <= numbers.high && at < results_.size(); ++at)
     all.push_back(json::parse(results_[at]));
@@ -142,9 +141,6 @@ void jobs::forget_oldest() {
 
 reply jobs::start(const call& c, job_title title, work what) {
   const auto patience = c.span("wait").value_or(milliseconds{0});
-  if (patience > job_wait_max)
-    throw bad_argument("`wait` must be at most " + admin::to_string(job_wait_max) +
-                       ": poll /v1/jobs after that");
   std::unique_lock lock{guard_};
   expect_room(c.by()->who().user);
   forget_oldest();

@@ -48,7 +48,7 @@ public:
   [[nodiscard]] json results(std::size_t first, const call& c) const;
 
 private:
-  [[nodiscard]] json parsed_results(number_range numbers) const;
+  [[nodiscard]] json parsed_results(admin::number_range numbers) const;
 
   const std::string id_, user_;
   const wall_time started_;

@@ -14,47 +14,21 @@ namespace {
 
 using admin::letter_action;
 
-constexpr std::size_t letter_ids_max = 1'000, letter_shapes_max = 1'000;
 /// Longer than the choice of a new leader takes.
 constexpr milliseconds letter_job_patience{60'000};
 
-/// An empty filter is most likely a variable that was not set, and would choose too much.
-/// An empty shape is that of a letter without a reason.
-bool is_given_empty(const call& c, const std::string& name) {
-  if (const auto* given = c.field(name); given && !given->is_string())
-    return given->empty();
-  const auto text = c.text(name);
-  return text && text->empty() && name != "pattern" && name != "shape";
-}
-
-admin::letter_choice choice_of(const call& c) {
-  for (const std::string name : {"why", "reason", "since", "key", "all", "ids", "pattern", "shape"})
-    if (is_given_empty(c, name))
-      throw bad_argument("`" + name + "` is empty: omit it, or give it a value");
-  admin::letter_choice choice{
-      c.text("why"), c.text("reason"), {}, c.text("key"), c.texts(c.either("pattern", "shape"))};
-  if (choice.why && std::ranges::count(admin::letter_whys, *choice.why) == 0)
-    throw bad_argument("`why` must be one of " +
-                       admin::joined({admin::letter_whys.begin(), admin::letter_whys.end()}, ", ") +
-                       ", not `" + http::shown(*choice.why) + "`");
-  if (choice.shapes.size() > letter_shapes_max)
-    throw bad_argument("a request takes at most " + admin::grouped(letter_shapes_max) +
-                       " patterns: send them in parts");
-  const auto since = c.text("since");
-  if (since)
-    choice.since = admin::parse_when(*since);
-  if (since && !choice.since)
-    throw bad_argument("`since` " + admin::when_wanted(*since));
-  if (choice.key)
+admin::letter_wish read_letters(const call& c, argument_list (*table_of)(admin::letter_wish&)) {
+  admin::letter_wish request{c.name("topic"), c.name("group")};
+  c.read(table_of(request));
+  if (request.choice.key)
     expect_contents(c);
-  return choice;
+  return request;
 }
 
 /// One page of the list. It ends at the limit, or when its time or its bytes are used up.
 class letter_page {
 public:
-  explicit letter_page(const call& c)
-      : c_{c}, s_{c.name("topic"), c.name("group"), c.texts("ids"), choice_of(c)} {}
+  explicit letter_page(const call& c) : c_{c}, s_{read_letters(c, admin::list_letters_arguments)} {}
 
   json read() {
     c_.by()->require({need::kind::see_group, s_.topic, s_.group});
@@ -97,9 +71,6 @@ private:
 
   /// An id that is no dead letter is left out.
   void read_ids(const admin::letter_id& first) {
-    if (s_.ids.size() > letter_ids_max)
-      throw bad_argument("`ids` takes at most " + admin::grouped(letter_ids_max) +
-                         " dead letters: send several requests");
     std::set<admin::letter_id> ids;
     for (const auto& text : s_.ids) {
       const auto id = admin::parse_letter_id(text, s_.topic);
@@ -158,26 +129,13 @@ reply show_letter(call& c) {
 }
 
 admin::letter_wish letter_wish_of(const call& c, letter_action what) {
-  admin::letter_wish s{.topic = c.name("topic"),
-                       .group = c.name("group"),
-                       .ids = c.texts("ids"),
-                       .choice = choice_of(c),
-                       .all = is_on(c, "all"),
-                       .dry_run = is_dry(c),
-                       .again = is_on(c, "again"),
-                       .give_up = what == letter_action::release,
-                       .rate = c.number("rate", {1, 1'000'000})};
+  auto s = read_letters(c, admin::redrive_arguments); // the operation has refused what it lacks
+  s.dry_run = is_dry(c);
+  s.give_up = what == letter_action::release;
   if (!s.chooses_once())
     throw bad_argument("choose the dead letters in exactly one way: by `ids`; by `why`, `reason`, "
                        "`pattern`, `since` and `key`; or by `all`");
-  if (admin::chosen_ids(s).size() > letter_ids_max)
-    throw bad_argument("`ids` takes at most " + admin::grouped(letter_ids_max) +
-                       " dead letters: send them in parts, or choose by filters");
-  const auto to = c.text("to");
-  if (to)
-    s.to = admin::parse_redrive_target(*to);
-  if (to && !s.to)
-    throw bad_argument("`to` must be TOPIC or TOPIC/PARTITION, not `" + http::shown(*to) + "`");
+  static_cast<void>(admin::chosen_ids(s)); // refuses a wrong id before there is a job
   return s;
 }
 

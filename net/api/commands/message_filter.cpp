@@ -10,7 +10,6 @@ namespace waybill::api::commands {
 
 namespace {
 
-constexpr std::size_t conditions_max = 16;
 /// The ordered kind takes quadratic time for an object with many members.
 using body_json = nlohmann::json;
 
@@ -25,9 +24,6 @@ std::vector<message_filter::condition> message_filter::conditions_of(const call&
                                                ? std::nullopt
                                                : std::optional{each.substr(equals + 1)}});
   }
-  if (all.size() > conditions_max)
-    throw bad_argument("`" + argument + "` can be given at most " + std::to_string(conditions_max) +
-                       " times");
   return all;
 }
 

@@ -8,9 +8,8 @@ namespace waybill::api::commands {
 
 bool is_on(const call& c, std::string_view name) { return c.flag(name).value_or(false); }
 
-std::optional<std::uint32_t> small_number(const call& c, std::string_view name,
-                                          number_range within) {
-  const auto given = c.number(name, within);
+std::optional<std::uint32_t> small_number(const call& c, std::string_view name) {
+  const auto given = c.number(name);
   return given ? std::optional{static_cast<std::uint32_t>(*given)} : std::nullopt;
 }
 
@@ -41,10 +40,6 @@ json without_hidden(const call& c, json object) {
     for (const auto* name : {"key", "key_base64", "headers", "body", "body_base64"})
       object.erase(name);
   return object;
-}
-
-std::size_t body_max_of(const call& c, std::size_t usual) {
-  return c.number("body_max", {0, whole_body_bytes}).value_or(usual);
 }
 
 json shown_message(const call& c, const std::string& topic, browsed_message m,

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/admin/letter_id.hpp"
-#include "net/admin/operation.hpp"
+#include "net/admin/requests.hpp"
 #include "net/api/endpoint.hpp"
 
 namespace waybill::api::commands {
@@ -34,8 +34,8 @@ inline constexpr std::size_t page_bytes_max = 4u << 20;
 inline constexpr milliseconds page_within{400};
 
 [[nodiscard]] bool is_on(const call& c, std::string_view name);
-[[nodiscard]] std::optional<std::uint32_t> small_number(const call& c, std::string_view name,
-                                                        number_range within = {0, UINT32_MAX});
+/// @pre the row's range fits
+[[nodiscard]] std::optional<std::uint32_t> small_number(const call& c, std::string_view name);
 /// The path's topic, partition and offset.
 [[nodiscard]] admin::message_place place_of(const call& c);
 /// The argument `dry_run`, of an endpoint that is bound with `effect::looks`.
@@ -47,10 +47,6 @@ inline constexpr milliseconds page_within{400};
 void expect_contents(const call& c);
 /// Takes key, headers and body out under `http.bodies = false`.
 [[nodiscard]] json without_hidden(const call& c, json object);
-/// The highest `net.message-bytes-max`.
-inline constexpr std::size_t whole_body_bytes = 16u << 20;
-/// The argument `body_max`.
-[[nodiscard]] std::size_t body_max_of(const call& c, std::size_t usual);
 /// A message with its body cut, and the body's whole size.
 [[nodiscard]] json shown_message(const call& c, const std::string& topic, browsed_message m,
                                  std::size_t body_max);

@@ -23,7 +23,7 @@ json trace_of(const call& c, const admin::message_place& at) {
 
 reply trace_message(call& c) {
   const auto at = place_of(c);
-  const auto body_max = body_max_of(c, 65'536);
+  const auto body_max = c.count("body_max");
   auto object = trace_of(c, at);
   try {
     c.by()->require({need::kind::read, at.topic});
@@ -49,7 +49,7 @@ reply message_body(call& c) {
 reply trace_key(call& c) {
   expect_contents(c);
   const admin::key_wish wish{c.name("topic"), c.required("key"),
-                             small_number(c, c.either("max", "most"), {1, 100}).value_or(10)};
+                             static_cast<std::uint32_t>(c.count("max"))};
   const auto until = std::chrono::steady_clock::now() + key_search_within;
   std::vector<admin::message_place> places;
   auto notes = json::array();

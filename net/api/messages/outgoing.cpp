@@ -33,7 +33,7 @@ outgoing_message pattern_in(const call& c) {
                      .delay = c.span("delay"),
                      .expires = time_argument(c, "expires"),
                      .time_to_live = c.span("ttl")};
-  if (const auto partition = c.number("partition", {0, UINT32_MAX}))
+  if (const auto partition = c.number("partition"))
     m.partition = static_cast<std::uint32_t>(*partition);
   for (const auto& each : c.texts("header")) {
     const auto equals = each.find('=');
@@ -153,15 +153,13 @@ void add_records(std::string_view body, message_list& to) {
 
 std::vector<outgoing_message> messages_in(const call& c) {
   message_list list{c};
-  const auto as = c.text("as").value_or("one");
+  const auto as = c.required("as");
   if (as == "one")
     list.add({.body = c.request().body});
   else if (as == "lines")
     add_lines(c.request().body, list);
-  else if (as == "json")
-    add_records(c.request().body, list);
   else
-    throw bad_argument("`as` must be one, lines or json, not `" + http::shown(as) + "`");
+    add_records(c.request().body, list);
   auto all = list.take();
   if (all.empty())
     throw bad_argument("the body holds no message: send at least one");

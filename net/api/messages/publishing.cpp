@@ -9,8 +9,6 @@ namespace waybill::api {
 
 namespace {
 
-constexpr std::size_t request_key_bytes_max = 255;
-
 /// SHA-256, so that nobody can make a key that meets one of another user.
 hash128 scoped_key(const call& c) {
   auto key = c.request().header("idempotency-key");
@@ -27,7 +25,7 @@ hash128 scoped_key(const call& c) {
 request_sender sender_of(const call& c, const std::vector<outgoing_message>& all) {
   using enum request_sender::kind;
   const auto topic = c.name("topic");
-  const auto number = c.number("number", {1, INT64_MAX});
+  const auto number = c.number("number");
   const bool has_key = c.request().headers.contains("idempotency-key");
   if (number.has_value() != c.text("producer").has_value())
     throw bad_argument("`producer` and `number` go together: give both");
@@ -159,9 +157,10 @@ prepared_request prepare(message_desk& desk, const call& c) {
         from.by == request_sender::kind::numbered ? trace_context{} : trace_context_of(c.request());
     auto parts = split(c, all, **topic, home_of(desk, from, **topic), trace);
     return {std::move(from), std::move(parts), all.size(), note_on(c, all)};
-  } catch (problem& refusal) {
+  } catch (const std::exception&) {
+    auto refusal = current_problem();
     refusal.add({{"outcome", "not-taken"}});
-    throw;
+    throw problem{refusal};
   }
 }
 

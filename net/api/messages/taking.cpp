@@ -12,7 +12,6 @@ namespace waybill::api {
 
 namespace {
 
-constexpr std::uint64_t take_most_max = 1'000;
 /// How often a take that waits looks whether its client and its node are still there.
 constexpr milliseconds look_around_every{100};
 /// A take that has a message asks for further ones so long.
@@ -66,8 +65,7 @@ class one_take {
 public:
   one_take(const message_desk& desk, const call& c, need on)
       : desk_{desk}, call_{c}, on_{std::move(on)}, bounds_{c.node().node->bounds},
-        most_{c.number(c.either("max", "most"), {1, take_most_max}).value_or(1)}, wait_{wait_of(c)},
-        lease_{lease_span(c, "lease")}, line_{c.node()} {}
+        most_{c.count("max")}, wait_{wait_of(c)}, lease_{lease_span(c, "lease")}, line_{c.node()} {}
 
   json run() {
     const auto until = from_now(wait_);

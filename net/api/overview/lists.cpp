@@ -7,19 +7,11 @@ namespace {
 
 using row_rank = std::array<std::uint64_t, 2>;
 
-/// @param words that `sort` takes here @returns the place of `order` among them
+/// @pre `order` is among the `words`
 std::size_t order_among(const std::string& order, std::span<const std::string_view> words) {
-  const auto found = std::ranges::find(words, order);
-  if (found != words.end())
-    return static_cast<std::size_t>(found - words.begin());
-  std::string all;
-  for (const auto each : words)
-    all += (all.empty() ? "" : ", ") + std::string{each};
-  throw bad_argument("`sort` must be one of " + all + ", not `" + http::shown(order) + "`");
+  return static_cast<std::size_t>(std::ranges::find(words, order) - words.begin());
 }
 
-constexpr std::array<std::string_view, 10> topic_orders{
-    "name", "worst", "waiting", "oldest", "in", "out", "dead", "held", "bytes", "partitions"};
 std::array<row_rank, topic_orders.size()> ranks_of(const pictured_topic& topic,
                                                    const topic_totals& sum) {
   const std::uint64_t trouble = sum.offline + sum.not_confirming > 0              ? 2
@@ -37,8 +29,6 @@ std::array<row_rank, topic_orders.size()> ranks_of(const pictured_topic& topic,
            {rank_of(std::uint64_t{topic.partitions.size()})}}};
 }
 
-constexpr std::array<std::string_view, 6> group_orders{"oldest", "name", "waiting",
-                                                       "in",     "out",  "dead"};
 std::array<row_rank, group_orders.size()> ranks_of(const pictured_topic& topic,
                                                    const pictured_group& group) {
   return {{{rank_of(group.oldest), rank_of(group.ready)},
@@ -61,7 +51,7 @@ void each_audited(
 } // namespace
 
 reply topics_from_board(call& c) {
-  const auto order = order_among(c.text("sort").value_or("name"), topic_orders);
+  const auto order = order_among(c.required("sort"), topic_orders);
   const glance by{c};
   listing all;
   for (const auto* each : by.topics())
@@ -89,7 +79,7 @@ reply groups_from_board(call& c) {
   const auto takes = [&only](const pictured_topic&, const pictured_group& group) {
     return only.empty() || group.name == only;
   };
-  return by.dated(groups_listed(by, c.text("sort").value_or("oldest"), takes).page(c));
+  return by.dated(groups_listed(by, c.required("sort"), takes).page(c));
 }
 
 reply groups_with_letters(call& c) {

@@ -15,8 +15,7 @@ struct series_range {
 };
 
 series_range range_of(const call& c) {
-  const auto duration =
-      c.span(c.either("duration", "span")).value_or(fine_scale.reach * slot_length);
+  const auto duration = c.span("duration").value_or(fine_scale.reach * slot_length);
   if (duration < slot_length || duration > coarse_scale.reach * slot_length)
     throw bad_argument(
         "the duration must be 10s to 48h: use Prometheus for longer series (docs/monitoring.md)");

@@ -1,0 +1,13 @@
+# The operations' rows, and the OpenAPI document that is generated from them. It needs no node.
+add_library(waybill_openapi STATIC
+  command_operations.cpp document.cpp message_operations.cpp operation.cpp overview_operations.cpp)
+target_link_libraries(waybill_openapi PUBLIC waybill_admin)
+waybill_units(waybill_openapi)
+
+include(embed)
+file(GLOB schemas CONFIGURE_DEPENDS *.json)
+waybill_embed(waybill_openapi description_parts ${CMAKE_CURRENT_SOURCE_DIR} PATTERN *.json DEPENDS ${schemas})
+
+add_executable(waybill-openapi EXCLUDE_FROM_ALL main.cpp)
+target_link_libraries(waybill-openapi PRIVATE waybill_openapi)
+waybill_cold(waybill-openapi std)

@@ -1,0 +1,128 @@
+// The operations for logging in, publishing and consuming.
+#include "net/api/openapi/operation.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+constexpr std::string_view settle_notes =
+    "200: all leases were processed. Otherwise the problem has `done` and `lost`; with 409 "
+    "lease_lost, each lease is in one of them.";
+constexpr std::string_view message_list_schema =
+    R"({"type": "array", "items": {"$ref": "#/components/schemas/MessageToPublish"}})";
+
+operation& add_settling(operation_table& table, const std::string& verb, std::string_view id,
+                        std::string_view summary) {
+  return table.add("POST /v1/topics/{topic}/groups/{group}/" + verb, id, summary)
+      .with_notes(settle_notes)
+      .with_raw_body("text/plain", R"({"type": "string", "description": "One lease per line"})")
+      .with_raw_body("application/json", R"({"$ref": "#/components/schemas/LeaseList"})")
+      .returns("SettledLeases");
+}
+
+void add_session_operations(operation_table& table) {
+  table.tag = "session";
+  table.add("GET /v1/openapi.json", "getDescription", "This description")
+      .without_login()
+      .returns_other("application/json");
+  table.add("GET /v1/session", "getSession", "Show the current user, and what this node allows")
+      .returns("Session");
+  table
+      .add("POST /v1/session", "logIn",
+           "Exchange the credentials in Authorization for a cookie that lasts 12 hours")
+      .returns("Session");
+  table.add("DELETE /v1/session", "logOut", "Clear the cookie, and revoke its token")
+      .returns("LogOutAnswer");
+  table.add("GET /v1/live", "watch", "Stream lists whenever they change, at most once a second")
+      .with_notes("Server-sent events, or a WebSocket. Each event or message is a LiveFrame. Over "
+                  "a WebSocket, {\"watch\": [...]} replaces what is watched.")
+      .with_query(
+          {argument{"watch", value_type::text,
+                    "A path below /v1, such as alarms; at most " + std::to_string(watched_max)}
+               .list()})
+      .returns_other("text/event-stream");
+}
+
+void add_publish_operations(operation_table& table) {
+  table.tag = "messages";
+  using enum value_type;
+  table
+      .add("POST /v1/topics/{topic}/messages", "publishMessages",
+           "Publish, and get a receipt for each message")
+      .with_notes("200: every message has its receipt. Otherwise the problem has `outcome`, and "
+                  "`receipts` if the messages could be read.")
+      .with_query(
+          {argument{"as", text,
+                    "The format of the body: one message, one message per line, or a JSON list"}
+               .one_of({"one", "lines", "json"})
+               .by_default("one"),
+           {"key", text, "The messages' key, which selects the partition"},
+           argument{"header", text, "NAME=VALUE"}.list(),
+           argument{"partition", count, "Overrides the partition that the key selects"}.within(
+               {0, UINT32_MAX}),
+           {"delay", duration, "Not delivered before this duration has passed"},
+           {"deliver_at", text, "Not delivered before this time, such as 2026-01-31T12:00:00Z"},
+           {"ttl", duration,
+            "Becomes a dead letter if it is not acknowledged within this duration"},
+           {"expires", text, "Becomes a dead letter if it is not acknowledged by this time"},
+           {"producer", name,
+            "The producer's name. With `number`, a retry returns the original receipts"},
+           argument{"number", count,
+                    "The sequence number of this request; it must increase from request to request"}
+               .within({1, INT64_MAX})})
+      .with_headers(
+          {argument{"Idempotency-Key", text,
+                    "A retry with this key returns the original receipts, for at least ten minutes"}
+               .within({1, request_key_bytes_max}),
+           {"traceparent", text,
+            "Becomes a header of each message that has no trace context, unless `number` is given. "
+            "A retry may have a different one."},
+           {"tracestate", text, "Handled like traceparent, and only together with it"}})
+      .with_raw_body("application/octet-stream",
+                     R"({"type": "string", "description": "Any bytes, of any type"})")
+      .with_raw_body("application/json", message_list_schema)
+      .returns("PublishedMessages");
+}
+
+void add_consume_operations(operation_table& table) {
+  table.tag = "messages";
+  using enum value_type;
+  const argument lease{"lease", duration,
+                       "The duration of the lease from now; by default the group's setting"};
+  table
+      .add("POST /v1/topics/{topic}/groups/{group}/take", "takeMessages",
+           "Receive messages of a group under a lease; creates the group if it does not exist")
+      .with_query(
+          {argument{"max", count, "Maximum number of messages in the response"}
+               .within({1, 1'000})
+               .by_default("1")
+               .formerly("most"),
+           {"wait", duration, "How long to wait for the first message; at most http.wait-max"},
+           lease,
+           {"consumer", text,
+            "A consumer name to show to operators; by default the user and its address"}})
+      .returns("TakenMessages");
+  add_settling(table, "ack", "ackLeases",
+               "Acknowledge messages: the group never receives them again");
+  add_settling(
+      table, "nack", "nackLeases",
+      "Report that processing failed: the messages are redelivered, or become dead letters")
+      .with_query(
+          {{"reason", text, "The reason, to show to operators"},
+           {"delay", duration, "Delay before the next attempt; by default the group's setting"},
+           {"bury", flag, "Dead-letter the messages immediately, even if attempts are left"}});
+  add_settling(table, "extend", "extendLeases", "Extend the leases of messages")
+      .with_query({lease});
+  add_settling(table, "give-back", "giveBackLeases",
+               "Return unprocessed messages: they are redelivered, and no attempt is counted");
+}
+
+} // namespace
+
+void add_message_operations(operation_table& table) {
+  add_session_operations(table);
+  add_publish_operations(table);
+  add_consume_operations(table);
+}
+
+} // namespace waybill::api
