@@ -4,7 +4,7 @@ add_library(waybill_cli_parts STATIC
   bench/row.cpp
   cluster/child_process.cpp cluster/control.cpp cluster/directory.cpp cluster/member.cpp cluster/plan.cpp
   cluster/ports.cpp cluster/programs.cpp cluster/supervisor.cpp
-  common/console.cpp common/output.cpp common/presence.cpp common/signals.cpp common/table.cpp
+  common/console.cpp common/output.cpp common/presence.cpp common/signals.cpp common/spawn.cpp common/table.cpp
   consume/watched_pipe.cpp
   export/export_file.cpp export/json_array.cpp
   publish/batch_cutter.cpp publish/batch_numbers.cpp publish/csv.cpp publish/line_reader.cpp

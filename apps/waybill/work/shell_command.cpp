@@ -3,6 +3,7 @@
 
 #include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/spawn.hpp"
 #include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
@@ -13,15 +14,10 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <system_error>
 #include <thread>
 #include <unistd.h>
-
-extern "C" {
-#include <sys/pidfd.h> // glibc 2.36 forgets to say so itself
-}
 
 extern char** environ; // NOLINT: the name is POSIX's
 
@@ -84,82 +80,12 @@ std::vector<std::string> joined(const environment& more, std::size_t value_bytes
   return all;
 }
 
-std::vector<char*> pointers(std::vector<std::string>& to) {
-  std::vector<char*> all;
-  for (auto& each : to)
-    all.push_back(each.data());
-  all.push_back(nullptr);
-  return all;
-}
-
-/// All that the child needs. `beside`, `errors`: -1: none. `told` gets the error's number if the
-/// shell cannot be started.
-struct beginning {
-  int input, beside, errors, told;
-  char* const* words;
-  char* const* environment;
-};
-
-/// Nothing here may allocate or lock: the fork stopped our other threads at arbitrary points.
-[[noreturn]] void become(const beginning& b) {
-  ::setpgid(0, 0);
-  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  ::signal(SIGPIPE, SIG_DFL);
-  ::signal(SIGINT, SIG_DFL);
-  ::signal(SIGTERM, SIG_DFL);
-  ::dup2(b.input, STDIN_FILENO);
-  if (b.errors >= 0)
-    ::dup2(b.errors, STDERR_FILENO);
-  if (b.beside >= 0)
-    ::fcntl(b.beside, F_SETFD, 0);
-  ::execve("/bin/sh", b.words, b.environment);
-  const int why = errno;
-  [[maybe_unused]] const auto n = ::write(b.told, &why, sizeof why);
-  ::_exit(127);
-}
-
-struct started {
-  pid_t child = -1;
-  int error = 0; ///< why there is no child
-};
-
-/// What a command gets from us besides its words.
-struct provision {
-  int input, beside, errors;
-};
-
-started start(const shell_command& what, const provision& with, std::vector<std::string> settings) {
-  int ends[2] = {-1, -1};
-  if (::pipe2(ends, O_CLOEXEC) != 0)
-    return {-1, errno};
-  const descriptor told{ends[0]};
-  std::vector<std::string> words{"sh", "-c", what.text};
-  const auto word_pointers = pointers(words);
-  const auto setting_pointers = pointers(settings);
-  const auto child = ::fork();
-  if (child == 0)
-    become({with.input, with.beside, with.errors, ends[1], word_pointers.data(),
-            setting_pointers.data()});
-  const int fork_error = errno;
-  ::close(ends[1]);
-  if (child < 0)
-    return {-1, fork_error};
-  int why = 0;
-  ssize_t bytes = 0;
-  while ((bytes = ::read(told.get(), &why, sizeof why)) < 0 && errno == EINTR) {
-  }
-  if (bytes != sizeof why)
-    return {child, 0}; // the exec of the shell has closed our pipe
-  while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
-  }
-  return {-1, why};
-}
-
 /// Starts the command with as many settings as the system takes. The longest are left out first.
-pid_t start(const shell_command& what, const provision& with, const environment& more) {
+pid_t start(spawn_options options, const environment& more) {
   std::size_t longest = setting_bytes_max;
   for (;;) {
-    const auto now = start(what, with, joined(more, longest));
+    options.environment = joined(more, longest);
+    const auto now = spawn(options);
     if (now.child > 0)
       return now.child;
     std::size_t next = 0;
@@ -205,7 +131,7 @@ public:
   /// not die of writing to a closed pipe.
   void finish() {
     pollfd asked{ours_.get(), POLLIN, 0};
-    for (int reads = 0; ours_ && reads<reads_of_a_pipe&& ::poll(&asked, 1, 0)> 0; ++reads)
+    for (int reads = 0; ours_ && reads != reads_of_a_pipe && ::poll(&asked, 1, 0) > 0; ++reads)
       read_some();
     if (ours_)
       pass_on(std::move(ours_));
@@ -232,7 +158,7 @@ private:
 
 /// @returns whether the child ended by itself in time
 bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, error_pipe& errors) {
-  const descriptor handle{::pidfd_open(child, 0)};
+  const auto handle = exit_descriptor(child);
   const auto until = std::chrono::steady_clock::now() + at_most.value_or(std::chrono::hours{0});
   while (handle || errors.ours() >= 0) { // without both, `waitpid` waits
     const auto left =
@@ -274,17 +200,19 @@ std::optional<command_failure> run(const shell_command& what, const std::string&
     settings.emplace_back(beside->variable, "/dev/fd/" + std::to_string(attached->get()));
   }
   error_pipe said{errors};
-  const auto child =
-      start(what, {file.get(), attached ? attached->get() : -1, said.theirs()}, settings);
+  const auto child = start({.program = "/bin/sh",
+                            .arguments = {"sh", "-c", what.text},
+                            .standard = {file.get(), -1, said.theirs()},
+                            .inherited = attached ? attached->get() : -1,
+                            .death_signal = SIGTERM},
+                           settings);
   said.has_started();
   const bool in_time = await(child, what.at_most, said);
   if (!in_time) {
     ::kill(-child, SIGKILL);
     ::kill(child, SIGKILL); // the child may not have its own group yet
   }
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = reap(child);
   said.finish();
   if (!in_time)
     return command_failure{"took longer than " + to_string(*what.at_most)};

@@ -1,6 +1,7 @@
 // Starts a worker and its guard, and exchanges lines with the worker.
 #include "apps/waybill/work/worker_process.hpp"
 
+#include "apps/waybill/common/spawn.hpp"
 #include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
@@ -10,13 +11,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/ioctl.h>
-#include <sys/wait.h>
-
-extern "C" {
-#include <sys/pidfd.h> // glibc 2.36 forgets to say so itself
-}
 
 namespace waybill::cli {
 
@@ -27,44 +22,21 @@ using worker_clock = std::chrono::steady_clock;
 /// The kernel's signal at a parent's death would reach the shell alone, and not what it started.
 constexpr const char* guard_script = "trap '' HUP INT TERM; read -r nothing; kill -KILL 0";
 
-struct pipe_ends {
-  cluster::descriptor read, write;
-};
-
 pipe_ends new_pipe() {
-  int ends[2] = {-1, -1};
-  if (::pipe2(ends, O_CLOEXEC) != 0)
+  auto ends = open_pipe();
+  if (!ends.read)
     throw not_started{"cannot create a pipe for it: " + std::string{std::strerror(errno)}};
-  return {cluster::descriptor{ends[0]}, cluster::descriptor{ends[1]}};
+  return ends;
 }
 
-/// @param standard what becomes its descriptors 0, 1, …
-/// @param group 0: a new one
-pid_t spawn_shell(std::string script, std::initializer_list<int> standard, pid_t group) {
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  int number = 0;
-  for (const int each : standard)
-    ::posix_spawn_file_actions_adddup2(&files, each, number++);
-  posix_spawnattr_t how;
-  ::posix_spawnattr_init(&how);
-  sigset_t signals;
-  ::sigemptyset(&signals);
-  ::posix_spawnattr_setsigmask(&how, &signals);
-  ::sigaddset(&signals, SIGPIPE);
-  ::posix_spawnattr_setsigdefault(&how, &signals);
-  ::posix_spawnattr_setpgroup(&how, group);
-  ::posix_spawnattr_setflags(&how, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF |
-                                       POSIX_SPAWN_SETSIGMASK);
-  std::string name = "sh", flag = "-c";
-  const std::array<char*, 4> words{name.data(), flag.data(), script.data(), nullptr};
-  pid_t child = -1;
-  const int error = ::posix_spawn(&child, "/bin/sh", &files, &how, words.data(), ::environ);
-  ::posix_spawnattr_destroy(&how);
-  ::posix_spawn_file_actions_destroy(&files);
-  if (error != 0)
-    throw not_started{std::strerror(error)};
-  return child;
+pid_t spawn_shell(const std::string& script, const std::array<int, 3>& standard, pid_t group) {
+  const auto started = spawn({.program = "/bin/sh",
+                              .arguments = {"sh", "-c", script},
+                              .standard = standard,
+                              .group = group});
+  if (started.error != 0)
+    throw not_started{std::strerror(started.error)};
+  return started.child;
 }
 
 /// Appends what is there now, and closes a pipe that has ended.
@@ -82,13 +54,6 @@ int milliseconds_until(worker_clock::time_point then) {
   return static_cast<int>(std::clamp<std::int64_t>(left, 0, 60'000));
 }
 
-int reap(pid_t child) {
-  int status = 0;
-  while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  return status;
-}
-
 } // namespace
 
 worker_process::worker_process(shell_command what, error_reader errors)
@@ -103,9 +68,9 @@ worker_process::worker_process(shell_command what, error_reader errors)
 
 void worker_process::start() {
   auto life = new_pipe(), in = new_pipe(), out = new_pipe(), err = new_pipe();
-  guard_ = spawn_shell(guard_script, {life.read.get()}, 0);
+  guard_ = spawn_shell(guard_script, {life.read.get(), -1, -1}, 0);
   worker_ = spawn_shell(what_.text, {in.read.get(), out.write.get(), err.write.get()}, guard_);
-  handle_ = cluster::descriptor{::pidfd_open(worker_, 0)};
+  handle_ = exit_descriptor(worker_);
   if (!handle_)
     throw not_started{"cannot watch for its exit: " + std::string{std::strerror(errno)}};
   lifeline_ = std::move(life.write);
