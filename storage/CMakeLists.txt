@@ -8,7 +8,7 @@ add_library(waybill_nouns STATIC
   model/types.cpp model/error.cpp model/assert.cpp model/entry.cpp model/entries_codec.cpp
   model/records_codec.cpp model/transfer_codec.cpp model/history_codec.cpp model/batch_codec.cpp
   model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
-  model/bytes.cpp model/origin.cpp)
+  model/bytes.cpp model/origin.cpp model/encodings.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
 waybill_units(waybill_nouns HOT all .)
@@ -21,7 +21,7 @@ endif()
 add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_directory.cpp
   disk_reads.cpp filling.cpp filling_plan.cpp generation.cpp level.cpp lost.cpp old_directory.cpp page_cache.cpp
   partition_index.cpp recovery.cpp recovery_active.cpp recovery_chain.cpp seal.cpp state_codec.cpp state_db.cpp store.cpp
-  store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp worker.cpp
+  store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp job_queue.cpp
   segments/frame.cpp segments/machine_disk.cpp segments/segment_files.cpp segments/segment_pool.cpp
   segments/segment_scan.cpp segments/segment_writer.cpp segments/synced_mark.cpp
   letter_index.cpp letters.cpp room.cpp state_garbage.cpp file_system.cpp)

@@ -3,12 +3,12 @@
 // and a checksum. Source: docs/internals/storage.md.
 #pragma once
 
+#include "storage/job_queue.hpp"
 #include "storage/letter_index.hpp"
 #include "storage/level.hpp"
 #include "storage/state_garbage.hpp"
 #include "storage/store.hpp"
 #include "storage/table.hpp"
-#include "storage/worker.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -181,7 +181,7 @@ private:
   state_garbage garbage_;
   std::optional<failure> failed_;
   std::atomic<std::size_t> compactions_{0}; ///< that wait or run
-  worker compactor_;                        ///< last, so that its thread ends first
+  job_queue compactor_;                     ///< last, so that its thread ends first
 };
 
 } // namespace waybill

@@ -7,12 +7,12 @@
 #include "storage/data_directory.hpp"
 #include "storage/filling_plan.hpp"
 #include "storage/generation.hpp"
+#include "storage/job_queue.hpp"
 #include "storage/page_cache.hpp"
 #include "storage/partition_index.hpp"
 #include "storage/segments/segment_writer.hpp"
 #include "storage/state_db.hpp"
 #include "storage/store.hpp"
-#include "storage/worker.hpp"
 
 #include <cstdint>
 #include <future>
@@ -338,8 +338,8 @@ private:
 
   // Last, so that their threads end before the members they use. A destruction waits for readers
   // and for the disk, so the next generation must not wait behind it.
-  worker preparer_;
-  worker remover_;
+  job_queue preparer_;
+  job_queue remover_;
 };
 
 /// The failure that tells people where a chain breaks off.

@@ -2,8 +2,8 @@
 // own.
 #include "actors/access/access_log.hpp"
 
-#include "actors/access/job_queue.hpp"
 #include "actors/context.hpp"
+#include "storage/job_queue.hpp"
 #include "storage/model/records_codec.hpp"
 #include "tls/authority.hpp"
 

@@ -3,13 +3,13 @@
 #pragma once
 
 #include "actors/access/access_log.hpp"
-#include "actors/access/job_queue.hpp"
 #include "actors/access/passes.hpp"
 #include "actors/access/secrets.hpp"
 #include "actors/access/traffic.hpp"
 #include "actors/access/user_store.hpp"
 #include "actors/rules/access/check_queue.hpp"
 #include "actors/rules/access/paces.hpp"
+#include "storage/job_queue.hpp"
 
 #include <deque>
 

@@ -3,9 +3,9 @@
 // it is read. If the coordinator lacks a record, or has a lower serial, it has lost the record.
 #include "actors/access/user_store.hpp"
 
-#include "actors/access/job_queue.hpp"
 #include "actors/access/user_records.hpp"
 #include "actors/context.hpp"
+#include "storage/job_queue.hpp"
 #include "tls/certificate.hpp"
 
 namespace waybill {

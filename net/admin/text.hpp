@@ -1,6 +1,7 @@
 // Small pieces of text for people and for programs: numbers, times, UTF-8, base64.
 #pragma once
 
+#include "storage/model/encodings.hpp"
 #include "storage/model/text_encoding.hpp"
 #include "storage/model/types.hpp"
 
@@ -26,13 +27,10 @@ namespace waybill::admin {
 /// Adds a full stop, and a capital first letter unless the text begins with a name such as
 /// `orders/0`.
 [[nodiscard]] std::string sentence(std::string text);
+using waybill::base64;
+using waybill::base64_decoded;
 using waybill::is_utf8;
 using waybill::iso_time;
-inline constexpr std::string_view base64_letters =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-[[nodiscard]] std::string base64(std::string_view bytes);
-/// Takes both alphabets of RFC 4648, with or without padding. None: the text is something else.
-[[nodiscard]] std::optional<std::string> base64_decoded(std::string_view text);
 /// One line of printable text, of at most so many characters. Invisible characters and invalid
 /// UTF-8 become escapes, so a message cannot make a terminal do what its reader did not ask for.
 [[nodiscard]] std::string printable(std::string_view bytes, std::size_t characters_max);

@@ -12,7 +12,7 @@ function(waybill_api_sources unit)
 endfunction()
 
 waybill_api_sources(core call.cpp callers.cpp credentials.cpp description.cpp encodings.cpp export.cpp live.cpp
-                    problem.cpp service.cpp session.cpp workers.cpp)
+                    problem.cpp service.cpp session.cpp)
 waybill_api_sources(pages pages.cpp)
 add_subdirectory(commands)
 add_subdirectory(messages)

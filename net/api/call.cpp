@@ -2,6 +2,7 @@
 #include "net/api/call.hpp"
 
 #include "net/api/problem.hpp"
+#include "storage/model/encodings.hpp"
 #include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
@@ -107,7 +108,7 @@ std::string call::link_with(const parameters& changed) const {
   auto link = request_.path;
   char mark = '?';
   for (const auto& [name, value] : all)
-    link += std::exchange(mark, '&') + name + "=" + url_encoded(value);
+    link += std::exchange(mark, '&') + name + "=" + percent_encoded(value);
   return link;
 }
 

@@ -3,7 +3,7 @@
 
 #include "net/api/encodings.hpp"
 #include "net/api/problem.hpp"
-#include "storage/model/percent.hpp"
+#include "storage/model/encodings.hpp"
 
 #include <algorithm>
 

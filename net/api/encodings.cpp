@@ -1,32 +1,11 @@
-// Percent-encoding (RFC 3986) and queries.
+// Queries of URLs.
 #include "net/api/encodings.hpp"
 
-#include "storage/model/percent.hpp"
+#include "storage/model/encodings.hpp"
 
 #include <algorithm>
 
 namespace waybill::api {
-
-namespace {
-
-constexpr std::string_view letters_and_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
-
-} // namespace
-
-std::string url_encoded(std::string_view bytes) {
-  constexpr std::string_view hex = "0123456789ABCDEF", unreserved = "-._~";
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (letters_and_digits.find(c) != std::string_view::npos ||
-        unreserved.find(c) != std::string_view::npos)
-      text += c;
-    else
-      text += {'%', hex[byte >> 4U], hex[byte & 15U]};
-  }
-  return text;
-}
 
 std::optional<parameters> parse_query(std::string_view query) {
   parameters all;

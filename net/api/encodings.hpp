@@ -9,9 +9,6 @@
 
 namespace waybill::api {
 
-/// For a part of a path, or a value in a query.
-[[nodiscard]] std::string url_encoded(std::string_view bytes);
-
 using parameters = std::vector<std::pair<std::string, std::string>>;
 /// In their order; `+` is a space. None: a `%` is not followed by two hex digits.
 [[nodiscard]] std::optional<parameters> parse_query(std::string_view query);

@@ -5,7 +5,7 @@
 #include "net/api/export.hpp"
 #include "net/api/live.hpp"
 #include "net/api/pages.hpp"
-#include "net/api/workers.hpp"
+#include "storage/job_queue.hpp"
 
 #include <condition_variable>
 #include <shared_mutex>
@@ -13,6 +13,13 @@
 namespace waybill::api {
 
 namespace {
+
+/// Every call that was accepted gets its answer, also at shutdown.
+job_queue call_pool(job_queue_options options) {
+  options.at_stop = waiting_jobs::run;
+  options.thread_name = "http-call";
+  return job_queue{options};
+}
 
 constexpr std::string_view live_operation = "watch";
 constexpr std::chrono::seconds tidy_every{10};
@@ -106,9 +113,9 @@ struct service::impl {
       known.tidy();
   }};
   /// In the order of `lane`. They end first.
-  std::array<workers, 5> lanes{workers{{16, 2'000}}, workers{{64, 256}}, workers{{8, 64}},
-                               workers{{256, 1'000}},
-                               workers{{node.node->bounds.http.waiting_max, 0}}};
+  std::array<job_queue, 5> lanes{call_pool({16, 2'000}), call_pool({64, 256}), call_pool({8, 64}),
+                                 call_pool({256, 1'000}),
+                                 call_pool({node.node->bounds.http.waiting_max, 0})};
 
   [[nodiscard]] const endpoint& endpoint_of(const operation& which) const {
     const auto found = endpoints.find(which.id);

@@ -1,7 +1,7 @@
 // Browsing without consuming: one look at one partition, and a whole topic merged by time.
 #include "net/client/ask.hpp"
 #include "net/client/batch.hpp"
-#include "net/client/time_merge.hpp"
+#include "storage/model/time_merge.hpp"
 
 #include <algorithm>
 #include <chrono>

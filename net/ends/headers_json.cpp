@@ -1,6 +1,7 @@
 // The column `headers`. It has its own small reader: names may repeat, and whoever links with the
 // ends needs no JSON library.
 #include "net/ends/put.hpp"
+#include "storage/model/encodings.hpp"
 #include "storage/model/text_encoding.hpp"
 
 #include <charconv>
@@ -8,26 +9,10 @@
 namespace waybill {
 namespace {
 
-constexpr std::string_view base64_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-void write_base64(std::string_view bytes, std::string& to) {
-  std::uint32_t bits = 0;
-  unsigned count = 0;
-  for (const unsigned char byte : bytes) {
-    bits = bits << 8 | byte;
-    for (count += 8; count >= 6; count -= 6)
-      to += base64_digits[bits >> (count - 6) & 63];
-  }
-  if (count > 0)
-    to += base64_digits[bits << (6 - count) & 63];
-  to.append((3 - bytes.size() % 3) % 3, '=');
-}
-
 void write_json_bytes(std::string_view bytes, std::string& to) {
   if (!is_utf8(bytes) || bytes.find('\0') != std::string_view::npos) {
     to += R"({"base64":")";
-    write_base64(bytes, to);
+    to += base64(bytes);
     to += "\"}";
     return;
   }
@@ -99,28 +84,13 @@ private:
     if (text() != "base64")
       expected("the name \"base64\" before this");
     take(':');
-    auto decoded = from_base64(text());
-    take('}');
-    return decoded;
-  }
-
-  [[nodiscard]] std::string from_base64(std::string_view digits) const {
-    std::string decoded;
-    std::uint32_t bits = 0;
-    unsigned count = 0;
-    for (const char each : digits.substr(0, digits.find_last_not_of('=') + 1)) {
-      if (each == '\n') // PostgreSQL's `encode` breaks lines
-        continue;
-      const auto digit = base64_digits.find(each);
-      if (digit == std::string_view::npos)
-        expected("base64 before this");
-      bits = bits << 6 | static_cast<std::uint32_t>(digit);
-      if ((count += 6) >= 8)
-        decoded += static_cast<char>(bits >> (count -= 8));
-    }
-    if (count == 6)
+    auto letters = text();
+    std::erase(letters, '\n'); // PostgreSQL's `encode` breaks lines
+    const auto decoded = base64_decoded(letters);
+    if (!decoded)
       expected("base64 before this");
-    return decoded;
+    take('}');
+    return decoded.value_or("");
   }
 
   std::string text() {

@@ -2,9 +2,9 @@
 // have left. All lie in `journal/spare`, where nothing counts. Source: docs/internals/storage.md.
 #pragma once
 
+#include "storage/job_queue.hpp"
 #include "storage/level.hpp"
 #include "storage/segments/journal_disk.hpp"
-#include "storage/worker.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -75,7 +75,7 @@ private:
   bool keeps_spares_ = true;
   std::mt19937_64 names_;
 
-  worker worker_; ///< last, so that its thread ends before the members it uses
+  job_queue worker_; ///< last, so that its thread ends before the members it uses
 };
 
 /// The answer to a write that found no room and has left nothing behind.

@@ -19,6 +19,7 @@ FOLDERS = ["storage", "config", "tls", "actors", "net", "apps", "examples", "tes
 NOUNS = {"storage/model/"}
 STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 MODEL = NOUNS | {"net/model/"}
+JOBS = {"storage/job_queue.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
 BOTH_ENDS = {"net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp", "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
@@ -48,14 +49,14 @@ PARTS = {
     "actors/rules/delivery/": RULES,
     "actors/rules/links/": RULES,
     "actors/rules/": RULES,
-    "actors/access/": STORE | TLS | {"actors/", "config/limits.hpp"},
+    "actors/access/": JOBS | STORE | TLS | {"actors/", "config/limits.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "actors/": RULES | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "config/": NOUNS,
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/"},
     "net/admin/": MODEL | {"net/client/administration.hpp", "net/client/ask.hpp", "net/client/client.hpp",
                            "net/client/own_books.hpp", "actors/rules/", "config/"},
-    "net/api/": STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/http/exchange.hpp", "actors/", "config/"},
+    "net/api/": JOBS | STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/http/exchange.hpp", "actors/", "config/"},
     "net/amqp/": STORE | SCHEMA | {"net/rpc/", "tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
                                    "actors/coordination/cluster_records.hpp",
                                    "actors/coordination/known_topics.hpp", "actors/rules/"},

@@ -1,8 +1,8 @@
 // From AMQP's names to Waybill's, and to texts for records and errors.
 #include "actors/rules/amqp/names.hpp"
 
+#include "storage/model/encodings.hpp"
 #include "storage/model/entry.hpp"
-#include "storage/model/percent.hpp"
 
 #include <algorithm>
 

@@ -49,20 +49,6 @@ std::string objection_to_url(const std::string& url) {
   return {};
 }
 
-std::string percent_encoded(std::string_view bytes) {
-  constexpr std::string_view digits = "0123456789ABCDEF", marks = "-._~";
-  std::string text;
-  for (const char each : bytes) {
-    const auto byte = static_cast<unsigned char>(each);
-    if ((each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
-        (each >= '0' && each <= '9') || marks.find(each) != marks.npos)
-      text += each;
-    else
-      text += {'%', digits[byte >> 4], digits[byte & 15]};
-  }
-  return text;
-}
-
 http_line::http_line(const std::string& url, std::chrono::milliseconds at_most)
     : handle_{::curl_easy_init(), ::curl_easy_cleanup} {
   auto* line = handle_.get();

@@ -21,8 +21,6 @@ struct http_reply {
 /// Why requests cannot go to `url`, as the end of a sentence; empty: they can. Repeats no part of
 /// the URL, which may hold a secret.
 [[nodiscard]] std::string objection_to_url(const std::string& url);
-/// Every byte but letters, digits and `-._~` as `%XX`.
-[[nodiscard]] std::string percent_encoded(std::string_view bytes);
 
 /// One thread at a time.
 class http_line {

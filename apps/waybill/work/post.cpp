@@ -4,6 +4,7 @@
 #include "apps/waybill/work/idle_ones.hpp"
 #include "apps/waybill/work/last_line.hpp"
 #include "apps/waybill/work/work.hpp"
+#include "storage/model/encodings.hpp"
 
 #include <algorithm>
 #include <cerrno>

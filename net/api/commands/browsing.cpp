@@ -8,8 +8,9 @@
 #include "net/admin/seeking.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/commands/message_filter.hpp"
+#include "storage/model/time_merge.hpp"
 
-#include <deque>
+#include <algorithm>
 
 namespace waybill::api::commands {
 
@@ -28,8 +29,7 @@ struct browsed_partition {
   std::uint32_t number = 0;
   /// Forwards the next offset, backwards the one behind it. None: as `from` says.
   std::optional<message_offset> begun{}, reached{};
-  std::optional<message_offset> end{};   ///< of the log, at the first look; none: not looked at
-  std::deque<browsed_message> waiting{}; ///< read, and next in turn first
+  std::optional<message_offset> end{}; ///< of the log, at the first look; none: not looked at
   bool is_over = false;
 };
 
@@ -52,15 +52,21 @@ public:
     const auto body_max = is_csv && !c_.has("body_max") ? whole_body_bytes : c_.count("body_max");
     auto items = json::array();
     std::size_t looked_at = 0, bytes = 0;
+    merge_ = time_merge<browsed_message>{partitions_.size(), way_ == direction::forwards
+                                                                 ? time_order::oldest_first
+                                                                 : time_order::newest_first};
     for (auto& each : partitions_)
-      if (!each.is_over)
+      if (each.is_over)
+        merge_.end(lane_of(each));
+      else
         look(each);
     while (items.size() < limit && bytes < page_bytes_max) {
-      auto* first = next_in_turn();
-      if (!first || (filter_.is_set() && looked_at > 0 && is_late()))
+      if (!is_next_known() || (filter_.is_set() && looked_at > 0 && is_late()))
         break;
-      auto m = std::move(first->waiting.front());
-      first->waiting.pop_front();
+      auto taken = merge_.take();
+      if (!taken)
+        break;
+      auto& m = taken->item;
       ++looked_at;
       if (!filter_.matches(m))
         continue;
@@ -68,7 +74,7 @@ public:
       items.push_back(shown_message(c_, topic_, std::move(m), body_max));
     }
     const bool has_more = std::ranges::any_of(
-        partitions_, [](const auto& each) { return !each.is_over || !each.waiting.empty(); });
+        partitions_, [this](const auto& each) { return !each.is_over || next_of(each); });
     const auto further = link(way_, [this](const auto& each) { return place_in(each); });
     json newer;
     if (way_ == direction::forwards && !has_more)
@@ -155,11 +161,20 @@ private:
     return c_.link_with({{"after", after}});
   }
 
+  [[nodiscard]] std::size_t lane_of(const browsed_partition& p) const {
+    return static_cast<std::size_t>(&p - partitions_.data());
+  }
+  /// Null: none has been read.
+  [[nodiscard]] const browsed_message* next_of(const browsed_partition& p) const {
+    return merge_.peek(lane_of(p));
+  }
+
   /// Where the next page goes on.
   [[nodiscard]] std::optional<message_offset> place_in(const browsed_partition& p) const {
-    if (p.waiting.empty())
+    const auto* next = next_of(p);
+    if (!next)
       return p.reached;
-    return message_offset{p.waiting.front().offset.value + (way_ == direction::backwards ? 1 : 0)};
+    return message_offset{next->offset.value + (way_ == direction::backwards ? 1 : 0)};
   }
 
   [[nodiscard]] browse_question question_for(const browsed_partition& p) const {
@@ -188,10 +203,13 @@ private:
     p.reached = goes_back ? page.first : page.next;
     p.is_over = goes_back ? page.first == message_offset{} : page.next >= *p.end;
     searched_ += key_ ? question.bytes_max : 0; // the node has read more than it has sent
-    for (auto& each : page.messages) {
+    for (const auto& each : page.messages)
       searched_ += size_of(each);
-      p.waiting.insert(goes_back ? p.waiting.begin() : p.waiting.end(), std::move(each));
-    }
+    if (goes_back)
+      std::ranges::reverse(page.messages);
+    merge_.add(lane_of(p), std::move(page.messages));
+    if (p.is_over)
+      merge_.end(lane_of(p));
     gaps_.insert(gaps_.end(), page.gone.begin(), page.gone.end());
   }
 
@@ -199,7 +217,7 @@ private:
 
   /// @returns whether the partition's next message is known, or that there is none
   bool fill(browsed_partition& p) {
-    while (p.waiting.empty() && !p.is_over) {
+    while (!next_of(p) && !p.is_over) {
       if (searched_ >= search_bytes_max || is_late())
         return false;
       look(p);
@@ -207,21 +225,15 @@ private:
     return true;
   }
 
-  /// The partition with the next message. Null: there is none, or finding it takes too much.
-  /// A key's messages are nearly always in its own partition, and do not wait for the others.
-  browsed_partition* next_in_turn() {
-    browsed_partition* first = nullptr;
+  /// False: finding the next message takes too much. A key's messages are nearly always in its own
+  /// partition, and do not wait for the others.
+  bool is_next_known() {
     if (key_)
       fill(partitions_[partition_of_key(*key_, static_cast<std::uint32_t>(partitions_.size()))]);
-    for (auto& each : partitions_) {
-      if (!fill(each) && !key_)
-        return nullptr;
-      if (!each.waiting.empty() &&
-          (!first || (each.waiting.front().published < first->waiting.front().published) ==
-                         (way_ == direction::forwards)))
-        first = &each;
-    }
-    return first;
+    while (const auto lacking = merge_.lacks())
+      if (!fill(partitions_[*lacking]))
+        return key_.has_value();
+    return true;
   }
 
   /// The messages between this page's beginning and the next one's. In a search by key the
@@ -277,6 +289,7 @@ private:
   direction way_ = direction::forwards;
   seek_to from_;
   std::vector<browsed_partition> partitions_;
+  time_merge<browsed_message> merge_{0}; ///< a lane for each partition
   std::vector<browse_gap> gaps_;
   std::uint64_t searched_ = 0; ///< bytes
   json missing_ = json::array();

@@ -3,6 +3,7 @@
 
 #include "net/admin/duration.hpp"
 #include "net/admin/when.hpp"
+#include "storage/model/encodings.hpp"
 
 #include <algorithm>
 
@@ -159,7 +160,7 @@ reply jobs::start(const call& c, job_title title, work what) {
   lock.unlock();
   made->wait(patience);
   reply told{made->describe(), 202};
-  told.headers.emplace_back("Location", "/v1/jobs/" + url_encoded(made->id()));
+  told.headers.emplace_back("Location", "/v1/jobs/" + percent_encoded(made->id()));
   return told;
 }
 

@@ -1,5 +1,5 @@
 // Messages that are looked at, put together from several partitions.
-#include "net/client/time_merge.hpp"
+#include "storage/model/time_merge.hpp"
 #include "tests/unit/client/client_fixture.hpp"
 
 #include <catch2/catch.hpp>
@@ -76,7 +76,7 @@ TEST_CASE("a partition's own order stays, whatever its clock said", "[browse]") 
     int number = 0;
   };
   const auto at = [](int ms) { return wall_time{milliseconds{ms}}; };
-  client_parts::time_merge<item> merge{2};
+  time_merge<item> merge{2};
   CHECK(merge.lacks() == 0u);
   merge.add(0, {{at(5), 1}, {at(3), 2}});
   CHECK(merge.lacks() == 1u);

@@ -4,5 +4,5 @@ waybill_test(store_test OPTIMISED SOURCES store_fixture.cpp store_test.cpp store
              LIBRARIES waybill_storage waybill_fault_env leveldb::leveldb)
 set_source_files_properties(store_fill_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 waybill_test(segments_test OPTIMISED SOURCES store_fixture.cpp segment_scan_test.cpp segment_crash_test.cpp
-             segment_damage_test.cpp segment_room_test.cpp machine_disk_test.cpp two_formats_test.cpp
+             segment_damage_test.cpp segment_room_test.cpp machine_disk_test.cpp two_formats_test.cpp job_queue_test.cpp
              LIBRARIES waybill_storage waybill_fault_env leveldb::leveldb)

@@ -5,16 +5,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
-namespace waybill::client_parts {
+namespace waybill {
 
 enum class time_order : bool { oldest_first, newest_first };
 
 /// @tparam Item has `published`. Within a lane the order stays as it came, whatever the clocks say.
+/// Among equal times the lower lane counts as older.
 template <class Item>
 class time_merge {
 public:
@@ -47,16 +49,21 @@ public:
   [[nodiscard]] std::optional<std::size_t> lacks() const {
     return lacking_.empty() ? std::nullopt : std::optional{*lacking_.begin()};
   }
+  /// The lane's next item; null: none waits.
+  [[nodiscard]] const Item* peek(std::size_t lane) const {
+    return waiting_[lane].empty() ? nullptr : &waiting_[lane].front();
+  }
   struct taken {
     std::size_t lane = 0;
     Item item;
   };
-  /// The next item of all lanes; none: every lane has ended.
+  /// The next item of all lanes; none: no item waits.
   std::optional<taken> take() {
     if (heads_.empty())
       return std::nullopt;
-    const auto lane = heads_.begin()->second;
-    heads_.erase(heads_.begin());
+    const auto head = order_ == time_order::oldest_first ? heads_.begin() : std::prev(heads_.end());
+    const auto lane = head->second;
+    heads_.erase(head);
     auto& queue = waiting_[lane];
     std::optional<taken> next{taken{lane, std::move(queue.front())}};
     queue.pop_front();
@@ -70,13 +77,13 @@ public:
 private:
   void show(std::size_t lane) {
     const auto at = waiting_[lane].front().published.time_since_epoch().count();
-    heads_.emplace(order_ == time_order::oldest_first ? at : -at, lane);
+    heads_.emplace(at, lane);
     lacking_.erase(lane);
   }
-  const time_order order_;
+  time_order order_;
   std::vector<std::deque<Item>> waiting_;
   std::set<std::pair<std::int64_t, std::size_t>> heads_; ///< of lanes in which something waits
   std::set<std::size_t> lacking_, ended_;
 };
 
-} // namespace waybill::client_parts
+} // namespace waybill
