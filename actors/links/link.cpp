@@ -95,7 +95,7 @@ link::link(caf::actor_system& system, const link_hub_options& hub, std::uint64_t
            .actors = far_actors::name_of(system),
            .door = hub.door->aid,
            .interface = hub.interface},
-      came_(frame_head_bytes + greeting_bytes_max),
+      came_(link_head_bytes + greeting_bytes_max),
       gathering_{{greeting_bytes_max, greeting_bytes_max}}, silence_{hub.patience, now}, began_{
                                                                                              now} {
   if (by_us_)

@@ -23,8 +23,8 @@ Number take_number(const char*& from) {
 
 } // namespace
 
-std::array<char, frame_head_bytes> encode(const link_frame& head) {
-  std::array<char, frame_head_bytes> bytes{};
+std::array<char, link_head_bytes> encode(const link_frame& head) {
+  std::array<char, link_head_bytes> bytes{};
   auto* to = bytes.data();
   put_number(to, head.lane);
   put_number(to, head.message);

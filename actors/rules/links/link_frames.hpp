@@ -23,9 +23,9 @@ struct link_frame {
   std::uint32_t piece = 0;   ///< bytes of the message in this frame
   friend bool operator==(const link_frame&, const link_frame&) = default;
 };
-inline constexpr std::size_t frame_head_bytes = 16;
-inline constexpr std::size_t piece_bytes_max = 64 * 1'024 - frame_head_bytes;
-[[nodiscard]] std::array<char, frame_head_bytes> encode(const link_frame& head);
+inline constexpr std::size_t link_head_bytes = 16;
+inline constexpr std::size_t piece_bytes_max = 64 * 1'024 - link_head_bytes;
+[[nodiscard]] std::array<char, link_head_bytes> encode(const link_frame& head);
 /// @pre `bytes` has a head's bytes at least
 [[nodiscard]] link_frame decode_frame(std::string_view bytes);
 

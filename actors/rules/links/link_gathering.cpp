@@ -57,14 +57,14 @@ std::optional<std::string> link_gathering::add(const link_frame& head, std::stri
 
 link_gathering::outcome link_gathering::read(std::string_view bytes, const taker& take) {
   outcome done;
-  while (bytes.size() - done.taken >= frame_head_bytes) {
+  while (bytes.size() - done.taken >= link_head_bytes) {
     const auto rest = bytes.substr(done.taken);
     const auto head = decode_frame(rest);
     done.why = refuse(head);
-    if (done.why || rest.size() < frame_head_bytes + head.piece)
+    if (done.why || rest.size() < link_head_bytes + head.piece)
       return done;
-    done.taken += frame_head_bytes + head.piece;
-    done.why = add(head, rest.substr(frame_head_bytes, head.piece), take);
+    done.taken += link_head_bytes + head.piece;
+    done.why = add(head, rest.substr(link_head_bytes, head.piece), take);
     if (done.why)
       return done;
   }

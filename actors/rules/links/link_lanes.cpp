@@ -43,7 +43,7 @@ void link_batch::clear() {
 /// Whether one more piece fits, in whatever runs it lies: each run takes at most two parts.
 bool link_batch::has_room() const noexcept {
   return bytes_ < batch_bytes && parts_.size() < parts_max &&
-         copied_.size() + frame_head_bytes + run_copied_max <= copied_bytes_max;
+         copied_.size() + link_head_bytes + run_copied_max <= copied_bytes_max;
 }
 
 void link_batch::add(std::string_view run) {

@@ -45,7 +45,7 @@ std::vector<link_frame> frames_of(std::string_view line) {
   std::vector<link_frame> all;
   while (!line.empty()) {
     all.push_back(decode_frame(line));
-    line.remove_prefix(frame_head_bytes + all.back().piece);
+    line.remove_prefix(link_head_bytes + all.back().piece);
   }
   return all;
 }
@@ -144,7 +144,7 @@ TEST_CASE("a small message waits for one piece of each large one, and a sign of 
   CHECK(all[2].lane == 2);
   CHECK(all[3] == link_frame{3, 5, 5});
   for (const auto& each : all)
-    CHECK(each.piece + frame_head_bytes <= 64 * 1'024);
+    CHECK(each.piece + link_head_bytes <= 64 * 1'024);
 }
 
 TEST_CASE("no more is begun than the other node gathers, but for one message") {
@@ -157,7 +157,7 @@ TEST_CASE("no more is begun than the other node gathers, but for one message") {
   std::uint64_t most = 0;
   auto line = drain(lanes);
   for (std::string_view rest{line}; !rest.empty();) {
-    const auto size = frame_head_bytes + decode_frame(rest).piece;
+    const auto size = link_head_bytes + decode_frame(rest).piece;
     REQUIRE_FALSE(other.read(rest.substr(0, size)));
     if (decode_frame(rest).lane != 7)
       most = std::max(most, other.gathering.gathered());
