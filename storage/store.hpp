@@ -312,6 +312,12 @@ public:
   /// The free bytes below which the store refuses entries with messages or dead letters. The rest
   /// serves writes that make room: acknowledgements, purges, checkpoints.
   [[nodiscard]] virtual std::uint64_t reserved_bytes() const { return 0; }
+  /// Whether `margin` bytes are free beyond the reserve. Ask before a record is written that can
+  /// wait, because a record that finds no space stops the node.
+  [[nodiscard]] bool has_room_for_records(std::uint64_t margin) const {
+    const auto free = disk_free();
+    return free && *free >= reserved_bytes() + margin;
+  }
   /// Whether the directory lies on tmpfs or ramfs, where a sync keeps nothing.
   [[nodiscard]] virtual bool is_in_memory() const { return false; }
   /// Whether it is on overlayfs, which a container engine deletes with the container.

@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view begun_key = "security/begun";
 /// Each record in the node's store begins with a version, as the coordinator's records do.
 constexpr std::string_view first_line = "1\n";
-constexpr std::uint64_t room_bytes = 32u << 20; ///< beside the store's buffers
+constexpr std::uint64_t room_bytes = 24u << 20; ///< beyond the store's reserve
 constexpr std::size_t changes_waiting_max = 1'000;
 constexpr int write_tries_max = 5; ///< while other nodes change the same record
 constexpr milliseconds listing_patience{1'000}, writing_patience{10'000};
@@ -81,14 +81,12 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     save();
   }
 
-  /// Waits for room on the disk, because a record that finds none stops the node. @pre `guard` is
-  /// held
+  /// Waits for room on the disk. @pre `guard` is held
   void save() {
     if (unsaved.empty() || !system)
       return;
     const auto writer = find_role<storage_writer_actor>(*system, role::storage_writer);
-    const auto free = node->data->disk_free();
-    if (!writer || !free || *free < 3 * node->bounds.storage.write_buffer_bytes + room_bytes)
+    if (!writer || !node->data->has_room_for_records(room_bytes))
       return;
     caf::anon_send(writer, atom::record_v, record_list(unsaved.begin(), unsaved.end()));
     unsaved.clear();

@@ -214,11 +214,7 @@ private:
       unfinished_.take_back("the upgrade is finalized");
   }
 
-  /// A record that finds no room on the disk stops the node.
-  [[nodiscard]] bool has_room() const {
-    const auto free = node_->data->disk_free();
-    return free && *free > node_->data->reserved_bytes();
-  }
+  [[nodiscard]] bool has_room() const { return node_->data->has_room_for_records(0); }
 
   void save() {
     const version_record own{.version = node_->cluster_version,

@@ -13,7 +13,7 @@ namespace {
 /// Changes that nobody waits for on this node gather for so long.
 constexpr milliseconds marker_pause{20};
 constexpr std::size_t changes_under_way_max = 256, lines_per_write = 2'000;
-constexpr std::uint64_t replica_room_bytes = 32u << 20; ///< beside the store's buffers
+constexpr std::uint64_t replica_room_bytes = 24u << 20; ///< beyond the store's reserve
 
 } // namespace
 
@@ -75,11 +75,8 @@ task<> catalog::look_for_older_peer() {
 
 /// A record that finds no room stops the node. The replica then waits in memory.
 bool catalog::can_store() {
-  if (!sync_->replica().has_unstored())
-    return false;
-  const auto& node = bridge_.node();
-  const auto free = node.data->disk_free();
-  return free && *free >= 3 * node.bounds.storage.write_buffer_bytes + replica_room_bytes;
+  return sync_->replica().has_unstored() &&
+         bridge_.node().data->has_room_for_records(replica_room_bytes);
 }
 
 void catalog::tick_sync() {
