@@ -48,7 +48,8 @@ target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 
 # Log shipping and the archive's format, for the node and the command line: no CAF, no I/O.
 add_library(waybill_shipping STATIC
-  rules/backup/archive_format.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp
+  rules/backup/archive_format.cpp rules/backup/archived_receipts.cpp
+  rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp
   rules/backup/log_serving.cpp rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
 target_link_libraries(waybill_shipping PUBLIC waybill_rules waybill_storage)
 
@@ -97,9 +98,9 @@ add_library(waybill_actors STATIC
   partition/supervising/topic_table.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
-  node/version_keeper.cpp
+  node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
   partition/leading/drop_counter.cpp session/edge_survey.cpp)
-target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_storage CAF::core
+target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping CAF::core
                       PRIVATE waybill_tls zookeeper::zookeeper_mt)
 
 # Users, their logins, and the log of what they do.

@@ -99,6 +99,7 @@ inline constexpr auto alarm_desk = caf::atom("alarms");
 inline constexpr auto figures_desk = caf::atom("figures");
 inline constexpr auto extensions = caf::atom("extensions");
 inline constexpr auto version_keeper = caf::atom("version");
+inline constexpr auto backup_service = caf::atom("backups");
 inline constexpr auto links = caf::atom("links"); ///< in a cluster
 } // namespace role
 

@@ -76,7 +76,12 @@
   X(message_story, 14)                                                                             \
   X(found_messages, 4)                                                                             \
   X(browse_wish, 9)                                                                                \
-  X(browsed_messages, 9)
+  X(browsed_messages, 9)                                                                           \
+  /* backups */                                                                                    \
+  X(log_point, 3)                                                                                  \
+  X(log_slice, 5)                                                                                  \
+  X(state_request, 5)                                                                              \
+  X(state_slice, 6)
 
 /// Values that the actors of one node share. They cross as copies; an empty pointer stays empty.
 #define WAYBILL_CROSSING_POINTERS(X)                                                               \

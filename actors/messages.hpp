@@ -72,6 +72,9 @@ CAF_ADD_TYPE_ID(waybill, (waybill::summary_cursor_ptr))
 CAF_ADD_TYPE_ID(waybill, (waybill::summary_ptr))
 CAF_ADD_TYPE_ID(waybill, (waybill::group_wish_ptr))
 CAF_ADD_TYPE_ID(waybill, (waybill::group_part_ptr))
+CAF_ADD_TYPE_ID(waybill, (waybill::log_slice))
+CAF_ADD_TYPE_ID(waybill, (waybill::state_request))
+CAF_ADD_TYPE_ID(waybill, (waybill::state_slice))
 CAF_END_TYPE_ID_BLOCK(waybill)
 
 // Types for one node alone: CAF leaves their contents out when it writes a message. None of them

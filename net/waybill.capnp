@@ -286,6 +286,22 @@ interface Session {
   # letters count as settled.
   describeAmqp @37 () -> (outcome :AmqpOutcome);
   # The exchanges and queues that AMQP clients have declared, as this node knows them.
+  readLog @43 (topic :Text, topicId :UInt64, partition :UInt32, after :Position) -> (outcome :LogOutcome);
+  # For backups and standbys: about 2 MiB of the committed entries after that position, without those that
+  # were dropped. This call and the next three need the grant `backup`, and a finalized cluster.
+  readState @44 (topic :Text, topicId :UInt64, partition :UInt32, after :Position, newerThan :UInt64,
+                 snapshot :UInt64, checkpointFrom :UInt64, lettersFrom :UInt64) -> (outcome :StateOutcome);
+  # The newest checkpoint and its dead letters, in slices, if it is after entry `newerThan` and the log
+  # contains `after`. `snapshot` 0 begins; later calls name it, and say how much they have. It expires after
+  # 30 s without a call.
+  readCatalog @45 () -> (outcome :CatalogOutcome);
+  # The coordinator's records of the cluster's version, topics, users and AMQP definitions.
+  noteBackup @46 (name :Text, standby :Bool, lagMs :Int64, lateAfterMs :UInt64, location :Text,
+                  diverged :Text, forget :Bool) -> (outcome :Done);
+  # Records that a backup or a standby has all that was committed `lagMs` ago; negative: it is not complete.
+  # The nodes raise an alarm when that time is older than `lateAfterMs`. `forget` removes the record.
+  listBackups @47 () -> (outcome :BackupsOutcome);
+
   listUsers @33 () -> (outcome :UsersOutcome);
   # All of them for an administrator; for anybody else that user alone.
   changeUser @34 (change :UserChange) -> (outcome :ChangeUserOutcome);
@@ -332,7 +348,7 @@ struct Visit {
 
 struct User {
   name @0 :Text;
-  grants @1 :List(Text);      # publish TOPIC, consume TOPIC/GROUP, look TOPIC, manage TOPIC, administer
+  grants @1 :List(Text);      # publish TOPIC, consume TOPIC/GROUP, look TOPIC, manage TOPIC, backup, administer
   local @2 :Bool;             # the system user of this name needs no secret on a node's machine
   hasPassword @3 :Bool;
   certificates @4 :List(Text);
@@ -1164,4 +1180,64 @@ struct BrowseOutcome {
     }
     error @8 :Error;
   }
+}
+
+struct LogOutcome {
+  union {
+    ok @0 :LogSlice;
+    error @1 :Error;
+  }
+}
+
+struct LogSlice {
+  entries @0 :Data;           # each as on disk, after its length (docs/internals/archive.md)
+  count @1 :UInt32;
+  end @2 :Position;           # the last entry; the commit, if all up to it were dropped; index 0: nothing new
+  nextOffset @3 :UInt64;      # at `end`
+  stamped @4 :Int64;          # likewise
+  commit @5 :UInt64;          # the leader's commit index
+  diverged @6 :Text;          # not empty: the log does not contain `after`
+}
+
+struct StateOutcome {
+  union {
+    ok @0 :StateSlice;
+    error @1 :Error;
+  }
+}
+
+struct StateSlice {
+  snapshot @0 :UInt64;        # names the checkpoint in further calls
+  checkpointBytes @1 :UInt64; # of the whole checkpoint; 0: there is no newer one
+  checkpoint @2 :Data;        # its next part
+  letters @3 :Data;           # dead letters, with or after the checkpoint's last part
+  letterCount @4 :UInt32;
+  last @5 :Bool;
+}
+
+struct CatalogOutcome {
+  union {
+    ok @0 :Data;
+    error @1 :Error;
+  }
+}
+
+struct BackupsOutcome {
+  union {
+    ok @0 :List(Backup);
+    error @1 :Error;
+  }
+}
+
+struct Backup {
+  name @0 :Text;
+  standby @1 :Bool;
+  since @2 :Int64;            # its first note
+  noted @3 :Int64;            # its newest note
+  reached @4 :Int64;          # it has all that was committed before; 0: it has never been complete
+  lateAfterMs @5 :UInt64;
+  late @6 :Bool;
+  location @7 :Text;
+  diverged @8 :Text;
+  divergedAt @9 :Int64;
 }

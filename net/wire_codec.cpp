@@ -130,6 +130,9 @@ struct value_reader {
     case kind::text:
       *static_cast<std::string*>(to) = text(how, from, at);
       return true;
+    case kind::bytes:
+      *static_cast<shared_bytes*>(to) = shared_bytes{std::string{text(how, from, at)}};
+      return true;
     case kind::boolean:
       *static_cast<bool*>(to) = read_bits(from, at) != 0;
       return true;
@@ -267,6 +270,13 @@ void write_value(const model::type& of, const layout& how, AnyStruct::Builder to
                        *static_cast<const failure*>(from));
   case kind::text:
     return write_text(how, to, at, from);
+  case kind::bytes: {
+    const auto bytes = static_cast<const shared_bytes*>(from)->view();
+    if (!bytes.empty())
+      to.getPointerSection()[at.offset].setAs<capnp::Data>(
+          kj::arrayPtr(bytes.data(), bytes.size()).asBytes());
+    return;
+  }
   default:
     const auto bits = model::load_number(of, from);
     const bool is_negative = is_duration(of) && static_cast<std::int64_t>(bits) < 0;

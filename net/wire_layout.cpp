@@ -83,6 +83,8 @@ bool fits(const model::type& of, const slot& at) {
     return at.is == wire_type::STRUCT;
   case kind::text:
     return at.is == wire_type::TEXT || at.is == wire_type::DATA || at.is == wire_type::ENUM;
+  case kind::bytes:
+    return at.is == wire_type::DATA;
   case kind::real:
     return at.is == wire_type::FLOAT64;
   case kind::text_view:

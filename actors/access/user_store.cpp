@@ -203,6 +203,9 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
   result<user> change(const user_change& what) {
     if (!is_valid_name(what.name)) // the name becomes part of a key
       return changed({}, nullptr, what, {});
+    // The previous release would drop the grant when it changes the user.
+    if (!node->is_finalized() && std::ranges::count(what.granted, verb::backup, &grant::what) > 0)
+      return needs_finalize("the grant `backup`");
     if (!what.certified.empty() || !what.withdrawn.empty() || what.what != user_change::kind::set)
       list(); // these changes depend on other users
     user made;

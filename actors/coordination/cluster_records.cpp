@@ -140,6 +140,34 @@ result<stop_reservation> parse_stop_reservation(std::string_view text) {
   });
 }
 
+std::string to_text(const backup_status& r) {
+  // A client chose these texts, so they may not be UTF-8.
+  return json{{"name", r.name},
+              {"standby", r.is_standby},
+              {"since", r.since.time_since_epoch().count()},
+              {"noted", r.noted.time_since_epoch().count()},
+              {"reached", r.reached.time_since_epoch().count()},
+              {"late_after_ms", r.late_after.count()},
+              {"location", r.location},
+              {"diverged", r.diverged},
+              {"diverged_at", r.diverged_at.time_since_epoch().count()}}
+      .dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+result<backup_status> parse_backup_record(std::string_view text) {
+  return parse<backup_status>(text, "backup record", [](const json& from) {
+    const auto duration = [&from](const char* key) {
+      return milliseconds{from.at(key).get<std::int64_t>()};
+    };
+    return backup_status{
+        from.at("name").get<std::string>(),     from.at("standby").get<bool>(),
+        wall_time{duration("since")},           wall_time{duration("noted")},
+        wall_time{duration("reached")},         duration("late_after_ms"),
+        from.at("location").get<std::string>(), from.at("diverged").get<std::string>(),
+        wall_time{duration("diverged_at")}};
+  });
+}
+
 result<version_record> parse_version_record(std::string_view text) {
   if (text.empty())
     return version_record{};

@@ -8,6 +8,7 @@
 #include "actors/rules/replication/upgrade.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/records.hpp"
+#include "storage/model/shipping.hpp"
 #include "storage/model/types.hpp"
 
 #include <cstdint>
@@ -62,6 +63,8 @@ inline constexpr std::string_view cluster_prefix = "cluster/";
 inline constexpr std::string_view version_key = "cluster/version";
 /// Release 0.1.0 reads nothing below this prefix, so it may be written before `finalize`.
 inline constexpr std::string_view stop_reservation_key = "restarts/reservation";
+/// Before the name of a `backup_status`.
+inline constexpr std::string_view backup_prefix = "backups/";
 inline constexpr std::string_view topic_prefix = "topics/";
 inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string topic_key(std::string_view name);
@@ -74,11 +77,13 @@ inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string to_text(const node_record& r);
 [[nodiscard]] std::string to_text(const version_record& r);
 [[nodiscard]] std::string to_text(const stop_reservation& r);
-/// All five @errors `damaged`: not such a record.
+[[nodiscard]] std::string to_text(const backup_status& r);
+/// All @errors `damaged`: not such a record.
 [[nodiscard]] result<topic_record> parse_topic_record(std::string_view text);
 [[nodiscard]] result<partition_record> parse_partition_record(std::string_view text);
 [[nodiscard]] result<node_record> parse_node_record(std::string_view text);
 [[nodiscard]] result<stop_reservation> parse_stop_reservation(std::string_view text);
+[[nodiscard]] result<backup_status> parse_backup_record(std::string_view text);
 /// @param text empty: there is no record
 [[nodiscard]] result<version_record> parse_version_record(std::string_view text);
 

@@ -72,6 +72,11 @@ void figures_board::tell_clock(const std::string& node, milliseconds ahead) {
   others_.peers[node].clock_ahead = ahead;
 }
 
+void figures_board::set_backups(std::vector<backup_status> all) {
+  const std::lock_guard lock{guard_};
+  others_.backups = std::move(all);
+}
+
 void figures_board::answered(const std::string& route, unsigned status) {
   const std::lock_guard lock{guard_};
   ++others_.http_requests[{route, status}];

@@ -12,6 +12,7 @@
 #include "actors/rules/alarms/alarms.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/memory_pool.hpp"
+#include "storage/model/shipping.hpp"
 #include "storage/store.hpp"
 
 #include <atomic>
@@ -79,6 +80,7 @@ struct board_view {
   std::optional<disk_figures> disk; ///< none: the store is being opened
   std::map<std::pair<std::string, unsigned>, std::uint64_t> http_requests; ///< by route and status
   by_stage<slow_examples> examples;
+  std::vector<backup_status> backups;
 };
 
 /// Adds one to a counter for as long as this object lives.
@@ -138,6 +140,7 @@ public:
   void tell(const disk_figures& now);
   void tell_peer(const std::string& node, bool is_reachable);
   void tell_clock(const std::string& node, milliseconds ahead);
+  void set_backups(std::vector<backup_status> all);
   /// A request over HTTP was answered. `route`: out of a fixed list.
   void answered(const std::string& route, unsigned status);
   /// The books of a partition that is led here were audited.

@@ -29,6 +29,7 @@ public:
     peers();
     disk();
     books();
+    backups();
     edges();
     clients();
     memory();
@@ -244,6 +245,23 @@ private:
       to_.add({}, since_1970(sums_.oldest_check));
     one("waybill_messages_lost", gauge, "Messages in this node's lists of lost messages.",
         board_.lost.load());
+  }
+
+  void backups() {
+    const auto labels = [](const backup_status& backup) {
+      return label("name", backup.name) + ',' +
+             label("kind", backup.is_standby ? "standby" : "backup");
+    };
+    to_.begin("waybill_backup_reached_timestamp_seconds", gauge,
+              "A backup or a standby has every message that was confirmed before this time.");
+    for (const auto& backup : now_.backups)
+      to_.add(labels(backup), since_1970(backup.reached));
+    to_.begin("waybill_backup_lag_seconds", gauge,
+              "How far a backup or a standby was behind when it last reported.");
+    for (const auto& backup : now_.backups)
+      if (backup.reached != wall_time{})
+        to_.add(labels(backup),
+                microseconds{std::max(backup.noted, backup.reached) - backup.reached});
   }
 
   void edges() {

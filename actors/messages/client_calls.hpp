@@ -6,6 +6,7 @@
 #include "actors/process_figures.hpp"
 #include "actors/rules/alarms/told_alarms.hpp"
 #include "storage/model/edge_counts.hpp"
+#include "storage/model/shipping.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -167,13 +168,22 @@ struct browse_call {
   std::uint32_t partition = 0;
   browse_wish wish;
 };
+/// Answered, in the order of its kinds: `log_slice`, `state_slice`, the encoded catalog, `done`,
+/// and all `backup_status`.
+struct backup_call {
+  enum class kind : std::uint8_t { read_log, read_state, read_catalog, note, list };
+  kind what = kind::list;
+  partition_ref partition{};
+  state_request read{}; ///< a read of the log uses only `after`
+  backup_note note{};
+};
 using admin_call = std::variant<
     create_topic_call, set_topic_call, list_topics_call, describe_topic_call, delete_topic_call,
     find_leaders_call, list_groups_call, set_group_call, delete_group_call, seek_group_call,
     purge_topic_call, explain_group_call, saw_dropped_call, list_letters_call, redrive_call,
     audit_call, audit_edges_call, verify_call, list_alarms_call, node_stats_call, list_nodes_call,
     move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
-    count_group_call, close_partition_call, tell_alarms_call, finalize_call>;
+    count_group_call, close_partition_call, tell_alarms_call, finalize_call, backup_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
@@ -240,7 +250,8 @@ using client_answer =
                  letters_page, redrive_result, seek_result, purge_result, findings, audit_answer,
                  std::vector<node_edges>, verify_result, alarms_answer, figures_ptr, node_list,
                  forced_leader, adoption_ptr, topic_ptr, story_ptr, found_messages, browsed_ptr,
-                 taken_message, group_count, close_result>;
+                 taken_message, group_count, close_result, log_slice, state_slice, shared_bytes,
+                 std::vector<backup_status>>;
 
 /// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
 /// none blocks; after the connection is gone they do nothing.

@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/delivery.hpp"
 #include "actors/rules/delivery/diagnosis.hpp"
 #include "actors/rules/serving/partition_view.hpp"
+#include "storage/model/shipping.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -96,6 +97,9 @@ using partition_leader_actor = audited_actor::extend<
     caf::replies_to<atom::trace, std::string, log_index, std::uint32_t>::with<found_messages>,
     // Likewise: messages as they lie there, and what groups have settled of them.
     caf::replies_to<atom::read, browse_wish>::with<browsed_ptr>,
+    // Likewise, for a backup: committed entries after that position; the newest checkpoint.
+    caf::replies_to<atom::replay, log_position>::with<log_slice>,
+    caf::replies_to<atom::checkpoint, state_request>::with<state_slice>,
     // From a follower.
     caf::reacts_to<atom::stored, replica_answer>,
     // Likewise, now and then.

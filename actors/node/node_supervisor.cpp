@@ -5,6 +5,7 @@
 #include "actors/coordination/zookeeper_coordinator.hpp"
 #include "actors/figures/figures_desk.hpp"
 #include "actors/node/alarm_desk.hpp"
+#include "actors/node/backup_service.hpp"
 #include "actors/node/extension_supervisor.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/storage_reader.hpp"
@@ -22,10 +23,11 @@ namespace waybill {
 namespace {
 
 /// In the order in which they are started; they end in the opposite one.
-constexpr std::array roles{role::alarm_desk,           role::extensions,  role::storage_writer,
-                           role::storage_reader,       role::auditor,     role::onlooker,
-                           role::figures_desk,         role::coordinator, role::version_keeper,
-                           role::partition_supervisor, role::links,       role::session_supervisor};
+constexpr std::array roles{
+    role::alarm_desk,        role::extensions,     role::storage_writer,       role::storage_reader,
+    role::auditor,           role::onlooker,       role::figures_desk,         role::coordinator,
+    role::version_keeper,    role::backup_service, role::partition_supervisor, role::links,
+    role::session_supervisor};
 constexpr std::chrono::seconds stop_patience{30};
 constexpr std::uint64_t log_waiting_max = 10'000; ///< alarms that wait to be written
 
@@ -89,6 +91,8 @@ struct node_supervisor_state {
       return strong(spawn_embedded_coordinator(system, args.node));
     if (what == role::version_keeper)
       return strong(spawn_version_keeper(system, args.node));
+    if (what == role::backup_service)
+      return strong(spawn_backup_service(system, args.node));
     if (what == role::links)
       return strong(spawn_link_supervisor(system, {args.node, args.cluster->self,
                                                    args.cluster->coordinator.root,

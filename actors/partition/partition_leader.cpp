@@ -275,6 +275,8 @@ auto partition_leader_state::messages_of_people() {
         return lookups_.letters(group, from, most);
       },
       [this](atom::read, const browse_wish& wish) { return lookups_.browse(wish); },
+      [this](atom::replay, const log_position& after) { return lookups_.read_log(after); },
+      [this](atom::checkpoint, const state_request& read) { return lookups_.read_state(read); },
       [this](atom::trace, message_offset offset) { return lookups_.trace(offset); },
       [this](atom::trace, text key, log_index before, std::uint32_t most) {
         return lookups_.trace(key, before, most);

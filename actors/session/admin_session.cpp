@@ -4,6 +4,7 @@
 #include "actors/node/version_keeper.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/session/admin_letter_calls.hpp"
+#include "actors/session/backup_calls.hpp"
 #include "actors/session/count_sum.hpp"
 #include "actors/session/edge_survey.hpp"
 #include "actors/topic_leaders.hpp"
@@ -394,6 +395,10 @@ struct admin_session_state : admin_letter_calls {
                       .then([this, call](const browsed_ptr& found) { answer(call, found); },
                             [this, call](const caf::error& why) { refuse(call, why); });
                 });
+  }
+
+  void operator()(call_id call, const backup_call& request) {
+    serve_backup_call(*this, call, request);
   }
 
   // ---- Alarms -----------------------------------------------------------------------------------

@@ -90,7 +90,7 @@ grant wanted_grant(const std::string& verb, const std::string& what) {
 
 found_grants grants_for(const user_info& who, const grant& wanted) {
   using enum need::kind;
-  constexpr std::array by_verb{publish, consume, look, manage, administer};
+  constexpr std::array by_verb{publish, consume, look, manage, administer, backup};
   const need asked{by_verb[static_cast<std::size_t>(wanted.what)], wanted.topic, wanted.group};
   std::vector<std::string> fitting, alike;
   for (const auto& each : who.grants)

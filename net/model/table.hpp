@@ -25,6 +25,7 @@ enum class kind : std::uint8_t {
   signed_integer,
   real,
   text,
+  bytes,     ///< `shared_bytes`; not in JSON
   text_view, ///< JSON only
   time,
   milliseconds,
@@ -225,6 +226,8 @@ constexpr type describe() {
     return {kind::real, sizeof(T)};
   else if constexpr (std::is_same_v<T, std::string>)
     return {kind::text};
+  else if constexpr (std::is_same_v<T, shared_bytes>)
+    return {kind::bytes};
   else if constexpr (std::is_same_v<T, std::string_view>)
     return {kind::text_view};
   else if constexpr (std::is_same_v<T, wall_time>)

@@ -95,6 +95,11 @@ struct terms_by_call {
     return {{need{}},
             "partition force-leader " + c.topic + in_partition(c.partition) + " on " + c.node};
   }
+  call_terms operator()(const backup_call& c) const {
+    if (c.what == backup_call::kind::list)
+      return {{{oversee}}};
+    return unless(!c.note.forget, {{{backup}}, "backup forget " + c.note.name});
+  }
   call_terms operator()(const finalize_call& c) const {
     return unless(c.dry_run, {{need{}}, "cluster finalize"});
   }

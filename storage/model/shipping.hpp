@@ -78,6 +78,7 @@ struct backup_status {
   std::string location{};
   std::string diverged{};
   wall_time diverged_at{};
+  bool is_late = false; ///< when it was listed; not stored
   friend bool operator==(const backup_status&, const backup_status&) = default;
 };
 

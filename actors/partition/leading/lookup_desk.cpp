@@ -2,7 +2,9 @@
 #include "actors/partition/leading/lookup_desk.hpp"
 
 #include "actors/figures/log_extent.hpp"
+#include "actors/node/backup_service.hpp"
 #include "actors/partition/leading/replica_alarms.hpp"
+#include "actors/rules/backup/log_serving.hpp"
 #include "actors/rules/delivery/group.hpp"
 
 #include <algorithm>
@@ -26,6 +28,17 @@ caf::result<T> lookup_desk::ask_auditor(Question... question) const {
     when_answered<T>(
         scope_.self->request(scope_.reader(role::auditor), scope_.patience(), question...),
         minding_damage(std::move(answer)));
+  });
+}
+
+template <class T, class... Question>
+caf::result<T> lookup_desk::ask_backup_service(Question... question) const {
+  const auto service = find_role<backup_service_actor>(scope_.self->system(), role::backup_service);
+  if (!service)
+    return to_error({ec::overloaded, "the node's backup service is restarting; try again"});
+  return answer_surely<T>(scope_.self, [&](answer_to<T> answer) {
+    when_answered<T>(scope_.self->request(service, scope_.patience(), question...),
+                     minding_damage(std::move(answer)));
   });
 }
 
@@ -131,6 +144,29 @@ browsed_ptr lookup_desk::with_groups(browsed_messages found, const browse_wish& 
   if (!found.only_for.empty())
     std::erase_if(found.groups, [&](const standing& each) { return each.group != found.only_for; });
   return std::make_shared<const browsed_messages>(std::move(found));
+}
+
+caf::result<log_slice> lookup_desk::read_log(const log_position& after) const {
+  if (const auto why = leader_.refusal())
+    return to_error(*why);
+  const auto& state = leader_.state();
+  const auto known = answer_without_store(state.at(), state.epochs(), after);
+  if (!known)
+    return ask_backup_service<log_slice>(
+        atom::replay_v, scope_.partition, after,
+        log_point{state.at(), state.next_offset(), state.last_stamp()});
+  if (!*known)
+    return to_error(known->error());
+  return **known;
+}
+
+caf::result<state_slice> lookup_desk::read_state(const state_request& request) const {
+  if (const auto why = leader_.refusal())
+    return to_error(*why);
+  const auto& state = leader_.state();
+  if (const auto why = refusal_of_state(state.at(), state.epochs(), request.after))
+    return to_error(*why);
+  return ask_backup_service<state_slice>(atom::checkpoint_v, scope_.partition, request);
 }
 
 caf::result<story_ptr> lookup_desk::trace(message_offset offset) const {

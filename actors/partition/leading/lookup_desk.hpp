@@ -24,6 +24,9 @@ public:
   [[nodiscard]] caf::result<letter_list> letters(const std::string& group, message_offset from,
                                                  std::uint32_t most) const;
   [[nodiscard]] caf::result<browsed_ptr> browse(const browse_wish& wish) const;
+  /// For a backup. The leader adds only its commit position; the backup service reads the store.
+  [[nodiscard]] caf::result<log_slice> read_log(const log_position& after) const;
+  [[nodiscard]] caf::result<state_slice> read_state(const state_request& request) const;
   [[nodiscard]] caf::result<story_ptr> trace(message_offset offset) const;
   /// The newest messages with this key. @param before only entries before it; 0: all
   [[nodiscard]] caf::result<found_messages> trace(const std::string& key, log_index before,
@@ -34,6 +37,8 @@ private:
   [[nodiscard]] answer_to<T> minding_damage(answer_to<T> answer) const;
   template <class T, class... Question>
   [[nodiscard]] caf::result<T> ask_auditor(Question... question) const;
+  template <class T, class... Question>
+  [[nodiscard]] caf::result<T> ask_backup_service(Question... question) const;
   [[nodiscard]] browsed_ptr with_groups(browsed_messages found, const browse_wish& wish) const;
 
   const leader_scope& scope_;

@@ -11,8 +11,8 @@ namespace waybill {
 
 namespace {
 
-constexpr std::array<std::string_view, 5> verb_names{"publish", "consume", "look", "manage",
-                                                     "administer"};
+constexpr std::array<std::string_view, 6> verb_names{"publish", "consume",    "look",
+                                                     "manage",  "administer", "backup"};
 
 bool is_name_pattern(std::string text) {
   std::ranges::replace(text, '*', 'x');
@@ -28,6 +28,8 @@ bool covers(const grant& given, const need& what) {
   using enum need::kind;
   if (given.what == verb::administer)
     return true;
+  if (given.what == verb::backup) // it lists the topics to find the partitions that have moved
+    return what.what == backup || what.what == know;
   const bool looks = given.what == verb::look || given.what == verb::manage;
   if (what.what == oversee)
     return looks && given.topic == "*";
@@ -51,6 +53,7 @@ bool covers(const grant& given, const need& what) {
     return given.what == verb::manage;
   case oversee:
   case administer:
+  case backup:
     break;
   }
   return false;
@@ -80,6 +83,8 @@ std::string deed_of(const need& what) {
     return "manage " + topic;
   case oversee:
     return "monitor nodes and alarms";
+  case backup:
+    return "back up the cluster";
   case administer:
     break;
   }
@@ -95,14 +100,16 @@ result<grant> parse_grant(std::string_view text) {
   const auto* const known =
       std::ranges::find(verb_names, word == "monitor" ? std::string_view{"look"} : word);
   if (known == verb_names.end())
-    return failure{ec::bad_argument,
-                   "a grant must begin with publish, consume, monitor, manage or administer"};
+    return failure{
+        ec::bad_argument,
+        "a grant must begin with publish, consume, monitor, manage, backup or administer"};
   grant made{static_cast<verb>(known - verb_names.begin())};
   const auto rest = text.substr(std::min(space + 1, text.size()));
-  if (made.what == verb::administer)
-    return rest.empty() ? result<grant>{made}
-                        : failure{ec::bad_argument,
-                                  "administer applies to the whole cluster, and takes no topic"};
+  if (made.what == verb::administer || made.what == verb::backup)
+    return rest.empty()
+               ? result<grant>{made}
+               : failure{ec::bad_argument,
+                         std::string{word} + " applies to the whole cluster, and takes no topic"};
   const auto slash = made.what == verb::consume ? rest.find('/') : std::string_view::npos;
   made.topic = rest.substr(0, slash);
   if (slash != std::string_view::npos)
@@ -145,6 +152,8 @@ grant least_grant(const need& what) {
     return {verb::manage, topic};
   case oversee:
     return {verb::look, "'*'"};
+  case backup:
+    return {verb::backup};
   case administer:
     break;
   }

@@ -10,19 +10,20 @@
 
 namespace waybill {
 
-enum class verb : std::uint8_t { publish, consume, look, manage, administer };
+enum class verb : std::uint8_t { publish, consume, look, manage, administer, backup };
 
 /// In a pattern `*` stands for any letters. A topic that begins with `waybill.` is the broker's
 /// own, and matches only a pattern with the same beginning.
 struct grant {
   verb what = verb::administer;
-  std::string topic{}; ///< a pattern; empty for `administer`
+  std::string topic{}; ///< a pattern; empty for `administer` and `backup`
   std::string group{}; ///< a pattern; only for `consume`
   friend bool operator==(const grant&, const grant&) = default;
 };
 inline constexpr std::string_view own_topics = "waybill.";
 
-/// `publish orders*`, `consume invoices/billing`, `look *`, `manage shop.*`, `administer`.
+/// `publish orders*`, `consume invoices/billing`, `look *`, `manage shop.*`, `administer`,
+/// `backup`.
 /// @errors `bad_argument`, with what to write
 [[nodiscard]] result<grant> parse_grant(std::string_view text);
 [[nodiscard]] std::string to_string(const grant& what);
@@ -38,7 +39,8 @@ struct need {
     look,      ///< at the topic, without bodies: `look` or `manage`
     manage,    ///< the topic and its groups
     oversee,   ///< nodes and alarms: `look *` or `manage *`
-    administer
+    administer,
+    backup ///< every log and the catalog, with password hashes
   };
   kind what = kind::administer;
   std::string topic{}, group{};

@@ -95,6 +95,17 @@ constexpr std::array kinds{
                "refused or banned, or another node answers at the address.",
                "Compare their releases with `waybilld --version`, and give each node its own "
                "node.id, node.actor-listen and certificate."},
+    alarm_kind{"backup-late", "A backup has not been complete for longer than its --late-after.",
+               "Check that `waybill backup run` is running, and read its errors. For a retired "
+               "backup, run `waybill backup forget NAME`."},
+    alarm_kind{"standby-late", "A standby lags by more than its --late-after.",
+               "Check that `waybill restore --follow` is running, and read its errors. For a "
+               "retired standby, run `waybill backup forget NAME`."},
+    alarm_kind{"backup-diverged",
+               "In the last day, a backup or a standby had entries that the cluster has lost, and "
+               "started again.",
+               "A leader was forced, or the cluster was restored. Keep the backup's previous base: "
+               "it may hold confirmed messages that the cluster lacks."},
     alarm_kind{"upgrade-unfinished",
                "A node has run a new release for longer than node.upgrade-alarm-after, and the "
                "cluster is not finalized.",

@@ -10,7 +10,7 @@ namespace {
 /// Why the section does not fit; empty: it was added.
 std::string add_to_partition(archived_partition& partition, const archive_section& section,
                              const file_contents& file) {
-  auto& [log, states, begun, bytes] = partition;
+  auto& [log, states, begun, bytes, late_gaps] = partition;
   if (section.kind == section_kind::entries) {
     auto objection = log.objection_to(section.run);
     if (objection.empty()) {
@@ -33,6 +33,8 @@ std::string add_to_partition(archived_partition& partition, const archive_sectio
   if (begun->at.at.index <= log.state() || begun->at.at.index > log.end().at.index)
     return "a state lies outside its log";
   log.add_state(begun->at.at.index);
+  if (log.is_restorable() && !late_gaps.empty() && late_gaps.back().until == wall_time{})
+    late_gaps.back().until = begun->at.stamped;
   states.push_back(*std::move(begun));
   begun.reset();
   return {};
@@ -56,7 +58,12 @@ std::string add_section(base_index& index, const archive_section& section,
     topic->second.deleted = section.time;
     return {};
   }
-  const auto objection = add_to_partition(index.partitions[id], section, file);
+  auto& partition = index.partitions[id];
+  if (const auto& log = partition.log; section.kind == section_kind::entries &&
+                                       index.completed != wall_time{} && log.is_restorable() &&
+                                       section.run.from.at.index > log.end().at.index)
+    partition.late_gaps.push_back({std::max(log.end().stamped, topic->second.created)});
+  const auto objection = add_to_partition(partition, section, file);
   return objection.empty()
              ? objection
              : "in " + partition_text(topic->second.name, id.number) + ", " + objection;

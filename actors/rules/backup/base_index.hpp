@@ -25,11 +25,18 @@ struct archived_state {
   std::vector<section_ref> letters{};
 };
 
+/// A time in which a gap opened after the base was complete. No restore can end inside it.
+struct archived_gap {
+  wall_time from{};
+  wall_time until{}; ///< the stamp of the next valid state; the clock's epoch: there is none yet
+};
+
 struct archived_partition {
   shipped_log log;
   std::vector<archived_state> states; ///< the valid ones, ascending
   std::optional<archived_state> begun;
   std::uint64_t bytes = 0; ///< of its entries
+  std::vector<archived_gap> late_gaps;
 };
 
 struct archived_topic {

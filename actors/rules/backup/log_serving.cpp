@@ -51,6 +51,17 @@ std::optional<result<log_slice>> answer_without_store(const log_position& commit
   return std::nullopt;
 }
 
+std::optional<failure> refusal_of_state(const log_position& commit,
+                                        std::span<const epoch_begin> epochs,
+                                        const log_position& after) {
+  const auto known = answer_without_store(commit, epochs, after);
+  if (known && !*known)
+    return known->error();
+  if (known && !(*known)->diverged.empty())
+    return failure{ec::not_found, (*known)->diverged};
+  return std::nullopt;
+}
+
 result<log_slice> serve_log(const store& data, partition_id partition, const log_position& after,
                             const log_point& commit) {
   const log_index next{after.index.value + 1};

@@ -22,6 +22,11 @@ inline constexpr std::size_t slice_bytes = 2u << 20;
 answer_without_store(const log_position& commit, std::span<const epoch_begin> epochs,
                      const log_position& after);
 
+/// Why this leader's checkpoint may not belong to a log that ends at `after`; nothing: it does.
+[[nodiscard]] std::optional<failure> refusal_of_state(const log_position& commit,
+                                                      std::span<const epoch_begin> epochs,
+                                                      const log_position& after);
+
 /// The entries after `after`, up to `commit`. Pins nothing. @errors as `store::read`
 [[nodiscard]] result<log_slice> serve_log(const store& data, partition_id partition,
                                           const log_position& after, const log_point& commit);

@@ -129,6 +129,9 @@ void add_granting_options(command_spec& command, user_settings& s) {
             "Allow creating, changing and deleting these topics and their groups", u.grant);
   command.add_flag_callback(
       "--administer", [&u] { u.grant.emplace_back("administer"); }, "Allow everything");
+  command.add_flag_callback(
+      "--backup", [&u] { u.grant.emplace_back("backup"); },
+      "Allow backups and standbys, which read every message and password hash");
   command.add_flag("--password", s.asks_password, "Prompt for a password to log in with");
 }
 
@@ -138,6 +141,8 @@ void add_withdrawing_options(command_spec& command, user_update& u) {
     add_grant(command, names, "Revoke this grant", u.withdraw);
   command.add_flag_callback(
       "--no-administer", [&u] { u.withdraw.emplace_back("administer"); }, "Revoke this grant");
+  command.add_flag_callback(
+      "--no-backup", [&u] { u.withdraw.emplace_back("backup"); }, "Revoke this grant");
   command.add_flag_callback(
       "--no-password", [&u] { u.password = ""; }, "Remove the password");
   command.add_flag_callback(

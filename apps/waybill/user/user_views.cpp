@@ -156,7 +156,8 @@ void add_user_views(command_spec& user, context& c) {
   auto* ask =
       user.add_subcommand("may", "Check whether a user has a permission; exit status 1 means no");
   ask->add_option("USER", q->name, "The user")->required()->check(name_of_something());
-  ask->add_option("VERB", q->verb, "publish, consume, monitor, manage or administer")->required();
+  ask->add_option("VERB", q->verb, "publish, consume, monitor, manage, backup or administer")
+      ->required();
   ask->add_option("WHAT", q->what, "A topic, or TOPIC/GROUP for consume");
   ask->footer("Example: waybill user may shop publish refunds");
   ask->callback([q, &c] { c.run = [q, &c] { return may(c, *q); }; });

@@ -49,7 +49,7 @@ const GrantsField = ({ grants = [] }: { grants?: string[] }) => (
     </label>
     <p class="quiet">
       <code>publish TOPIC</code>, <code>consume TOPIC/GROUP</code>, <code>monitor TOPIC</code>,{" "}
-      <code>manage TOPIC</code> or <code>administer</code>. <code>*</code> is a wildcard.
+      <code>manage TOPIC</code>, <code>backup</code> or <code>administer</code>. <code>*</code> is a wildcard.
     </p>
   </>
 );
