@@ -107,8 +107,7 @@ struct backup_handler {
                                             " backups and standbys, which is the limit; remove "
                                             "retired ones with `waybill backup forget`"};
     // A single node keeps the record in its own store, where one that does not fit stops the node.
-    if (const auto free = node.data->disk_free();
-        !node.cluster.is_clustered && (!free || *free <= node.data->reserved_bytes()))
+    if (!node.cluster.is_clustered && !node.data->has_room_for_records(0))
       return failure{ec::limit_reached, "the node's disk is too full to record the backup"};
     if (note.forget)
       return std::string{};

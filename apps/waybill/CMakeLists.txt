@@ -16,8 +16,9 @@ waybill_units(waybill_cli_parts
   HOT messages "^bench/(arrivals|body|histogram)")
 
 # Archives on disk, and the cluster as their source.
-add_library(waybill_archive STATIC backup/archive_reader.cpp backup/archive_writer.cpp)
-target_link_libraries(waybill_archive PUBLIC waybill_shipping waybill_cli_parts)
+add_library(waybill_archive STATIC backup/archive_reader.cpp backup/archive_writer.cpp
+  backup/archive_upkeep.cpp backup/base_check.cpp backup/base_copier.cpp backup/cluster_source.cpp)
+target_link_libraries(waybill_archive PUBLIC waybill_records waybill_shipping waybill_cli_parts)
 waybill_units(waybill_archive)
 
 find_package(CURL REQUIRED)
@@ -28,7 +29,8 @@ add_library(waybill_commands STATIC
   alarms/alarms.cpp alarms/node_alarms.cpp
   amqp/amqp.cpp
   audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/lost_messages.cpp audit/trace.cpp
-  audit/trace_text.cpp audit/verify.cpp
+  audit/receipts_input.cpp audit/trace_text.cpp audit/verify.cpp
+  backup/backup_run.cpp backup/backup_verify.cpp backup/commands.cpp
   bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   browse/browse.cpp browse/browse_text.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/finalize.cpp cluster/status.cpp cluster/up.cpp
@@ -49,7 +51,7 @@ add_library(waybill_commands STATIC
   work/behind_inbox.cpp work/bound_statement.cpp work/http_line.cpp work/init_process.cpp work/post.cpp
   work/sql_work.cpp work/work.cpp work/worker.cpp work/worker_process.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
-                      PRIVATE waybill_limits waybill_rules waybill_storage waybill_tls
+                      PRIVATE waybill_archive waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
 waybill_precompile_product(cli HEADERS <nlohmann/json.hpp> OWN <apps/waybill/command.hpp>

@@ -149,6 +149,7 @@ std::unique_ptr<command_spec> all_commands(context& c) {
   add_lost_command(app, c);
   add_trace_command(app, c);
   add_alarms_command(app, c);
+  add_backup_commands(app, c);
   add_bench_commands(app, c);
   add_user_commands(app, c);
   add_login_commands(app, c);

@@ -108,6 +108,7 @@ void add_verify_command(command_spec& app, context& c);
 void add_lost_command(command_spec& app, context& c);
 void add_trace_command(command_spec& app, context& c);
 void add_alarms_command(command_spec& app, context& c);
+void add_backup_commands(command_spec& app, context& c);
 void add_bench_commands(command_spec& app, context& c);
 void add_user_commands(command_spec& app, context& c);
 void add_user_views(command_spec& user, context& c); ///< of `user`: the commands that only read

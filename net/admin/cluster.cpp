@@ -5,6 +5,8 @@
 #include "net/admin/moving.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/topics.hpp"
+#include "net/client/ask.hpp"
+#include "net/model/backups.hpp"
 
 #include <algorithm>
 
@@ -69,7 +71,14 @@ WAYBILL_TABLE(adopted_topics, "Adoption", "",
 WAYBILL_TABLE(node_alarm, "", "", {WAYBILL_JSON(alarm, "*"), WAYBILL_JSON(node, "node")});
 
 void add_cluster_schemas(schema_set& to) {
-  to.add<amqp_exchange_info, amqp_queue_info, node_ban, forced_partition, adopted_topics>();
+  to.add<amqp_exchange_info, amqp_queue_info, node_ban, forced_partition, adopted_topics,
+         backup_status>();
+}
+
+json backup_json(const backup_status& backup) { return json_of(backup); }
+
+std::vector<backup_status> list_backups(admin_api& cluster) {
+  return ask(cluster, model::list_backups_request{});
 }
 
 json alarm_json(const alarm_info& a, const std::string& node) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/admin/operation.hpp"
+#include "storage/model/shipping.hpp"
 
 namespace waybill::admin {
 
@@ -10,6 +11,9 @@ struct node_alarm {
   std::string_view node;
 };
 WAYBILL_HAS_TABLE(node_alarm);
+/// The backups and standbys that have reported to the cluster.
+[[nodiscard]] std::vector<backup_status> list_backups(admin_api& cluster);
+[[nodiscard]] json backup_json(const backup_status& backup);
 [[nodiscard]] json alarm_json(const alarm_info& a, const std::string& node);
 [[nodiscard]] json exchange_json(const amqp_exchange_info& each);
 [[nodiscard]] json queue_json(const amqp_queue_info& each);

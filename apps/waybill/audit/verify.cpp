@@ -1,16 +1,12 @@
 // `waybill verify`: is exactly this message in the log?
+#include "apps/waybill/audit/receipts_input.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
-#include "apps/waybill/publish/line_reader.hpp"
 #include "net/admin/verifying.hpp"
 
 #include <atomic>
-#include <cerrno>
-#include <cstring>
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace waybill::cli {
@@ -79,7 +75,9 @@ public:
       for (const auto& text : s_.receipts)
         add(depot, text);
       if (!s_.file.empty())
-        add_file(depot);
+        read_receipts(
+            s_.file, [&](std::string_view text) { add(depot, text); },
+            [&] { verify_waiting(depot); }, [this](double fraction) { fraction_ = fraction; });
       verify_waiting(depot);
       print(pending_);
     }
@@ -133,52 +131,17 @@ private:
            (found.good || found.detail.empty() ? "" : "  " + printable(found.detail, 400));
   }
 
-  void add_file(client& depot) {
-    const int fd = s_.file == "-" ? STDIN_FILENO : ::open(s_.file.c_str(), O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-      throw client_error{
-          {ec::not_found, "`" + s_.file + "` cannot be opened: " + std::strerror(errno) + "."}};
-    struct stat about {};
-    if (::fstat(fd, &about) == 0 && S_ISREG(about.st_mode))
-      file_bytes_ = static_cast<std::uint64_t>(about.st_size);
-    line_reader reader{{.fd = fd,
-                        .stop_fd = stop_signal::descriptor(),
-                        .line_bytes_max = 64 * 1024,
-                        .text = unmarked_utf16::read}};
-    while (true) {
-      auto item = reader.next(milliseconds{200});
-      bytes_read_ = reader.bytes_read();
-      if (item.what == line_reader::kind::end)
-        break;
-      if (item.what == line_reader::kind::failed || item.what == line_reader::kind::no_text)
-        throw client_error{{ec::internal, "`" + s_.file + "` cannot be read: " + item.bytes + "."}};
-      if (item.what == line_reader::kind::stopped)
-        throw client_error{{ec::stopping, "Interrupted: not every receipt was verified."}};
-      if (item.what == line_reader::kind::idle)
-        verify_waiting(depot);
-      else if (item.what == line_reader::kind::last_piece)
-        add(depot, item.bytes); // the end of a line that is too long is no receipt either
-      else if (item.what == line_reader::kind::line)
-        for (const auto each : receipts_in(item.bytes))
-          add(depot, each);
-    }
-    if (fd != STDIN_FILENO)
-      ::close(fd);
-  }
-
   std::string progress_line() const {
     const double took =
         std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
-    const double fraction =
-        file_bytes_ == 0 ? -1 : static_cast<double>(bytes_read_) / static_cast<double>(file_bytes_);
-    return progress_text({verifier_.asked(), "receipt", took, fraction});
+    return progress_text({verifier_.asked(), "receipt", took, fraction_});
   }
 
   context& c_;
   const verify_settings& s_;
   const bool is_on_terminal_ = ::isatty(STDOUT_FILENO) == 1;
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
-  std::atomic<std::uint64_t> bytes_read_ = 0, file_bytes_ = 0; // read by the progress thread
+  std::atomic<double> fraction_ = -1; // read by the progress thread
   std::vector<std::string> waiting_;
   std::string pending_;
   verifier verifier_;

@@ -18,6 +18,8 @@ namespace {
 /// The disk starts on this much while the next is read, so that the final sync is short.
 constexpr std::uint64_t writeback_bytes = 8u << 20;
 constexpr std::size_t checkpoint_part_bytes = 4u << 20;
+/// A base has this name while it is being removed, and after a crash meanwhile.
+constexpr const char* removed_base_name = "removed.tmp";
 
 failure unwritable(const fs::path& path, int error = errno) {
   const bool is_full = error == ENOSPC || error == EDQUOT;
@@ -63,8 +65,11 @@ result<cluster::descriptor> lock_archive(const fs::path& archive) {
       return made.error();
   const auto path = archive / "LOCK";
   cluster::descriptor lock{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
-  if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0)
+  if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) {
+    std::error_code error; // the next removal reports it
+    fs::remove_all(archive / removed_base_name, error);
     return lock;
+  }
   if (errno != EWOULDBLOCK)
     return unwritable(path);
   return failure{ec::directory_held, "another `waybill backup run` is writing to `" +
@@ -81,7 +86,7 @@ result<void> write_marker(const fs::path& base, const char* marker, std::uint64_
 }
 
 result<void> remove_base(const fs::path& base) {
-  const auto removed = base.parent_path() / "removed.tmp";
+  const auto removed = base.parent_path() / removed_base_name;
   std::error_code error;
   fs::remove_all(removed, error);
   if (!error)
@@ -149,11 +154,11 @@ result<void> base_writer::put(archive_section section, std::string_view bytes) {
   section.hash = hash_of(bytes);
   if (auto written = write(bytes); !written)
     return written;
-  contents_.sections.push_back(std::move(section));
+  contents_.sections.push_back(section);
   if (written_ >= file_bytes || contents_.sections.size() >= file_sections_max)
     if (auto finished = finish_file({}); !finished)
       return finished;
-  return after_section ? after_section(bytes.size()) : result<void>{};
+  return after_section ? after_section(section) : result<void>{};
 }
 
 result<void> base_writer::begin_file() {

@@ -55,8 +55,8 @@ public:
   [[nodiscard]] const file_link& last() const { return contents_.previous; }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
 
-  /// Called after each section with its size, and may end the writing with an error.
-  std::function<result<void>(std::size_t bytes)> after_section;
+  /// Called after each section, and may end the writing with an error.
+  std::function<result<void>(const archive_section&)> after_section;
 
 private:
   [[nodiscard]] result<void> put(archive_section section, std::string_view bytes);

@@ -141,23 +141,25 @@ endpoints cluster_endpoints(jobs& work) {
   const auto standing = [](node_standing how) {
     return [how](call& c) -> reply { return admin::set_standing(c.depot(), c.name("node"), how); };
   };
-  return {{"listPartitionsOfTopic", lane::asking, list_partitions},
-          {"describePartition", lane::asking, describe_partition},
-          {"movePartition", lane::asking, with_jobs(move_partition)},
-          {"forceLeader", lane::asking, force_leader},
-          {"drainNode", lane::asking, with_jobs(drain_node)},
-          {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
-          {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
-          {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},
-          {"banNode", lane::asking, standing(node_standing::banned)},
-          {"unbanNode", lane::asking, standing(node_standing::welcome)},
-          {"listAmqpExchanges", lane::asking,
-           [](call& c) {
-             return declared_list(c.depot().describe_amqp().exchanges, admin::exchange_json);
-           }},
-          {"listAmqpQueues", lane::asking, [](call& c) {
-             return declared_list(c.depot().describe_amqp().queues, admin::queue_json);
-           }}};
+  return {
+      {"listPartitionsOfTopic", lane::asking, list_partitions},
+      {"describePartition", lane::asking, describe_partition},
+      {"movePartition", lane::asking, with_jobs(move_partition)},
+      {"forceLeader", lane::asking, force_leader},
+      {"drainNode", lane::asking, with_jobs(drain_node)},
+      {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
+      {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
+      {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},
+      {"banNode", lane::asking, standing(node_standing::banned)},
+      {"unbanNode", lane::asking, standing(node_standing::welcome)},
+      {"listBackups", lane::asking,
+       [](call& c) { return declared_list(admin::list_backups(c.depot()), admin::backup_json); }},
+      {"listAmqpExchanges", lane::asking,
+       [](call& c) {
+         return declared_list(c.depot().describe_amqp().exchanges, admin::exchange_json);
+       }},
+      {"listAmqpQueues", lane::asking,
+       [](call& c) { return declared_list(c.depot().describe_amqp().queues, admin::queue_json); }}};
 }
 
 } // namespace waybill::api::commands

@@ -239,6 +239,8 @@ void add_cluster_operations(operation_table& table) {
       .with_body(admin::finalize_arguments(finalize))
       .confirmed_in_body("The word `finalize`")
       .returns_job();
+  table.add("GET /v1/backups", "listBackups", "List the backups and standbys")
+      .returns_list("Backup");
   table.add("GET /v1/amqp/exchanges", "listAmqpExchanges", "List the AMQP exchanges")
       .returns_list("AmqpExchange");
   table.add("GET /v1/amqp/queues", "listAmqpQueues", "List the AMQP queues")

@@ -11,6 +11,7 @@ import { Bar, Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Table, type Column } from "../parts/table";
 import { Count, Foreign, None, Size, State, Time } from "../parts/text";
 import { number } from "../text/units";
+import { Backups } from "./backups";
 import { NodeConnections } from "./clients";
 
 type Row = Schema["NodeRow"];
@@ -73,6 +74,7 @@ export function Nodes() {
       <div class="card">
         <When known={known}>{({ items }) => <NodeTable rows={items} more={placementColumns} />}</When>
       </div>
+      {!lacks("oversee") && <Backups />}
     </Screen>
   );
 }

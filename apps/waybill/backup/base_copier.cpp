@@ -1,0 +1,165 @@
+// One round: lists the topics, compares them with the catalog, and ships the partitions.
+#include "apps/waybill/backup/base_copier.hpp"
+
+#include "actors/coordination/cluster_records.hpp"
+
+#include <algorithm>
+
+namespace waybill::cli {
+
+namespace {
+
+std::map<topic_id, std::string> names_by_id(const std::vector<source_topic>& topics) {
+  std::map<topic_id, std::string> names;
+  for (const auto& topic : topics)
+    names.emplace(topic.id, topic.name);
+  return names;
+}
+
+std::map<topic_id, std::string> names_by_id(const catalog_records& catalog) {
+  std::map<topic_id, std::string> names;
+  for (const auto& [key, value] : catalog)
+    if (key.starts_with(topic_prefix))
+      if (const auto record = parse_topic_record(value); record && !record->deleted)
+        names.emplace(record->id, key.substr(topic_prefix.size()));
+  return names;
+}
+
+} // namespace
+
+base_copier::base_copier(cluster_source& source, std::filesystem::path folder,
+                         const base_index& index)
+    : source_{source}, writer_{std::move(folder), index}, topics_{index.topics} {
+  for (const auto& [id, partition] : index.partitions)
+    partitions_[id] = {partition.log,
+                       partition.states.empty() ? wall_time{} : partition.states.back().written};
+  if (!index.catalogs.empty())
+    catalog_hash_ = index.catalogs.back().where.hash;
+}
+
+result<round_outcome> base_copier::copy_round(wall_time now, round_progress& progress) {
+  round_ = {};
+  auto listed = source_.topics();
+  if (!listed) {
+    if (const auto noted = unless_fatal("the topics cannot be listed", listed.error()); !noted)
+      return noted.error();
+    return round_;
+  }
+  if (!is_catalog_fresh_ || names_by_id(*listed) != catalog_topics_)
+    if (const auto updated = update_catalog(*listed, now); !updated)
+      return updated.error();
+  if (const auto updated = update_topics(*listed, now); !updated)
+    return updated.error();
+
+  const auto entries_left = [this](const source_topic& topic, std::uint32_t number) {
+    const auto commit = topic.partitions[number].commit.index.value;
+    return commit - std::min(commit, partitions_[{topic.id, number}].log.end().at.index.value);
+  };
+  progress.done = progress.total = 0;
+  for (const auto& topic : *listed)
+    for (std::uint32_t number = 0; number < topic.partitions.size(); ++number)
+      progress.total += entries_left(topic, number);
+  for (const auto& topic : *listed)
+    for (std::uint32_t number = 0; number < topic.partitions.size(); ++number) {
+      const auto done_after = progress.done + entries_left(topic, number);
+      if (const auto copied = copy_partition(topic, number, now); !copied)
+        return copied.error();
+      if (!round_.diverged.empty())
+        return round_;
+      progress.done = done_after;
+    }
+  return round_;
+}
+
+result<void> base_copier::unless_fatal(const char* doing, const failure& why) {
+  if (why.code == ec::not_allowed || why.code == ec::version_unsupported)
+    return why;
+  round_.problems.push_back(doing + (": " + why.detail));
+  return {};
+}
+
+result<void> base_copier::update_catalog(topic_list& listed, wall_time now) {
+  const auto catalog = source_.read_catalog();
+  is_catalog_fresh_ = static_cast<bool>(catalog);
+  if (!catalog)
+    return unless_fatal("the definitions of topics and users cannot be read", catalog.error());
+  catalog_topics_ = names_by_id(*catalog);
+  if (names_by_id(listed) != catalog_topics_)
+    reconcile(listed);
+  const auto bytes = encode_catalog(*catalog);
+  if (const auto hash = hash_of(bytes); std::exchange(catalog_hash_, hash) != hash)
+    return writer_.put_catalog(bytes, now);
+  return {};
+}
+
+/// A second list tells a topic that has just come or gone from one that the node or the coordinator
+/// has lost. Topics that are newer than the catalog wait for the next round.
+void base_copier::reconcile(topic_list& listed) {
+  const auto first = names_by_id(listed);
+  if (auto again = source_.topics())
+    listed = *std::move(again);
+  std::erase_if(listed, [&](const source_topic& topic) {
+    return !first.contains(topic.id) && !catalog_topics_.contains(topic.id);
+  });
+  const auto second = names_by_id(listed);
+  for (const auto& [id, name] : second)
+    if (!catalog_topics_.contains(id))
+      round_.problems.push_back("the coordinator has no record of topic " + name);
+  for (const auto& [id, name] : catalog_topics_)
+    if (!first.contains(id) && !second.contains(id))
+      round_.problems.push_back("the node does not know topic " + name + " yet");
+}
+
+result<void> base_copier::update_topics(const topic_list& listed, wall_time now) {
+  const auto current = names_by_id(listed);
+  for (auto& [id, topic] : topics_) {
+    if (!is_catalog_fresh_ || topic.deleted != wall_time{} || current.contains(id) ||
+        catalog_topics_.contains(id))
+      continue;
+    topic.deleted = now;
+    round_.events.push_back("topic " + topic.name + " was deleted; it stays in this base");
+    if (auto taken = writer_.put_deletion(id, now); !taken)
+      return taken;
+  }
+  for (const auto& topic : listed) {
+    const auto count = static_cast<std::uint32_t>(topic.partitions.size());
+    auto& known = topics_[topic.id];
+    if (known.name == topic.name && known.partitions == count && known.deleted == wall_time{})
+      continue;
+    known = {topic.name, count, topic.created};
+    if (auto taken = writer_.put_topic(topic.id, known); !taken)
+      return taken;
+  }
+  return {};
+}
+
+result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_t number,
+                                         wall_time now) {
+  const auto name = partition_text(topic.name, number);
+  const auto& [commit, unavailable] = topic.partitions[number];
+  if (!unavailable.empty()) {
+    round_.problems.push_back(name + " has no leader: " + unavailable);
+    return {};
+  }
+  const partition_id id{topic.id, number};
+  auto& [log, state_asked] = partitions_[id];
+  const auto had = log.end().at.index;
+  const bool wants_state = commit.index > had && now - state_asked >= state_interval;
+  if (wants_state)
+    state_asked = now;
+  const auto outcome = ship({{topic.name, id}, commit, wants_state}, source_, writer_, log);
+  if (!outcome)
+    return outcome.error();
+  if (had.value > 0 && log.last_missing() > had)
+    round_.events.push_back(
+        name + " has a gap between entries " + std::to_string(had.value) + " and " +
+        std::to_string(log.last_missing().value + 1) +
+        ": the node had deleted settled messages first, so a restore cannot end there");
+  if (outcome->what == shipping_outcome::kind::diverged)
+    round_.diverged = name + ": " + outcome->detail;
+  else if (outcome->what != shipping_outcome::kind::complete)
+    round_.problems.push_back(name + ": " + outcome->detail);
+  return {};
+}
+
+} // namespace waybill::cli

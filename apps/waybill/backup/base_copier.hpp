@@ -1,0 +1,63 @@
+// Copies a cluster into one base, round by round: its topics, its catalog, and each partition that
+// has moved. Source: docs/internals/archive.md.
+#pragma once
+
+#include "apps/waybill/backup/archive_writer.hpp"
+#include "apps/waybill/backup/cluster_source.hpp"
+
+#include <atomic>
+#include <set>
+
+namespace waybill::cli {
+
+struct round_outcome {
+  std::vector<std::string> problems{}; ///< none: the base has all that was committed before it
+  std::vector<std::string> events{};   ///< gaps and deleted topics, for people
+  std::string diverged{};              ///< not empty: this base cannot be continued
+};
+
+/// Entries of the current round, for a progress line. Any thread.
+struct round_progress {
+  std::atomic<std::uint64_t> done = 0, total = 0;
+};
+
+class base_copier {
+public:
+  /// How often a partition that has moved gets a new state.
+  static constexpr std::chrono::hours state_interval{1};
+
+  /// @param index as `base_writer` takes it
+  base_copier(cluster_source& source, std::filesystem::path folder, const base_index& index);
+
+  /// @param now when the round begins
+  /// @errors those of the writer; `not_allowed`, `version_unsupported`: no later round can succeed
+  [[nodiscard]] result<round_outcome> copy_round(wall_time now, round_progress& progress);
+  /// The next round reads the catalog even if the topics are the same.
+  void expire_catalog() { is_catalog_fresh_ = false; }
+  [[nodiscard]] base_writer& writer() { return writer_; }
+
+private:
+  struct copied_partition {
+    shipped_log log;
+    wall_time state_asked{};
+  };
+  using topic_list = std::vector<source_topic>;
+
+  [[nodiscard]] result<void> unless_fatal(const char* doing, const failure& why);
+  [[nodiscard]] result<void> update_catalog(topic_list& listed, wall_time now);
+  void reconcile(topic_list& listed);
+  [[nodiscard]] result<void> update_topics(const topic_list& listed, wall_time now);
+  [[nodiscard]] result<void> copy_partition(const source_topic& topic, std::uint32_t number,
+                                            wall_time now);
+
+  cluster_source& source_;
+  base_writer writer_;
+  std::map<topic_id, archived_topic> topics_;
+  std::map<partition_id, copied_partition> partitions_;
+  std::optional<hash128> catalog_hash_;            ///< of the base's newest catalog
+  std::map<topic_id, std::string> catalog_topics_; ///< those that are not being deleted
+  bool is_catalog_fresh_ = false;
+  round_outcome round_;
+};
+
+} // namespace waybill::cli
