@@ -14,9 +14,9 @@ import tempfile
 from typing import Any, Iterable
 
 sys.dont_write_bytecode = True
-from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 Message = dict[str, Any]
 SMALL_LOG = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0",

@@ -18,9 +18,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from cluster_command_test import EVERYBODY, Cluster, letter_of  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import EVERYBODY, Cluster, letter_of  # noqa: E402
 
 BATCHES = 60
 

@@ -13,9 +13,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 LINES = [f"{number:05} " + 1_000 * "." for number in range(5_000)]
 SETTINGS = ["storage.generation-bytes=1MiB", "storage.tail-bytes-max=0"]

@@ -15,10 +15,10 @@ import tempfile
 from typing import Iterator
 
 sys.dont_write_bytecode = True
-from cluster_command_test import Cluster  # noqa: E402
 from finalize_test import NODES, await_whole, check_sample, format_of, start_sample, versions  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 UNMARKED, MARKED, FINALIZED = (9, 2), (9, 3), (10, 3)
 

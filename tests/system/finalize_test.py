@@ -22,9 +22,9 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 import protocol_traffic  # noqa: E402
 import rolling_restart_test as traffic  # noqa: E402
-from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 SAMPLES = programs.READER.parent / "samples"
 NODES = traffic.NODES

@@ -12,9 +12,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-import cluster_command_test  # noqa: E402  (beside this file)
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import EVERYBODY, Cluster  # noqa: E402
 
 TOPIC, BULK = "orders", "bulk"
 PARTITIONS = 6
@@ -81,7 +81,7 @@ def main():
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-away-") as directory, contextlib.ExitStack() as stack:
         work = pathlib.Path(directory)
-        cluster = cluster_command_test.Cluster(binaries, work / "cluster")
+        cluster = Cluster(binaries, work / "cluster")
         cli = cluster.cli
         try:
             cluster.up()
@@ -93,7 +93,7 @@ def main():
             until("every partition has its two replicas", lambda: whole(cli))
             before = [f"before {i}" for i in range(600)]
             cli.call("publish", TOPIC, "--key-field", "2", "--separator", " ", lines=before)
-            node = next(name for name in cluster_command_test.EVERYBODY[1:]
+            node = next(name for name in EVERYBODY[1:]
                         if 0 < sum(name in each["replicas"] for each in partitions(cli)) < PARTITIONS)
             away = {each["partition"] for each in partitions(cli) if node in each["replicas"]}
             with open(work / "lonely", "wb") as to:

@@ -9,8 +9,8 @@ from typing import Any, Callable
 
 import pika  # type: ignore[import]
 
-from cluster_command_test import Cluster
 from support.checks import must, until
+from support.cluster_up import Cluster
 
 QUEUE, EXCHANGE, TOPIC = "amqp-jobs", "amqp-work", "http-jobs"
 PAUSE = 0.02  # seconds between two messages, and before the next node is tried

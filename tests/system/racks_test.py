@@ -10,9 +10,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 WRAPPER = '#!/bin/sh\ncase "$2" in *3) rack=south ;; *) rack=north ;; esac\nexec {} "$@" --node.rack=$rack\n'
 

@@ -13,9 +13,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 # So that what is settled is soon dropped, and only epochs can tell whose place it was.
 FLAGS = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.tail-bytes-max=0",

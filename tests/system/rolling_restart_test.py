@@ -17,8 +17,8 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
-import cluster_command_test  # noqa: E402  (beside this file)
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 PRODUCERS = 3
 LINES_AT_ONCE = 20  # every 10 ms, for each producer
@@ -164,7 +164,7 @@ def main():
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="waybill-rolling-") as directory, contextlib.ExitStack() as stack:
         work = pathlib.Path(directory)
-        cluster = cluster_command_test.Cluster(options.bin, work / "cluster")
+        cluster = Cluster(options.bin, work / "cluster")
         try:
             cluster.up()
             restart_under_load(cluster, work, stack, options.rounds)

@@ -16,11 +16,10 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
-from support.checks import must, say  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
 PATIENCE = 60  # seconds for what will come
 WATCHDOG_SECONDS = 1
@@ -90,13 +89,8 @@ def hanging(process, name):
 
 def await_line(log, words, begin):
     """@returns where the log's line with these words ends; those before `begin` do not count"""
-    deadline = time.monotonic() + PATIENCE
-    while time.monotonic() < deadline:
-        at = log.read_text().find(words, begin)
-        if at >= 0:
-            return at + len(words)
-        time.sleep(0.02)
-    sys.exit(f"the node has not said `{words}`: {log.read_text()[begin:]}")
+    until(f"the node says `{words}`", lambda: words in log.read_text()[begin:], details=lambda: log.read_text()[begin:])
+    return log.read_text().index(words, begin) + len(words)
 
 
 def serves_and_is_well(manager, cli):

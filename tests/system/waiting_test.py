@@ -11,9 +11,9 @@ import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from cluster_command_test import Cluster  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
 
 NODES = {"1", "2", "3"}
 
