@@ -32,14 +32,19 @@ public:
   void add() {
     (add(model::table_for<T>()), ...);
   }
+  /// Adds an object with the fields of each of `parts`.
+  void add_object(const std::string& name, const std::vector<const model::table*>& parts);
   /// Adds an object with the array `items`, and then the fields of each of `parts`.
   void add_list(const std::string& name, const model::table& item,
                 const std::vector<const model::table*>& parts);
   /// Adds a name for one of these schemas, which are given as for `field::one_of`.
   void add_choice(const std::string& name, const char* schemas);
+  /// Adds a name for the schema of a field of `object`, which has been added.
+  void add_name(const std::string& name, const char* object, const char* field);
   [[nodiscard]] const json& all() const { return all_; }
 
 private:
+  json with_parts(json object, const std::vector<const model::table*>& parts);
   json schema_of(const model::table& of);
   json schema_of(const model::type& of, const model::field& row);
   void add_row(json& object, const model::field& row, model::if_empty outer);

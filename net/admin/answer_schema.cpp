@@ -113,8 +113,10 @@ json schema_set::schema_of(const model::type& of, const model::field& row) {
   case kind::object:
     return schema_of(of.fields());
   case kind::list:
-    return of.item->is == kind::pair ? map_schema(schema_of(*of.item->second, row), row.words)
-                                     : array_schema(schema_of(*of.item, row));
+    if (of.item->is != kind::pair)
+      return array_schema(schema_of(*of.item, row));
+    return map_schema(schema_of(*of.item->second, row),
+                      of.item->second->is == kind::json ? nullptr : row.words);
   case kind::optional:
     return nullable(schema_of(*of.item, row));
   case kind::json:
@@ -149,15 +151,28 @@ void schema_set::add_row(json& object, const model::field& row, if_empty outer) 
     object["required"].push_back(row.json);
 }
 
+json schema_set::with_parts(json object, const std::vector<const model::table*>& parts) {
+  for (const auto* part : parts)
+    for (const auto& row : part->rows)
+      add_row(object, row, if_empty::shown);
+  return object;
+}
+
+void schema_set::add_object(const std::string& name,
+                            const std::vector<const model::table*>& parts) {
+  all_[name] = with_parts(object_schema(), parts);
+}
+
 void schema_set::add_list(const std::string& name, const model::table& item,
                           const std::vector<const model::table*>& parts) {
   auto made = object_schema();
   made["properties"]["items"] = array_schema(schema_of(item));
   made["required"].push_back("items");
-  for (const auto* part : parts)
-    for (const auto& row : part->rows)
-      add_row(made, row, if_empty::shown);
-  all_[name] = std::move(made);
+  all_[name] = with_parts(std::move(made), parts);
+}
+
+void schema_set::add_name(const std::string& name, const char* object, const char* field) {
+  all_[name] = json(all_.at(object).at("properties").at(field));
 }
 
 void schema_set::add_choice(const std::string& name, const char* schemas) {

@@ -1,4 +1,4 @@
-// Pauses, and the JSON of places and times.
+// Pauses that end when a stop is asked for.
 #include "net/admin/operation.hpp"
 
 #include <algorithm>
@@ -12,9 +12,5 @@ void pause(std::chrono::steady_clock::duration span, const stop_check& is_stoppe
   for (auto left = span; left > clock::duration{} && !is_stopped(); left = due - clock::now())
     std::this_thread::sleep_for(std::min<clock::duration>(left, milliseconds{50}));
 }
-
-json position_json(const log_position& at) { return json_of(at); }
-
-json time_json(wall_time at) { return at == wall_time{} ? json(nullptr) : json(iso_time(at)); }
 
 } // namespace waybill::admin

@@ -1,4 +1,4 @@
-// What all operations have in common: wrong usage, stopping, and small pieces of JSON.
+// What all operations have in common: wrong usage and stopping.
 #pragma once
 
 #include "net/admin/answer_json.hpp"
@@ -17,9 +17,5 @@ struct usage_error : std::runtime_error {
 using stop_check = std::function<bool()>;
 /// Waits for `span`, or until a stop is asked for.
 void pause(std::chrono::steady_clock::duration span, const stop_check& is_stopped);
-
-[[nodiscard]] json position_json(const log_position& at);
-/// Null for the clock's epoch.
-[[nodiscard]] json time_json(wall_time at);
 
 } // namespace waybill::admin

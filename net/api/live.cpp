@@ -1,6 +1,7 @@
 // Compares each answer with the last one that was sent.
 #include "net/api/live.hpp"
 
+#include "net/api/answers/answers.hpp"
 #include "net/api/call.hpp"
 #include "net/api/openapi/operation.hpp"
 #include "net/api/problem.hpp"
@@ -60,30 +61,31 @@ http::piece live_news::next(const reader& read, std::chrono::steady_clock::time_
     const std::lock_guard lock{guard_};
     heard.swap(heard_);
   }
-  json frame{{"changed", json::object()}, {"failed", json::object()}};
+  live_frame frame;
   try {
     if (heard)
       watch(links_in(*heard));
   } catch (const problem& why) {
-    frame["failed"]["watch"] = why.object();
+    frame.failed.emplace_back("watch", raw_json{why.object()});
   }
   for (auto& [watched, hash] : sent_) {
     json answer;
-    const char* place = "changed";
+    auto* list = &frame.changed;
     try {
       answer = read(link_of(watched));
     } catch (const std::exception&) {
       answer = current_problem().object();
-      place = "failed";
+      list = &frame.failed;
     }
     if (const auto found = news_hash(answer); std::exchange(hash, found) != found)
-      frame[place][watched] = std::move(answer);
+      list->emplace_back(watched, raw_json{std::move(answer)});
   }
-  if (frame["changed"].empty() && frame["failed"].empty() && now < sent_at_ + sign_of_life_every)
+  if (frame.changed.empty() && frame.failed.empty() && now < sent_at_ + sign_of_life_every)
     return {{}, http::piece::kind::more, frame_every};
   sent_at_ = now;
-  return {over_ == carrier::events ? "data: " + json_line(frame) + "\n" : json_line(frame),
-          http::piece::kind::more, frame_every};
+  const auto line = json_line(json_of(frame));
+  return {over_ == carrier::events ? "data: " + line + "\n" : line, http::piece::kind::more,
+          frame_every};
 }
 
 } // namespace waybill::api

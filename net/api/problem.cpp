@@ -1,6 +1,7 @@
 // The status and the title of each code.
 #include "net/api/problem.hpp"
 
+#include "net/api/answers/answers.hpp"
 #include "net/client/client.hpp"
 
 namespace waybill::api {
@@ -65,12 +66,8 @@ problem::problem(unsigned status, const failure& why) : problem{why} { status_ =
 
 json problem::object() const {
   const std::string code{to_string(code_)};
-  json made{{"type", "/errors/" + code},
-            {"title", meaning_of(code_).title},
-            {"status", status_},
-            {"code", code},
-            {"retry", retry_can_help(code_)},
-            {"detail", what()}};
+  auto made = json_of(problem_answer{"/errors/" + code, meaning_of(code_).title, status_, code,
+                                     retry_can_help(code_), what()});
   made.update(more_);
   return made;
 }

@@ -1,4 +1,5 @@
 // Who the caller is; and a browser's login, which is a token in a cookie.
+#include "net/api/answers/answers.hpp"
 #include "net/api/credentials.hpp"
 #include "net/api/endpoint.hpp"
 #include "tls/authority.hpp"
@@ -20,16 +21,12 @@ std::pair<std::string, std::string> cookie_header(const call& c, const std::stri
 
 reply describe_session(call& c) {
   const auto& node = c.node();
-  auto grants = json::array();
+  std::vector<std::string> grants;
   for (const auto& each : c.by()->grants())
     grants.push_back(to_string(each));
-  return json{{"user", c.by()->who().user},
-              {"by", to_string(c.by()->who().by)},
-              {"grants", std::move(grants)},
-              {"node", node.node->node},
-              {"clustered", node.node->cluster.is_clustered},
-              {"access", node.only_looks ? "look" : "all"},
-              {"bodies", node.shows_bodies}};
+  return json_of(session_answer{c.by()->who().user, to_string(c.by()->who().by), std::move(grants),
+                                node.node->node, node.node->cluster.is_clustered,
+                                node.only_looks ? "look" : "all", node.shows_bodies});
 }
 
 /// A password is exchanged for a token, as by `waybill login`. So every node takes the cookie.
@@ -58,7 +55,7 @@ reply log_out(call& c) {
     for (const auto& each : record->tokens)
       if (each.id == who.proof && each.name.starts_with(login_token_name))
         c.depot().set_user(who.user, {.revoke = each.id});
-  reply told{json{{"logged_out", true}}};
+  reply told{json_of(logout_answer{})};
   told.headers.push_back(cookie_header(c, "", {}));
   return told;
 }

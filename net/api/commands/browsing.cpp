@@ -76,14 +76,14 @@ public:
     const bool has_more = std::ranges::any_of(
         partitions_, [this](const auto& each) { return !each.is_over || next_of(each); });
     const auto further = link(way_, [this](const auto& each) { return place_in(each); });
-    json newer;
+    std::string newer;
     if (way_ == direction::forwards && !has_more)
       newer = further;
     else if (way_ == direction::backwards && !c_.text("after"))
       newer = link(direction::forwards, [](const auto& each) { return each.end; });
-    return {{"items", std::move(items)}, {"next", has_more ? json(further) : json()},
-            {"newer", std::move(newer)}, {"looked_at", key_ ? passed_messages() : looked_at},
-            {"gaps", passed_gaps()},     {"missing", std::move(missing_)}};
+    return page_json(std::move(items), next_page{has_more ? further : ""},
+                     browse_summary{newer, key_ ? passed_messages() : looked_at, passed_gaps(),
+                                    std::move(missing_)});
   }
 
 private:
@@ -127,7 +127,7 @@ private:
         throw problem{{ec::partition_offline,
                        partition_text(topic_, each.number) + " is not served: " + each.detail}};
       if (is_missing)
-        missing_.push_back({{"partition", each.number}, {"detail", each.detail}});
+        missing_.push_back({each.number, each.detail});
       partitions_.push_back({.number = each.number, .is_over = is_missing});
     }
   }
@@ -254,7 +254,7 @@ private:
   }
 
   /// The gaps between this page's beginning and the next one's, those that touch as one.
-  json passed_gaps() {
+  std::vector<shown_gap> passed_gaps() {
     std::ranges::sort(gaps_, {}, [](const browse_gap& each) {
       return std::pair{each.partition, each.messages.first};
     });
@@ -271,12 +271,11 @@ private:
       else if (passed.size() < gaps_told_max)
         passed.push_back(gap);
     }
-    auto all = json::array();
+    std::vector<shown_gap> all;
+    all.reserve(passed.size());
     for (const auto& each : passed)
-      all.push_back({{"partition", each.partition},
-                     {"first", each.messages.first.value},
-                     {"last", each.messages.end.value - 1},
-                     {"says", admin::gap_text(topic_, each)}});
+      all.push_back({each.partition, each.messages.first.value, each.messages.end.value - 1,
+                     admin::gap_text(topic_, each)});
     return all;
   }
 
@@ -292,7 +291,7 @@ private:
   time_merge<browsed_message> merge_{0}; ///< a lane for each partition
   std::vector<browse_gap> gaps_;
   std::uint64_t searched_ = 0; ///< bytes
-  json missing_ = json::array();
+  std::vector<missing_partition> missing_;
 };
 
 } // namespace

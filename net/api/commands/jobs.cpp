@@ -87,32 +87,30 @@ json job::parsed_results(admin::number_range numbers) const {
 
 json job::describe() const {
   const std::lock_guard lock{guard_};
-  json object{{"id", id_},
-              {"kind", title_.kind},
-              {"subject", title_.subject},
-              {"dry_run", title_.dry_run},
-              {"user", user_},
-              {"state", state_},
-              {"started", iso_time(started_)},
-              {"ended", admin::time_json(ended_at_)},
-              {"done", done_},
-              {"total", title_.total ? json(*title_.total) : json()},
-              {"looked_at", looked_at_.load()},
-              {"summary", summary_},
-              {"results", parsed_results({0, results_shown - 1})},
-              {"results_kept", results_.size()},
-              {"results_left_out", left_out_}};
-  if (!problem_.is_null())
-    object["problem"] = problem_;
-  return object;
+  return json_of(job_answer{.id = id_,
+                            .kind = title_.kind,
+                            .subject = title_.subject,
+                            .dry_run = title_.dry_run,
+                            .user = user_,
+                            .state = state_,
+                            .started = started_,
+                            .ended = ended_at_,
+                            .done = done_,
+                            .total = title_.total,
+                            .looked_at = looked_at_.load(),
+                            .summary = {summary_},
+                            .results = {parsed_results({0, results_shown - 1})},
+                            .results_kept = results_.size(),
+                            .results_left_out = left_out_,
+                            .problem = {problem_}});
 }
 
 json job::results(std::size_t first, const call& c) const {
   const auto end = first + c.limit();
   const std::lock_guard lock{guard_};
-  return {{"items", parsed_results({first, end - 1})},
-          {"next",
-           end < results_.size() ? json(c.link_with({{"after", std::to_string(end)}})) : json()}};
+  return page_json(
+      parsed_results({first, end - 1}),
+      next_page{end < results_.size() ? c.link_with({{"after", std::to_string(end)}}) : ""});
 }
 
 void jobs::expect_room(const std::string& user) const {

@@ -42,11 +42,11 @@ public:
       read_partitions(group, *first);
     else
       read_ids(*first);
-    json link;
+    std::string link;
     if (next_)
       link = c_.link_with({{"after", std::to_string(next_->partition) + "/" +
                                          std::to_string(next_->offset.value)}});
-    return {{"items", std::move(items_)}, {"next", std::move(link)}, {"looked_at", looked_at_}};
+    return page_json(std::move(items_), next_page{link}, scanned_letters{looked_at_});
   }
 
 private:

@@ -52,10 +52,9 @@ json shown_message(const call& c, const std::string& topic, browsed_message m,
         --end;
     m.body.resize(end);
   }
-  auto object = without_hidden(c, admin::browsed_json(topic, m));
-  object["body_bytes"] = whole;
-  object["cut"] = c.node().shows_bodies && whole > body_max;
-  return object;
+  const bool is_cut = c.node().shows_bodies && whole > body_max;
+  return without_hidden(
+      c, json_of(shown_browsed{{admin::view_of(topic, m), m.settled}, whole, is_cut}));
 }
 
 } // namespace waybill::api::commands

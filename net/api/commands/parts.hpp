@@ -3,6 +3,7 @@
 
 #include "net/admin/letter_id.hpp"
 #include "net/admin/requests.hpp"
+#include "net/api/answers/answers.hpp"
 #include "net/api/endpoint.hpp"
 
 namespace waybill::api::commands {
@@ -26,7 +27,7 @@ template <class Range, class Write>
   auto items = json::array();
   for (const auto& each : all)
     items.push_back(write(each));
-  return {{"items", std::move(items)}, {"next", nullptr}};
+  return page_json(std::move(items), next_page{});
 }
 /// A page ends when its messages have so many bytes.
 inline constexpr std::size_t page_bytes_max = 4u << 20;

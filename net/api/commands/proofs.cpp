@@ -24,15 +24,16 @@ json trace_of(const call& c, const admin::message_place& at) {
 reply trace_message(call& c) {
   const auto at = place_of(c);
   const auto body_max = c.count("body_max");
-  auto object = trace_of(c, at);
+  const auto trace = c.depot().trace(at.topic, at.id.partition, at.id.offset);
+  shown_trace made{{at.topic, at.id.partition, &trace}};
   try {
     c.by()->require({need::kind::read, at.topic});
-    object["message"] = shown_message(
+    made.message.value = shown_message(
         c, at.topic, std::move(admin::look_at(c.depot(), at).messages.front()), body_max);
   } catch (const std::runtime_error& e) { // the life is told all the same
-    object["not_shown"] = e.what();
+    made.not_shown = e.what();
   }
-  return object;
+  return without_hidden(c, json_of(made));
 }
 
 reply message_body(call& c) {
@@ -52,7 +53,7 @@ reply trace_key(call& c) {
                              static_cast<std::uint32_t>(c.count("max"))};
   const auto until = std::chrono::steady_clock::now() + key_search_within;
   std::vector<admin::message_place> places;
-  auto notes = json::array();
+  std::vector<std::string> notes;
   const auto is_early = [until] { return std::chrono::steady_clock::now() < until; };
   const auto take = [&](std::uint32_t partition, const key_search& found) {
     if (found.newest.empty() && std::chrono::steady_clock::now() > until + verify_within)
@@ -68,7 +69,7 @@ reply trace_key(call& c) {
   admin::find_key(
       c.depot(), wish, [&](std::uint32_t, wall_time) { return is_early(); }, take);
   auto list = list_of(places, [&c](const auto& at) { return trace_of(c, at); });
-  list["notes"] = std::move(notes);
+  list.update(json_of(search_notes{std::move(notes)}));
   return list;
 }
 
@@ -99,7 +100,7 @@ reply verify_receipts(call& c) {
                        " receipts, not " + admin::grouped(texts.size()));
   const bool is_quiet = is_on(c, "quiet");
   const auto until = std::chrono::steady_clock::now() + verify_within;
-  json object{{"items", json::array()}};
+  auto object = items_json(json::array());
   admin::verifier all;
   all.verify(c.depot(), texts, [&](const std::string& text, const admin::receipt_verdict& found) {
     if (found.verdict == "not-asked" && std::chrono::steady_clock::now() > until)

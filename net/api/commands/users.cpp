@@ -14,7 +14,7 @@ user_info named_user(const call& c) {
 reply list_users(call& c) {
   const auto all = c.depot().list_users();
   auto list = list_of(all.users, [](const user_info& each) { return admin::user_json(each); });
-  list["banned_nodes"] = all.banned_nodes;
+  list.update(json_of(banned_node_list{all.banned_nodes}));
   return list;
 }
 

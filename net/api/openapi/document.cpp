@@ -2,6 +2,7 @@
 #include "net/api/openapi/operation.hpp"
 
 #include "net/admin/duration.hpp"
+#include "net/api/answers/answers.hpp"
 #include "net/api/embedded.hpp"
 
 #include <algorithm>
@@ -36,9 +37,9 @@ constexpr std::string_view document_head = R"json({
 constexpr std::string_view schema_prefix = "#/components/schemas/";
 
 json named_schemas() {
-  auto all = json::object();
+  auto all = answer_schemas();
   for (const auto& [name, text] : description_parts())
-    all.update(json::parse(text).at("components").at("schemas"), true);
+    all.update(json::parse(text));
   return all;
 }
 

@@ -15,41 +15,31 @@ struct cluster_consumer {
 };
 
 json connection_row(const std::string& node, const connection_info& each) {
-  return {{"node", node},
-          {"id", each.id},
-          {"protocol", each.protocol},
-          {"user", each.user},
-          {"login", each.login},
-          {"address", each.address},
-          {"client", each.client},
-          {"tls", each.has_tls},
-          {"opened", time_json(each.opened)},
-          {"consumers", each.consumers}};
+  return json_of(shown::connection_row{node, each.id, each.protocol, each.user, each.login,
+                                       each.address, each.client, each.has_tls, each.opened,
+                                       each.consumers});
 }
 
 json consumer_row(const glance& by, const cluster_consumer& consumer) {
   const auto& each = consumer.info;
-  const bool is_connected = each.subscriptions > 0;
-  const bool shows_user = is_connected && by.may({need::kind::administer});
-  return {{"topic", each.topic},
-          {"group", each.group},
-          {"consumer", each.name},
-          {"subscriptions", each.subscriptions},
-          {"prefetch", each.prefetch > 0 ? json(each.prefetch) : json()},
-          {"unacked", each.unacked},
-          {"unacked_since", time_json(each.unacked_since)},
-          {"silent", each.is_silent},
-          {"node", is_connected ? json(consumer.node) : json()},
-          {"protocol", is_connected ? json(each.connection.protocol) : json()},
-          {"user", shows_user ? json(each.connection.user) : json()},
-          {"address", shows_user ? json(each.connection.address) : json()}};
+  shown::consumer_row row{each.topic,    each.group,   each.name,          each.subscriptions,
+                          each.prefetch, each.unacked, each.unacked_since, each.is_silent};
+  if (each.subscriptions == 0)
+    return json_of(row);
+  row.node = consumer.node;
+  row.protocol = each.connection.protocol;
+  if (by.may({need::kind::administer})) {
+    row.user = each.connection.user;
+    row.address = each.connection.address;
+  }
+  return json_of(row);
 }
 
 json client_page(const call& c, const glance& by, listing& rows, const group_parts& parts) {
   auto page = rows.page(c);
-  page["truncated"] =
-      std::ranges::any_of(parts, [](const auto& each) { return each.second->is_truncated; });
-  page["older_nodes"] = by.older_nodes();
+  page.update(json_of(shown::truncation{
+      std::ranges::any_of(parts, [](const auto& each) { return each.second->is_truncated; })}));
+  page.update(json_of(shown::older_nodes{by.older_nodes()}));
   return by.dated(std::move(page));
 }
 

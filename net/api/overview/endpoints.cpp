@@ -46,12 +46,13 @@ reply nodes_from_board(call& c, node_row_cache& cache) {
 
 // ---- The overview -------------------------------------------------------------------------------
 
-json p99_json(const flow_point& of) {
+std::optional<double> p99_ms(const flow_point& of) {
   const auto found = confirm_p99(of);
-  return found ? json(std::chrono::duration<double, std::milli>{*found}.count()) : json();
+  return found ? std::optional{std::chrono::duration<double, std::milli>{*found}.count()}
+               : std::nullopt;
 }
 
-json flow_json(const cluster_picture& picture) {
+void add_flow_to(shown::overview& overview, const cluster_picture& picture) {
   const auto now = slot_at(admin::this_moment());
   std::map<time_slot, flow_point> slots;
   flow_point last_minute;
@@ -62,16 +63,14 @@ json flow_json(const cluster_picture& picture) {
       if (each.slot + p99_slots >= now)
         add_flow(last_minute, each);
     }
-  auto points = json::array();
+  overview.confirm_p99_ms = p99_ms(last_minute);
+  overview.flow.emplace();
   for (const auto& [slot, each] : slots)
-    points.push_back({{"at", time_json(time_of_slot(slot))},
-                      {"in_per_s", shown_rate(each.in)},
-                      {"out_per_s", shown_rate(each.out)},
-                      {"confirm_p99_ms", p99_json(each)}});
-  return {{"confirm_p99_ms", p99_json(last_minute)}, {"flow", std::move(points)}};
+    overview.flow->push_back(
+        {time_of_slot(slot), {shown_rate(each.in), shown_rate(each.out)}, p99_ms(each)});
 }
 
-json alarms_json(const glance& by) {
+shown::alarm_counts alarms_in(const glance& by) {
   std::map<alarm_level, std::size_t> counts;
   std::size_t all = 0;
   for (const auto& node : by.picture()->nodes)
@@ -80,13 +79,13 @@ json alarms_json(const glance& by) {
         ++counts[each.level];
         ++all;
       }
-  return {{"critical", counts[alarm_level::critical]},
-          {"warning", counts[alarm_level::warning]},
-          {"notice", counts[alarm_level::notice]},
-          {"worst", alarms_listed(by).first(std::min(all, alarms_in_overview))}};
+  return {counts[alarm_level::critical],
+          counts[alarm_level::warning],
+          counts[alarm_level::notice],
+          {alarms_listed(by).first(std::min(all, alarms_in_overview))}};
 }
 
-json edges_in(const cluster_picture& picture) {
+admin::edge_summary edges_in(const cluster_picture& picture) {
   std::vector<node_edges> all;
   all.reserve(picture.nodes.size());
   for (const auto& each : picture.nodes)
@@ -94,7 +93,7 @@ json edges_in(const cluster_picture& picture) {
       all.push_back({each.node.name, std::nullopt, "it does not respond"});
     else
       all.push_back({each.node.name, each.news->facts.edges, "it runs an older release"});
-  return admin::json_of(admin::summary_of(all));
+  return admin::summary_of(all);
 }
 
 reply overview_from_board(call& c, node_row_cache& cache) {
@@ -114,27 +113,17 @@ reply overview_from_board(call& c, node_row_cache& cache) {
   const auto is_behind = [](const pictured_topic&, const pictured_group& group) {
     return group.oldest != wall_time{};
   };
-  json made{{"topics", topics.size()},
-            {"partitions", partitions},
-            {"offline", offline},
-            {"groups", groups},
-            {"dead_letters", dead},
-            {"in_per_s", shown_rate(in)},
-            {"out_per_s", shown_rate(out)},
-            {"confirm_p99_ms", nullptr},
-            {"flow", nullptr},
-            {"alarms", nullptr},
-            {"books", books_summed(by)},
-            {"edges", nullptr},
-            {"nodes", nullptr},
-            {"behind", groups_listed(by, "oldest", is_behind).first(groups_in_overview)}};
+  shown::overview made{topics.size(), partitions, offline,
+                       groups,        dead,       {shown_rate(in), shown_rate(out)}};
+  made.books = books_summed(by);
+  made.behind.value = groups_listed(by, "oldest", is_behind).first(groups_in_overview);
   if (by.may({need::kind::oversee})) {
-    made.update(flow_json(*by.picture()));
-    made["alarms"] = alarms_json(by);
-    made["edges"] = edges_in(*by.picture());
-    made["nodes"] = cache.of(by.picture());
+    add_flow_to(made, *by.picture());
+    made.alarms = alarms_in(by);
+    made.edges = edges_in(*by.picture());
+    made.nodes.value = cache.of(by.picture());
   }
-  return by.dated(std::move(made));
+  return by.dated(json_of(made));
 }
 
 // ---- One group ----------------------------------------------------------------------------------
@@ -159,20 +148,16 @@ reply reasons_of_group(call& c) {
              place_of(each.why),
              each.shape ? std::string_view{*each.shape} : ""},
             [&each] {
-              return json{{"why", reason_names.at(place_of(each.why))},
-                          {"shape", each.shape ? json(*each.shape) : json()},
-                          {"example", each.example},
-                          {"letters", each.letters},
-                          {"first", time_json(each.first)},
-                          {"last", time_json(each.last)}};
+              return json_of(shown::reason_row{reason_names.at(place_of(each.why)), each.shape,
+                                               each.example, each.letters, each.first, each.last});
             });
   const auto letters = by.group().dead;
   const bool is_whole = sum.counted == by.topic().partitions.size();
   auto page = all.page(c);
-  page["letters"] = letters;
-  page["counted"] = is_whole ? time_json(sum.counted_at) : json();
-  page["counting"] =
-      sum.is_counting ? json{{"read", std::min(sum.read, letters)}, {"of", letters}} : json();
+  shown::reason_counts counts{letters, is_whole ? sum.counted_at : wall_time{}};
+  if (sum.is_counting)
+    counts.counting = {std::min(sum.read, letters), letters};
+  page.update(json_of(counts));
   return by.dated(std::move(page));
 }
 

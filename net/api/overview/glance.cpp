@@ -123,17 +123,14 @@ group_parts glance::ask_nodes(group_wish request) {
 
 json glance::dated(json answer) const {
   lateness late;
-  auto missing = json::array();
+  std::vector<shown::missing_node> missing;
   for (const auto& each : picture_->nodes) {
     const auto& name = each.node.name;
     late += each.late;
     if (each.late.is_stale || silent_.contains(name))
-      missing.push_back(
-          {{"node", name},
-           {"since", time_json(each.late.is_stale ? each.silent_since : silent_.at(name))}});
+      missing.push_back({name, each.late.is_stale ? each.silent_since : silent_.at(name)});
   }
-  answer["as_of"] = time_json(late.as_of);
-  answer["missing"] = std::move(missing);
+  answer.update(json_of(shown::dated{late.as_of, std::move(missing)}));
   return answer;
 }
 

@@ -1,6 +1,7 @@
 // Pages of a sorted list, and the text of a place in it.
 #include "net/api/overview/listing.hpp"
 
+#include "net/api/answers/overview.hpp"
 #include "net/api/problem.hpp"
 
 #include <charconv>
@@ -52,10 +53,11 @@ json listing::page(const call& c) {
   const auto total = rows_.size(), most = c.limit();
   if (const auto after = c.text("after"))
     std::erase_if(rows_, [last = place_in(*after)](const row& each) { return each.place <= last; });
-  json made{{"items", first(most)}, {"next", nullptr}, {"total", total}};
+  auto items = first(most);
+  next_page next;
   if (rows_.size() > most)
-    made["next"] = c.link_with({{"after", text_of_place(rows_[most - 1].place)}});
-  return made;
+    next.link = c.link_with({{"after", text_of_place(rows_[most - 1].place)}});
+  return page_json(std::move(items), next, shown::total{total});
 }
 
 } // namespace waybill::api

@@ -90,7 +90,7 @@ reply groups_with_letters(call& c) {
     return group.dead > 0;
   };
   auto page = groups_listed(by, "dead", takes).page(c);
-  page["letters"] = letters;
+  page.update(json_of(shown::letter_total{letters}));
   return by.dated(std::move(page));
 }
 
@@ -104,7 +104,7 @@ reply partitions_from_board(call& c) {
   return by.dated(all.page(c));
 }
 
-json books_summed(const glance& by) {
+shown::books_sum books_summed(const glance& by) {
   std::array<std::uint64_t, books_verdicts.size()> counts{};
   wall_time oldest{};
   const auto standing = disputes_in(*by.picture());
@@ -114,11 +114,7 @@ json books_summed(const glance& by) {
     if (last.check)
       oldest = earlier_of({oldest, last.check->at});
   });
-  json sum;
-  for (std::size_t i = 0; i < counts.size(); ++i)
-    sum[books_verdicts[i]] = counts[i];
-  sum["oldest_check"] = time_json(oldest);
-  return sum;
+  return {counts[0], counts[1], counts[2], counts[3], oldest};
 }
 
 reply books_from_board(call& c) {
@@ -132,7 +128,7 @@ reply books_from_board(call& c) {
             [&standing, &topic, &each] { return books_row(standing, topic, each); });
   });
   auto page = all.page(c);
-  page["sum"] = books_summed(by);
+  page.update(json_of(shown::books_total{books_summed(by)}));
   return by.dated(std::move(page));
 }
 
@@ -153,7 +149,7 @@ reply alarms_from_board(call& c) {
   std::uint64_t unlisted = 0;
   for (const auto& each : by.picture()->nodes)
     unlisted += each.news->unlisted;
-  page["unlisted"] = unlisted;
+  page.update(json_of(shown::unlisted_alarms{unlisted}));
   return by.dated(std::move(page));
 }
 

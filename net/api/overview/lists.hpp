@@ -13,7 +13,7 @@ using group_choice = std::function<bool(const pictured_topic&, const pictured_gr
 /// The standing alarms, the gravest first, and those of missing nodes last.
 [[nodiscard]] listing alarms_listed(const glance& by);
 /// The partitions that the caller may look at, counted by verdict.
-[[nodiscard]] json books_summed(const glance& by);
+[[nodiscard]] shown::books_sum books_summed(const glance& by);
 
 [[nodiscard]] reply topics_from_board(call& c);
 [[nodiscard]] reply groups_from_board(call& c);

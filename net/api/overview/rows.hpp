@@ -1,17 +1,15 @@
 // The items of the lists. Each is the command line's object, by the same writer, with more behind.
 #pragma once
 
-#include "net/admin/operation.hpp"
+#include "net/api/answers/overview.hpp"
 #include "net/api/overview/glance.hpp"
 
 namespace waybill::api {
 
-using admin::time_json;
-
 /// To a hundredth.
 [[nodiscard]] double shown_rate(double each_second);
 
-[[nodiscard]] json usage_json(const node_usage& usage);
+[[nodiscard]] shown::process_usage usage_of(const node_usage& usage);
 
 /// What a caller sees of a topic.
 struct topic_totals {

@@ -31,18 +31,17 @@ json backlog_series(const glance& by, const std::vector<group_part>& parts, seri
   for (const auto& each : series_sum(parts, scale, slot_at(now))) {
     const auto sampled = std::min(now, time_of_slot(each.slot + scale.step - 1));
     const auto age = each.oldest == wall_time{} ? milliseconds{0} : sampled - each.oldest;
-    items.push_back({{"at", time_json(time_of_slot(each.slot))},
-                     {"ready", each.ready},
-                     {"oldest_s", std::max(age, milliseconds{0}) / std::chrono::seconds{1}},
-                     {"in_per_s", shown_rate(each.in)},
-                     {"out_per_s", shown_rate(each.out)},
-                     {"dead", each.dead},
-                     {"whole", each.partitions == by.topic().partitions.size()}});
+    items.push_back(
+        json_of(shown::series_point{time_of_slot(each.slot),
+                                    each.ready,
+                                    std::max(age, milliseconds{0}) / std::chrono::seconds{1},
+                                    {shown_rate(each.in), shown_rate(each.out)},
+                                    each.dead,
+                                    each.partitions == by.topic().partitions.size()}));
   }
-  return by.dated({{"items", std::move(items)},
-                   {"next", nullptr},
-                   {"step_s", (scale.step * slot_length).count()},
-                   {"kept", std::ranges::all_of(parts, &group_part::is_kept)}});
+  return by.dated(page_json(std::move(items), next_page{},
+                            shown::series_step{(scale.step * slot_length).count()},
+                            shown::series_kept{std::ranges::all_of(parts, &group_part::is_kept)}));
 }
 
 struct summed_nodes {
@@ -62,16 +61,13 @@ struct summed_nodes {
   }
 };
 
-json node_point_json(time_slot slot, const node_point& point) {
-  json item{{"at", time_json(time_of_slot(slot))},
-            {"ready", point.ready},
-            {"in_per_s", shown_rate(point.in)},
-            {"out_per_s", shown_rate(point.out)},
-            {"confirm_p99_ms",
-             point.confirm_p99_ms > 0 ? json(shown_rate(point.confirm_p99_ms)) : json()},
-            {"disk_free_bytes", point.free_bytes > 0 ? json(point.free_bytes) : json()}};
-  item.update(usage_json(point.usage));
-  return item;
+shown::node_point shown_point(time_slot slot, const node_point& point) {
+  return {time_of_slot(slot),
+          point.ready,
+          {shown_rate(point.in), shown_rate(point.out)},
+          point.confirm_p99_ms > 0 ? std::optional{shown_rate(point.confirm_p99_ms)} : std::nullopt,
+          point.free_bytes,
+          usage_of(point.usage)};
 }
 
 } // namespace
@@ -109,13 +105,13 @@ reply series_of_nodes(call& c) {
         slots[each.slot].add(each);
   auto items = json::array();
   for (const auto& [slot, each] : slots) {
-    items.push_back(node_point_json(slot, each.sum));
-    items.back()["whole"] = only.has_value() || each.nodes == nodes.size();
+    auto point = shown_point(slot, each.sum);
+    point.whole = only.has_value() || each.nodes == nodes.size();
+    items.push_back(json_of(point));
   }
-  return by.dated({{"items", std::move(items)},
-                   {"next", nullptr},
-                   {"step_s", (range.scale.step * slot_length).count()},
-                   {"older_nodes", by.older_nodes()}});
+  return by.dated(page_json(std::move(items), next_page{},
+                            shown::series_step{(range.scale.step * slot_length).count()},
+                            shown::older_nodes{by.older_nodes()}));
 }
 
 } // namespace waybill::api

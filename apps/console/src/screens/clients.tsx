@@ -35,7 +35,7 @@ const connectionColumns: Column<Connection>[] = [
     title: "Protocol",
     cell: (row) => (
       <>
-        {protocols[row.protocol]} {row.tls && <None>with TLS</None>}
+        {protocols[row.protocol] ?? row.protocol} {row.tls && <None>with TLS</None>}
       </>
     ),
   },
@@ -124,7 +124,7 @@ const consumerDetails: Column<Consumer>[] = [
         <None>none; holds leases</None>
       ) : (
         <>
-          {protocols[protocol]} to <NodeLink node={node} />
+          {protocols[protocol] ?? protocol} to <NodeLink node={node} />
           {user !== null && (
             <p class="quiet">
               <Foreign text={user} /> at {addressOf(address ?? "")}

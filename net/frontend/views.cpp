@@ -1,0 +1,498 @@
+// Copies each view into its public struct.
+#include "net/frontend/views.hpp"
+
+#include "storage/model/records_codec.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace waybill::frontend {
+
+namespace {
+
+std::string_view word_of(story_step::kind what) {
+  using enum story_step::kind;
+  switch (what) {
+  case received:
+    return "received";
+  case came_back:
+    return "came-back";
+  case stored:
+    return "stored";
+  case committed:
+    return "committed";
+  case leader_changed:
+    return "leader-changed";
+  case group_created:
+    return "group-created";
+  case left_out:
+    return "left-out";
+  case begun:
+    return "begun";
+  case delivered:
+    return "delivered";
+  case given_back:
+    return "given-back";
+  case failed:
+    return "failed";
+  case acked:
+    return "acked";
+  case skipped:
+    return "skipped";
+  case dropped_unread:
+    return "dropped-unread";
+  case dead:
+    return "dead";
+  case went_back:
+    return "went-back";
+  case redriven:
+    return "redriven";
+  case purged:
+    return "purged";
+  case transfer_begun:
+    return "transfer-begun";
+  case transferred:
+    return "transferred";
+  case transfer_ended:
+    return "transfer-ended";
+  case transfer_doubted:
+    return "transfer-doubted";
+  case group_removed:
+    return "group-removed";
+  }
+  return "unknown";
+}
+
+std::string_view word_of(standing::place now) {
+  switch (now) {
+  case standing::place::ready:
+    return "ready";
+  case standing::place::out:
+    return "out";
+  case standing::place::delayed:
+    return "delayed";
+  case standing::place::dead_letter:
+    return "dead-letter";
+  case standing::place::settled:
+    return "settled";
+  }
+  return "unknown";
+}
+
+std::string_view word_of(failed_because why) {
+  switch (why) {
+  case failed_because::nack:
+    return "nack";
+  case failed_because::lease_expired:
+    return "lease-expired";
+  case failed_because::disconnected:
+    return "disconnected";
+  case failed_because::leader_changed:
+    return "leader-changed";
+  case failed_because::expired:
+    return "expired";
+  }
+  return "unknown";
+}
+
+std::string_view word_of(verify_finding found) {
+  switch (found) {
+  case verify_finding::in_log:
+    return "in-log";
+  case verify_finding::dropped:
+    return "dropped";
+  case verify_finding::different:
+    return "different";
+  case verify_finding::behind:
+    return "behind";
+  case verify_finding::lost:
+    return "lost";
+  case verify_finding::unknown:
+    break;
+  }
+  return "unknown";
+}
+
+std::vector<group_backlog> backlog_of(const topic_details& topic) {
+  std::map<std::string_view, group_backlog> groups;
+  for (const auto& partition : topic.partitions)
+    for (const auto& each : partition.groups) {
+      auto& sum = groups[each.group];
+      sum.group = each.group;
+      sum.waiting += each.ready;
+      sum.with_consumers += each.leased;
+      sum.delayed += each.delayed;
+      sum.dead += each.dead_held;
+      // Every partition has the same consumers.
+      sum.consumers = std::max(sum.consumers, each.consumers);
+      if (sum.oldest == wall_time{} || (each.oldest != wall_time{} && each.oldest < sum.oldest))
+        sum.oldest = each.oldest;
+    }
+  std::vector<group_backlog> all;
+  all.reserve(groups.size());
+  for (auto& [name, sum] : groups)
+    all.push_back(std::move(sum));
+  return all;
+}
+
+template <class Terms>
+void copy_terms(Terms& to, const audited_group& from, std::uint64_t tally::*part) {
+  to.arrived = from.arrived.*part;
+  to.acked = from.acked.*part;
+  to.ready = from.ready.*part;
+  to.leased = from.leased.*part;
+  to.delayed = from.delayed.*part;
+  to.dead = from.dead.*part;
+  to.redriven = from.redriven.*part;
+  to.purged = from.purged.*part;
+  to.for_others = from.for_others.*part;
+  to.skipped = from.skipped.*part;
+  to.reopened = from.reopened.*part;
+  to.dropped_unread = from.dropped_unread.*part;
+}
+
+std::vector<group_standing> standings_of(const std::vector<standing>& from) {
+  std::vector<group_standing> all;
+  all.reserve(from.size());
+  for (const auto& each : from)
+    all.push_back({each.group, std::string{word_of(each.now)}});
+  return all;
+}
+
+} // namespace
+
+// ---- Topics -------------------------------------------------------------------------------------
+
+retention_change to_model(const retention_settings& from) {
+  return {from.keep, from.age, from.bytes};
+}
+
+partition_info to_model(const partition_view& from) {
+  return {.number = from.number,
+          .state = from.state,
+          .detail = from.detail,
+          .leader = from.leader,
+          .epoch = from.leading.value,
+          .first_offset = from.first,
+          .next_offset = from.next,
+          .commit = from.commit,
+          .groups = static_cast<std::uint32_t>(from.groups.size()),
+          .held_messages = from.held,
+          .in_sync = from.in_sync,
+          .replicas = from.replicas,
+          .min_in_sync = from.min_in_sync,
+          .longest_wait = from.longest_wait,
+          .waiting = from.state == "leading" && !from.detail.empty()};
+}
+
+topic_info to_model(const topic_details& from) {
+  return {.name = from.name,
+          .id = from.id.value,
+          .created = from.created,
+          .retention = to_model(from.retention),
+          .local = from.confirms == durability::local,
+          .partitions = to_model(from.partitions),
+          .replicas = from.replicas,
+          .backlog = backlog_of(from)};
+}
+
+model::leader_list to_model(const topic_ptr& from) {
+  std::map<std::string_view, model::leading_node> nodes;
+  for (std::uint32_t number = 0; number < from->partitions.size(); ++number)
+    if (const auto& partition = from->partitions[number]; partition.leader) {
+      auto& node = nodes[partition.node];
+      node.name = partition.node;
+      node.address = partition.clients;
+      node.partitions.push_back(number);
+    }
+  model::leader_list all{from->id, {}};
+  for (auto& [name, node] : nodes)
+    all.nodes.push_back(std::move(node));
+  return all;
+}
+
+purged to_model(const purge_result& from) {
+  purged all{from.before, {}};
+  for (const auto& each : from.groups)
+    all.groups.push_back({each.group, each.messages, each.skipped, each.in_hand});
+  return all;
+}
+
+model::close_outcome to_model(const close_result& from) {
+  using state = model::close_outcome::state;
+  return {from.verdict == close_verdict::closed ? state::closed : state::not_empty};
+}
+
+// ---- Groups -------------------------------------------------------------------------------------
+
+group_info to_model(const group_details& from) {
+  const auto& policy = from.policy;
+  group_info group{from.name,
+                   {.lease = policy.lease,
+                    .delay = policy.delay,
+                    .delay_max = policy.delay_max,
+                    .attempts_max = policy.attempts_max,
+                    .factor = policy.factor,
+                    .jitter = policy.jitter,
+                    .ordered = policy.ordered},
+                   {}};
+  for (const auto& [partition, view] : from.partitions)
+    group.partitions.push_back({.partition = partition,
+                                .start = view.start,
+                                .floor = view.floor,
+                                .ready = view.ready,
+                                .leased = view.leased,
+                                .delayed = view.delayed,
+                                .acked = view.counts.acked.count,
+                                .dead = view.dead_held,
+                                .consumers = view.consumers,
+                                .settled_ranges = static_cast<std::uint32_t>(view.settled_ranges),
+                                .behind = view.behind,
+                                .dropped_unread = view.counts.dropped_unread.count,
+                                .dropped_seen = view.counts.dropped_seen,
+                                .skipped = view.skipped,
+                                .skipped_until = view.skipped_until});
+  return group;
+}
+
+sought to_model(const seek_result& from) {
+  return {from.offset, from.skipped, from.reopened, from.back_until};
+}
+
+std::vector<group_finding> to_model(const findings& from) {
+  std::vector<group_finding> all;
+  for (const auto& each : from) {
+    all.push_back({.partition = static_cast<std::uint32_t>(all.size()),
+                   .cause = std::string{to_string(each.why)},
+                   .says = each.says,
+                   .command = each.command,
+                   .messages = each.messages,
+                   .first = each.first,
+                   .since = each.since,
+                   .consumers = {}});
+    for (const auto& c : each.consumers)
+      all.back().consumers.push_back(
+          {c.name, c.held, c.first, c.since, c.until, c.settled, c.is_silent});
+  }
+  return all;
+}
+
+// ---- Dead letters -------------------------------------------------------------------------------
+
+model::dead_letter_page to_model(const letters_page& from,
+                                 const model::list_dead_letters_request& request) {
+  model::dead_letter_page page{{}, from.next, from.more};
+  page.letters.reserve(from.letters->size());
+  for (const auto& each : *from.letters) {
+    auto& [info, message] = page.letters.emplace_back();
+    info.partition = request.partition;
+    info.offset = each.offset;
+    info.attempts = each.attempts;
+    info.why = word_of(each.why);
+    info.reason = each.reason;
+    info.consumer = each.consumer;
+    info.first_delivered = each.first_delivered;
+    info.published = each.published;
+    info.died = each.died;
+    info.bytes = static_cast<std::uint32_t>(each.message.size());
+    if (request.with_bodies)
+      message = each.message;
+    else if (const auto content = read_message(each.message))
+      info.key = content->key;
+    if (!from.transfers || !from.transfers->contains(each.offset))
+      continue;
+    const auto& transfer = from.transfers->at(each.offset);
+    info.transfer = transfer.doubt ? "in-doubt" : "under-way";
+    info.transfer_to = transfer.to;
+    info.transfer_why = transfer.doubt.value_or("");
+  }
+  return page;
+}
+
+model::moved_dead_letters to_model(const redrive_result& from) {
+  model::moved_dead_letters moved{from.removed, from.offsets, from.partitions, {}};
+  for (const auto& [offset, why] : from.left)
+    moved.left.push_back({offset, why});
+  return moved;
+}
+
+// ---- Audits, traces and browsing ----------------------------------------------------------------
+
+partition_books to_model(const audited_partition& from) {
+  partition_books books{.partition = from.partition.number,
+                        .confirmed = from.confirmed.count,
+                        .live = from.live.count,
+                        .dropped = from.dropped.count,
+                        .entries = from.entries,
+                        .balances = from.balances,
+                        .faults = from.faults,
+                        .groups = {},
+                        .at = from.at,
+                        .confirmed_sum = from.confirmed.sum,
+                        .live_sum = from.live.sum,
+                        .dropped_sum = from.dropped.sum,
+                        .next_offset = from.next_offset,
+                        .epochs = {},
+                        .not_compared = from.not_compared};
+  for (const auto& each : from.groups) {
+    auto& group = books.groups.emplace_back();
+    group.group = each.group;
+    group.expired = each.expired;
+    group.balances = each.balances;
+    copy_terms(group, each, &tally::count);
+    copy_terms(group.sums, each, &tally::sum);
+  }
+  for (const auto& each : from.epochs)
+    books.epochs.emplace_back(each.written.value, each.first_offset);
+  return books;
+}
+
+model::audit_state to_model(const audit_answer& from) {
+  if (from.books)
+    return {to_model(*from.books), {}};
+  return {{}, model::running_audit{from.number, {from.next, from.last}}};
+}
+
+model::edge_report to_model(const node_edges& from) { return model::report_of(from); }
+
+verification to_model(const verify_result& from) {
+  verification made;
+  made.found = from.found == verify_finding::in_log      ? verdict::in_log
+               : from.found == verify_finding::dropped   ? verdict::dropped
+               : from.found == verify_finding::different ? verdict::different
+               : from.found == verify_finding::lost      ? verdict::lost
+                                                         : verdict::unknown;
+  if (made.found != verdict::in_log && made.found != verdict::dropped)
+    made.detail = from.detail;
+  for (const auto& each : from.replicas)
+    made.replicas.push_back({each.node,
+                             std::string{each.has_answered ? word_of(each.found) : "unreachable"},
+                             each.detail});
+  return made;
+}
+
+message_trace to_model(const story_ptr& from) {
+  message_trace trace{.offset = from->offset,
+                      .is_there = from->is_there,
+                      .entry = from->entry,
+                      .producer = from->producer,
+                      .number = from->number,
+                      .place = from->place,
+                      .messages = from->messages,
+                      .bytes = from->bytes,
+                      .key = from->key,
+                      .came_from = from->came_from,
+                      .steps = {},
+                      .groups = standings_of(from->groups),
+                      .told_from = from->told_from,
+                      .told_until = from->told_until};
+  for (const auto& each : from->steps) {
+    const bool has_failed =
+        each.what == story_step::kind::failed || each.what == story_step::kind::dead;
+    trace.steps.push_back({.at = each.at,
+                           .what = std::string{word_of(each.what)},
+                           .group = each.group,
+                           .who = each.who,
+                           .attempt = each.attempt,
+                           .why = std::string{has_failed ? word_of(each.why) : ""},
+                           .reason = each.reason,
+                           .until = each.until,
+                           .id = each.id,
+                           .entry = each.entry.value,
+                           .epoch = each.written.value});
+  }
+  return trace;
+}
+
+key_search to_model(const found_messages& from) {
+  return {from.newest, from.others, from.reached, from.told_from};
+}
+
+model::browsed_batches to_model(const browsed_ptr& from) {
+  model::browsed_batches page{.batches = {},
+                              .first = from->first,
+                              .next = from->next,
+                              .end = from->end,
+                              .gone = from->gone,
+                              .settled = from->settled,
+                              .maybe_unread = from->may_be_unread,
+                              .groups = standings_of(from->groups)};
+  page.batches.reserve(from->found.size());
+  for (const auto& each : from->found) {
+    page.batches.push_back({.partition = each.partition,
+                            .batch = std::string{each.batch.view()},
+                            .published = each.published,
+                            .messages = {},
+                            .written = each.origin.written,
+                            .is_redriven = each.origin.is_redriven,
+                            .topic = each.topic,
+                            .epoch_mark = each.origin.mark});
+    for (const auto& message : each.messages)
+      page.batches.back().messages.push_back({message.offset, message.position});
+  }
+  return page;
+}
+
+// ---- The cluster --------------------------------------------------------------------------------
+
+node_info to_model(const node_list::value_type& from) {
+  const auto& record = from.record;
+  return {.name = from.name,
+          .clients = record.clients,
+          .actors = record.actors,
+          .rack = record.rack,
+          .started = record.started,
+          .reachable = from.reachable,
+          .release = record.release,
+          .cluster_version = record.protocol,
+          .format = record.format};
+}
+
+node_stats to_model(const figures_ptr& from) {
+  const auto& used = from->used;
+  return {.process = used.process,
+          .machine = used.machine,
+          .started = from->started,
+          .cpu_user = used.cpu_user,
+          .cpu_system = used.cpu_system,
+          .memory_bytes = used.memory_bytes,
+          .memory_peak_bytes = used.memory_peak_bytes,
+          .syncs = from->syncs};
+}
+
+forced_info to_model(const forced_leader& from) {
+  return {from.leading.value, from.last.value, from.committed, from.has_committed,
+          from.next_offset.value};
+}
+
+adoption_info to_model(const adoption_ptr& from) {
+  adoption_info all{{}, from->silent, from->plan, from->is_other};
+  for (const auto& topic : from->topics) {
+    all.topics.push_back(
+        {topic.id.value, topic.was, topic.name, topic.hindrance, {}, topic.was_deleted});
+    for (const auto& p : topic.partitions)
+      all.topics.back().partitions.push_back(
+          {p.number, p.leader, p.replicas, p.next_offset, p.found, p.may_lack});
+  }
+  return all;
+}
+
+alarm_info to_model(const alarm_report& from) {
+  return {.name = from.name,
+          .subject = from.subject,
+          .level = std::string{to_string(from.level)},
+          .detail = from.detail,
+          .advice = from.advice,
+          .since = from.since,
+          .at = from.at,
+          .raised = from.raised,
+          .number = from.number};
+}
+
+alarm_list to_model(const alarms_answer& from) {
+  const auto& news = *from.news;
+  return {from.started,           news.last,  to_model(news.raised), news.unlisted,
+          to_model(news.changes), news.missed};
+}
+
+} // namespace waybill::frontend

@@ -1,0 +1,50 @@
+// From the actors' views to the public structs of net/model. Decides nothing. Any thread.
+#pragma once
+
+#include "actors/messages.hpp"
+#include "net/model/calls.hpp"
+
+namespace waybill::frontend {
+
+[[nodiscard]] retention_change to_model(const retention_settings& from);
+[[nodiscard]] partition_info to_model(const partition_view& from);
+[[nodiscard]] topic_info to_model(const topic_details& from);
+[[nodiscard]] model::leader_list to_model(const topic_ptr& from);
+[[nodiscard]] purged to_model(const purge_result& from);
+[[nodiscard]] model::close_outcome to_model(const close_result& from);
+
+[[nodiscard]] group_info to_model(const group_details& from);
+[[nodiscard]] sought to_model(const seek_result& from);
+[[nodiscard]] std::vector<group_finding> to_model(const findings& from);
+
+[[nodiscard]] model::dead_letter_page to_model(const letters_page& from,
+                                               const model::list_dead_letters_request& request);
+[[nodiscard]] model::moved_dead_letters to_model(const redrive_result& from);
+
+[[nodiscard]] partition_books to_model(const audited_partition& from);
+[[nodiscard]] model::audit_state to_model(const audit_answer& from);
+[[nodiscard]] model::edge_report to_model(const node_edges& from);
+[[nodiscard]] verification to_model(const verify_result& from);
+[[nodiscard]] message_trace to_model(const story_ptr& from);
+[[nodiscard]] key_search to_model(const found_messages& from);
+[[nodiscard]] model::browsed_batches to_model(const browsed_ptr& from);
+
+[[nodiscard]] node_info to_model(const node_list::value_type& from);
+[[nodiscard]] node_stats to_model(const figures_ptr& from);
+[[nodiscard]] forced_info to_model(const forced_leader& from);
+[[nodiscard]] adoption_info to_model(const adoption_ptr& from);
+[[nodiscard]] alarm_info to_model(const alarm_report& from);
+[[nodiscard]] alarm_list to_model(const alarms_answer& from);
+
+inline model::none to_model(done /*from*/) { return {}; }
+
+template <class View>
+[[nodiscard]] auto to_model(const std::vector<View>& from) {
+  std::vector<decltype(to_model(from.front()))> all;
+  all.reserve(from.size());
+  for (const auto& each : from)
+    all.push_back(to_model(each));
+  return all;
+}
+
+} // namespace waybill::frontend
