@@ -3,6 +3,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 namespace waybill {
 
 namespace {
@@ -55,13 +57,18 @@ std::optional<known_topic> find_known_topic(const store& data, topic_id id) {
   return known ? std::optional{*std::move(known)} : std::nullopt;
 }
 
+bool has_served_in_cluster(const store& data) {
+  const auto kept = data.records(std::string{of_cluster});
+  return !kept || !kept->empty();
+}
+
 std::map<topic_id, known_topic> known_topics(const store& data) {
   std::map<topic_id, known_topic> all;
   if (const auto kept = data.records(std::string{of_single_node}))
     for (const auto& [key, text] : *kept)
       if (const auto record = parse_topic_record(behind_version(text)))
-        all.insert_or_assign(record->id,
-                             known_topic{key.substr(of_single_node.size()), *record, 1});
+        all.insert_or_assign(record->id, known_topic{key.substr(of_single_node.size()), *record,
+                                                     std::max(record->replicas, 1u)});
   if (const auto kept = data.records(std::string{of_cluster}))
     for (const auto& [key, text] : *kept)
       if (auto known = parse_known_topic(text))

@@ -31,6 +31,8 @@ struct known_topic {
 [[nodiscard]] std::optional<known_topic> find_known_topic(const store& data, topic_id id);
 /// All topics that the store knows, including those that a single node kept as its own coordinator.
 [[nodiscard]] std::map<topic_id, known_topic> known_topics(const store& data);
+/// Whether the directory has ever had a replica of a cluster's topic. True if nobody can tell.
+[[nodiscard]] bool has_served_in_cluster(const store& data);
 
 /// The key of the coordinator's record that a topic was deleted. By it, nodes that were away end
 /// their copies of the topic.

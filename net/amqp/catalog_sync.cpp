@@ -2,6 +2,7 @@
 #include "net/amqp/catalog.hpp"
 
 #include "actors/coordination/cluster_records.hpp"
+#include "actors/coordination/known_topics.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -27,6 +28,10 @@ void catalog::open_replica() {
   // A node gives up a session after two timeouts. Only then does it reach a new coordinator.
   sync_.emplace(node.node, stored ? *std::move(stored) : stored_lines{},
                 3 * node.cluster.session_timeout);
+  // A node that has served topics in a cluster may still have a single node's records of long ago.
+  if (!has_served_in_cluster(*node.data))
+    if (const auto own = node.data->records(std::string{topology_replica::single_node_prefix}))
+      sync_->replica().inherit(*own);
 }
 
 void catalog::take_for_replica(const versioned_list& records, news_kind kind) {

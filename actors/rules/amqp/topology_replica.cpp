@@ -174,6 +174,20 @@ topology_replica::topology_replica(const stored_lines& stored) {
   unstored_.clear();
 }
 
+void topology_replica::inherit(const stored_lines& of_single_node) {
+  constexpr revision oldest{1};
+  if (marker_.number != revision{})
+    return;
+  for (const auto& [whole_key, line] : of_single_node) {
+    const auto key = std::string{record_prefix} + whole_key.substr(single_node_prefix.size());
+    auto text = line.substr(line.find('\n') + 1);
+    if (const auto identity = identity_of(parse_record(text)); identity != entity_id{}) {
+      keep(key, {std::move(text), identity, oldest});
+      set_marker({.number = oldest});
+    }
+  }
+}
+
 std::string topology_replica::line_of(const std::string& key) const {
   const auto line = [](revision since, const std::string& rest) {
     return as_stored_line(std::to_string(since.value) + " " + rest);

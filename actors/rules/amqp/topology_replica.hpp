@@ -35,7 +35,14 @@ public:
   /// hold, because they lived briefly and long ago.
   static constexpr std::size_t deletions_max = 100'000;
 
+  /// Of the records that a single node keeps as its own coordinator.
+  static constexpr std::string_view single_node_prefix = "coordinator/amqp/";
+
   explicit topology_replica(const stored_lines& stored);
+  /// Begins with the records of a single node, or of a restored directory. They get a marker that
+  /// is older than any other: a coordinator that does not know this node seems to have lost them,
+  /// and one that does is right. Does nothing if the replica has a marker.
+  void inherit(const stored_lines& of_single_node);
 
   /// Follows the coordinator. @param text empty: the record was deleted
   void take(const std::string& key, const std::string& text);

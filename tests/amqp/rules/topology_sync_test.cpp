@@ -33,6 +33,10 @@ public:
                             round_timeout);
     list_for(*nodes_.at(node));
   }
+  void wipe(std::size_t node) {
+    stop(node);
+    disks_.at(node).clear();
+  }
   void stop(std::size_t node) { nodes_.at(node).reset(); }
   [[nodiscard]] bool runs(std::size_t node) const { return nodes_.at(node).has_value(); }
   [[nodiscard]] topology_sync& at(std::size_t node) { return nodes_.at(node).value(); }
@@ -126,6 +130,23 @@ TEST_CASE("no node routes by a coordinator that has lost records, until most nod
   all.start(0);
   all.run();
   CHECK((all.is_bound("k") && all.at(2).is_in_step() && !all.at(2).is_recovering()));
+}
+
+TEST_CASE("a single node's records reach only a coordinator that does not know the node") {
+  modelled_cluster all;
+  const binding_record binding{events_id, jobs_id, "k"};
+  const bool is_new_cluster = GENERATE(false, true);
+  for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+    all.wipe(node);
+  if (is_new_cluster)
+    all.restore({});
+  all.start(0);
+  all.run();
+  all.start(1);
+  all.at(1).replica().inherit({{"coordinator/" + key_of(binding), "7\n" + to_text(binding)}});
+  all.run();
+  CHECK(all.is_bound("k") == is_new_cluster);
+  CHECK((all.at(0).is_in_step() && all.at(1).is_in_step()));
 }
 
 TEST_CASE("a node whose replica is older than the backup knows that it has heard of nobody") {
