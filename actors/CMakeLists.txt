@@ -50,7 +50,8 @@ target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 add_library(waybill_shipping STATIC
   rules/backup/archive_format.cpp rules/backup/archived_receipts.cpp
   rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp
-  rules/backup/log_serving.cpp rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
+  rules/backup/log_serving.cpp rules/backup/replica_builder.cpp rules/backup/restoration.cpp
+  rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
 target_link_libraries(waybill_shipping PUBLIC waybill_rules waybill_storage)
 
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.

@@ -2,6 +2,7 @@
 #include "storage/data_directory.hpp"
 
 #include "storage/segments/synced_mark.hpp"
+#include "storage/store.hpp"
 
 #include <leveldb/env.h>
 #include <leveldb/status.h>
@@ -58,8 +59,8 @@ result<std::unique_ptr<data_directory>> data_directory::open(const level_context
 
 /// A directory whose set-up was cut off by a power failure has some of our files and no FORMAT.
 result<void> data_directory::look_for_strangers() const {
-  constexpr std::array<std::string_view, 6> ours{"journal", "state",      "LOCK",
-                                                 "HOLDER",  "FORMAT.new", "lost+found"};
+  constexpr std::array<std::string_view, 7> ours{
+      "journal", "state", "LOCK", "HOLDER", "FORMAT.new", "lost+found", restore_marker};
   if (levels_.env()->FileExists(path_ + "/FORMAT"))
     return {};
   std::vector<std::string> names;
@@ -96,6 +97,18 @@ result<void> data_directory::take_lock() {
   // For people only: the lock alone decides whether the directory is held.
   leveldb::WriteStringToFile(&env, describe_process(), holder);
   return {};
+}
+
+result<void> data_directory::check_restore_finished() const {
+  const auto marker = path_ + "/" + std::string{restore_marker};
+  if (!levels_.env()->FileExists(marker))
+    return {};
+  std::string advice;
+  if (!leveldb::ReadFileToString(levels_.env(), marker, &advice).ok() || advice.empty())
+    advice = "run the same `waybill restore` command again";
+  return failure{ec::bad_argument, "the data directory " + path_ + " is incomplete, as its file " +
+                                       std::string{restore_marker} +
+                                       " says: " + advice.substr(0, advice.find('\n'))};
 }
 
 result<void> data_directory::read_format() {

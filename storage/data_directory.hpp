@@ -33,6 +33,8 @@ public:
   [[nodiscard]] std::string state() const { return path_ + "/state"; }
   /// True if the directory was set up completely: its small store must then exist.
   [[nodiscard]] bool has_format() const { return version_ != 0; }
+  /// @errors `bad_argument`: the directory has `restore_marker`
+  [[nodiscard]] result<void> check_restore_finished() const;
   /// Of the format: 1 to 3; 0 before it is written. Any thread.
   [[nodiscard]] int version() const { return version_; }
   /// Gives a new directory the newest version that the Env can hold, and one of version 1 version

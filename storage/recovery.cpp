@@ -47,6 +47,9 @@ result<void> recovery::run() {
   if (!directory)
     return directory.error();
   store_.directory_ = std::move(*directory);
+  if (!store_.options_.is_restoring)
+    if (auto done = store_.directory_->check_restore_finished(); !done)
+      return done;
   if (auto done = open_state(); !done)
     return done;
   if (auto done = read_mark(); !done)

@@ -56,7 +56,13 @@ struct store_options {
   /// Takes a line for people about recovery's work (a cut tail, a finished destruction). May be
   /// null.
   std::function<void(const std::string&)> log;
+  /// Opens a directory that has `restore_marker`: for the program that is writing it.
+  bool is_restoring = false;
 };
+
+/// While a data directory has a file of this name, some of its partitions are incomplete, and no
+/// node may serve it. The file's text says what to do.
+inline constexpr std::string_view restore_marker = "RESTORING";
 
 /// A checkpoint: the partition's state, and the messages that some group may still need.
 struct checkpoint {
@@ -156,7 +162,8 @@ public:
   /// Creates the directory when it is missing. Reads checkpoints and tables, scans the active
   /// generation, checks chains. A partition's damage is in its `recovered_partition`, not an error.
   /// @errors `directory_held`: the detail names the process that holds it; `damaged`: the directory
-  /// as a whole cannot be trusted; `version_unsupported`; `storage_failed`; `disk_full`
+  /// as a whole cannot be trusted; `version_unsupported`; `storage_failed`; `disk_full`;
+  /// `bad_argument`: it is no data directory, or has `restore_marker`
   [[nodiscard]] static result<std::unique_ptr<store>> open(store_options options);
   virtual ~store() = default;
 

@@ -44,6 +44,8 @@ add_library(waybill_commands STATIC
   node/node.cpp node/node_can_stop.cpp node/partition.cpp node/partition_moves.cpp node/rebalance.cpp
   publish/input_options.cpp publish/line_sender.cpp publish/other_input.cpp publish/publish.cpp
   publish/publish_options.cpp
+  restore/commands.cpp restore/definitions.cpp restore/from_archive.cpp restore/from_cluster.cpp
+  restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp restore/target.cpp
   tables/database_arguments.cpp tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp
   tables/parts.cpp tables/relay_command.cpp
   topic/topic.cpp topic/topic_purge.cpp
@@ -53,6 +55,7 @@ add_library(waybill_commands STATIC
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_archive waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
+target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records waybill_amqp_rules)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
 waybill_precompile_product(cli HEADERS <nlohmann/json.hpp> OWN <apps/waybill/command.hpp>
                            LIBRARIES nlohmann_json::nlohmann_json)
@@ -61,6 +64,7 @@ waybill_units(waybill_commands PRECOMPILED cli PRECOMPILED_HOT std
   HOT messages "/(consume|export|import|line_sender|other_input|publish)[.]"
   HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing)"
   COLD parser "^all_commands|^common/(advice|help|options)[.]"
+  COLD restore "^restore/"
   COLD workers "^(copy|tables|work)/"
   COLD cluster "^(bench|cluster|node|user)/|^alarms/node_alarms"
   COLD topics "^(browse|dlq|group|topic)/|^audit/(lost|trace)")

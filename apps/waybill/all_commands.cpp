@@ -158,6 +158,7 @@ std::unique_ptr<command_spec> all_commands(context& c) {
   add_partition_commands(app, c);
   add_rebalance_command(app, c);
   add_cluster_commands(app, c);
+  add_restore_command(app, c);
   add_help_command(app, c);
   return program;
 }

@@ -106,6 +106,7 @@ void add_dlq_commands(command_spec& app, context& c);
 void add_audit_command(command_spec& app, context& c);
 void add_verify_command(command_spec& app, context& c);
 void add_lost_command(command_spec& app, context& c);
+void add_restore_command(command_spec& app, context& c);
 void add_trace_command(command_spec& app, context& c);
 void add_alarms_command(command_spec& app, context& c);
 void add_backup_commands(command_spec& app, context& c);

@@ -76,3 +76,17 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
            --bin ${PROJECT_BINARY_DIR}/apps)
   waybill_label(${subject} LABELS system)
 endforeach()
+
+add_library(waybill-kill-at-step MODULE kill_at_step.cpp)
+target_link_libraries(waybill-kill-at-step PRIVATE waybill_options ${CMAKE_DL_LIBS})
+foreach(subject IN ITEMS restore standby)
+  waybill_program_test(${subject}_command
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
+            --killer $<TARGET_FILE:waybill-kill-at-step>
+    PROGRAMS waybill waybilld waybill-kill-at-step
+    LABELS system)
+endforeach()
+waybill_program_test(takeover
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld
+  LABELS system)

@@ -199,6 +199,8 @@ void topic_table::release(const std::string& name) {
 void topic_table::set_record(topic& t, const topic_record& record) {
   partitions_in_all_ = partitions_in_all_ - t.record.partitions + record.partitions;
   t.record = record;
+  if (!all_.scope.is_clustered()) // a restored record keeps its cluster's numbers for an adoption
+    t.record.min_in_sync = t.record.replicas = 1;
 }
 
 void topic_table::erase(const std::string& name) {

@@ -279,7 +279,8 @@ void claimant::claim() {
                                            ", which were committed: messages from offset " +
                                            std::to_string(here->next_offset.value) + " on"});
   auto next = record_;
-  next.current = epoch_after(next.current, copy_.time_.wall());
+  // A restored directory has no record yet, and its epochs may be ahead of this machine's clock.
+  next.current = epoch_after(std::max(next.current, here->promised), copy_.time_.wall());
   next.leader = self();
   next.in_sync.clear();
   for (const auto& name : is_clustered ? claimed_set(as_candidate()) : std::vector{name_of(self())})

@@ -14,9 +14,6 @@
 
 namespace waybill::cli {
 
-namespace {
-
-/// None: the entry's batch is damaged.
 std::optional<std::string> import_lines(const std::string& topic, const entry& e) {
   const auto body = decode_publish_body(e.body.view());
   if (!body)
@@ -46,6 +43,8 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
   }
   return lines;
 }
+
+namespace {
 
 class line_spool {
 public:

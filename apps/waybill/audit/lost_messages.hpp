@@ -9,6 +9,9 @@
 
 namespace waybill::cli {
 
+/// The messages of a producer's entry as lines for `waybill import`. None: its batch is damaged.
+[[nodiscard]] std::optional<std::string> import_lines(const std::string& topic, const entry& e);
+
 struct written_messages {
   std::uint64_t written = 0;
   std::uint64_t unreadable = 0;

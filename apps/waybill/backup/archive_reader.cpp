@@ -112,9 +112,14 @@ result<void> base_reader::load(const base_index* following) {
   return loaded;
 }
 
+result<void> base_reader::load_until(wall_time time) {
+  until_ = time;
+  return load();
+}
+
 result<void> base_reader::load_up_to(std::uint64_t last) {
   index_ = {};
-  for (std::uint64_t number = 1; number <= last; ++number) {
+  for (std::uint64_t number = 1; number <= last && index_.reached < until_; ++number) {
     const auto contents = read_contents(number);
     if (!contents)
       return contents.error();

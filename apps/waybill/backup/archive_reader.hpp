@@ -2,8 +2,8 @@
 // so a backup may run meanwhile. Source: docs/internals/archive.md.
 #pragma once
 
-#include "actors/rules/backup/base_index.hpp"
 #include "actors/rules/backup/catalog.hpp"
+#include "actors/rules/backup/restoration.hpp"
 #include "apps/waybill/cluster/descriptor.hpp"
 
 #include <filesystem>
@@ -28,7 +28,7 @@ bases_to_read(const std::filesystem::path& archive_or_base);
 [[nodiscard]] std::uint64_t read_marker(const std::filesystem::path& base, const char* marker);
 
 /// One base. One thread at a time. All @errors `damaged`, `version_unsupported`, `storage_failed`.
-class base_reader {
+class base_reader final : public base_source {
 public:
   explicit base_reader(std::filesystem::path folder) : folder_{std::move(folder)} {}
 
@@ -36,23 +36,23 @@ public:
   /// faulty one, which can still be restored.
   /// @param following the index of the next base, which names this one's last file; may be null
   [[nodiscard]] result<void> load(const base_index* following = nullptr);
-  [[nodiscard]] const base_index& index() const { return index_; }
+  /// Like `load`, but stops after the first file whose claim covers the time.
+  [[nodiscard]] result<void> load_until(wall_time time);
+  [[nodiscard]] const base_index& index() const override { return index_; }
   [[nodiscard]] const std::filesystem::path& folder() const { return folder_; }
 
-  using section_visitor =
-      std::function<result<void>(const archive_section& section, const section_ref& where)>;
   /// Visits the sections of all indexed files in order, and reads only their tables of contents.
   /// The visitor reads the sections that it wants. @errors also the visitor's
-  [[nodiscard]] result<void> for_each_section(const section_visitor& visit);
+  [[nodiscard]] result<void> for_each_section(const section_visitor& visit) override;
 
   /// A section's bytes, checked against its hash.
   [[nodiscard]] result<shared_bytes> read(const section_ref& where);
   /// The entries of a section of that kind, with their hashes and their chain checked.
   [[nodiscard]] result<std::vector<entry>> read_entries(const archive_section& section,
-                                                        const section_ref& where);
-  [[nodiscard]] result<checkpoint> read_checkpoint(const archived_state& state);
+                                                        const section_ref& where) override;
+  [[nodiscard]] result<checkpoint> read_checkpoint(const archived_state& state) override;
   /// @param where one of `archived_state::letters`
-  [[nodiscard]] result<std::vector<letter_change>> read_letters(const section_ref& where);
+  [[nodiscard]] result<std::vector<letter_change>> read_letters(const section_ref& where) override;
   [[nodiscard]] result<catalog_records> read_catalog(const archived_catalog& catalog);
 
 private:
@@ -66,6 +66,7 @@ private:
 
   std::filesystem::path folder_;
   base_index index_;
+  wall_time until_ = wall_time::max();
   cluster::descriptor file_;
   std::uint64_t file_number_ = 0, file_bytes_ = 0; ///< of `file_`
 };

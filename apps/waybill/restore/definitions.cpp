@@ -1,0 +1,129 @@
+// Converts between a coordinator's records and the lines of a node's store.
+#include "apps/waybill/restore/definitions.hpp"
+
+#include "actors/rules/amqp/records.hpp"
+#include "actors/rules/amqp/sync_marker.hpp"
+#include "net/client/client.hpp"
+
+#include <cstdlib>
+
+namespace waybill::cli::restoring {
+
+namespace {
+
+constexpr const char* coordinator_prefix = "coordinator/";
+constexpr const char* users_prefix = "security/";
+constexpr const char* expiry_prefix = "restore/deleted/";
+/// Without it a node would take the directory for one from before there were users, and open it to
+/// everybody.
+constexpr const char* users_begun_key = "security/begun";
+constexpr const char* stored_version = "1\n";
+/// Far above what a node can be configured to allow.
+constexpr std::uint32_t partitions_of_topic_max = 1'000'000;
+
+/// The store's records below these prefixes, without their versions.
+record_map stored_definitions(const store& data) {
+  record_map all;
+  for (const auto* const prefix : {coordinator_prefix, users_prefix, expiry_prefix})
+    for (const auto& [key, line] : value_of(data.records(prefix)))
+      all.emplace(key, line.substr(line.find('\n') + 1));
+  return all;
+}
+
+record_map amqp_of_present_topics(const definitions& from) {
+  std::map<std::string, topic_id> topics;
+  for (const auto& [id, each] : from.topics)
+    topics.emplace(each.name, id);
+  const auto has_topic = [&topics](const amqp::queue_record& queue) {
+    const auto found = topics.find(queue.topic);
+    return found != topics.end() &&
+           (queue.topic_number == topic_id{} || queue.topic_number == found->second);
+  };
+  std::set<amqp::entity_id> absent;
+  auto kept = from.amqp;
+  std::erase_if(kept, [&](const auto& each) {
+    const auto record = amqp::parse_record(each.second);
+    const auto* const queue = std::get_if<amqp::queue_record>(&record);
+    return queue && !has_topic(*queue) && absent.insert(queue->id).second;
+  });
+  std::erase_if(kept, [&](const auto& each) {
+    const auto record = amqp::parse_record(each.second);
+    const auto* const binding = std::get_if<amqp::binding_record>(&record);
+    return binding && absent.contains(binding->destination);
+  });
+  return kept;
+}
+
+} // namespace
+
+definitions definitions::parse(const record_map& records) {
+  definitions found;
+  for (const auto& [key, text] : records) {
+    if (key.starts_with(users_prefix)) {
+      found.security.emplace(key, text);
+    } else if (key.starts_with(amqp::record_prefix) && !key.starts_with(amqp::marker_prefix)) {
+      found.amqp.emplace(key, text);
+    } else if (key.starts_with(topic_prefix)) {
+      const auto name = key.substr(topic_prefix.size());
+      const auto record = value_of(parse_topic_record(text));
+      if (!is_valid_name(name) || record.partitions > partitions_of_topic_max)
+        throw client_error{{ec::damaged, "The source has a topic record that is not valid."}};
+      if (!record.deleted)
+        found.topics.emplace(record.id, known_topic{name, record});
+    }
+  }
+  return found;
+}
+
+definitions definitions::read(const store& data) {
+  record_map records;
+  std::map<topic_id, wall_time> expiries;
+  for (const auto& [key, text] : stored_definitions(data))
+    if (key.starts_with(expiry_prefix))
+      expiries[topic_id{std::strtoull(&key[key.rfind('/') + 1], nullptr, 10)}] =
+          wall_time{milliseconds{std::strtoll(text.c_str(), nullptr, 10)}};
+    else
+      records[key.starts_with(users_prefix) ? key : key.substr(key.find('/') + 1)] = text;
+  auto found = parse(records);
+  found.deleted = std::move(expiries);
+  return found;
+}
+
+bool definitions::write(store& data) const {
+  auto wanted = security;
+  wanted[users_begun_key] = "{}";
+  for (const auto& [id, each] : topics)
+    wanted[coordinator_prefix + topic_key(each.name)] = to_text(each.record);
+  for (const auto& [key, text] : amqp_of_present_topics(*this))
+    wanted[coordinator_prefix + key] = text;
+  for (const auto& [id, expires] : deleted)
+    wanted[expiry_prefix + std::to_string(id.value)] =
+        std::to_string(expires.time_since_epoch().count());
+  auto stored = stored_definitions(data);
+  write_set changes;
+  for (const auto& [key, text] : wanted)
+    if (const auto there = stored.extract(key); !there || there.mapped() != text)
+      changes.records.emplace_back(key, stored_version + text);
+  for (const auto& [key, text] : stored)
+    changes.records.emplace_back(key, std::string{});
+  if (!changes.records.empty())
+    require(data.write(changes));
+  return !changes.records.empty();
+}
+
+std::vector<partition_id> definitions::partitions() const {
+  std::vector<partition_id> all;
+  for (const auto& [id, each] : topics)
+    for (std::uint32_t number = 0; number < each.record.partitions; ++number)
+      all.push_back({id, number});
+  return all;
+}
+
+std::string definitions::name_of(partition_id partition) const {
+  const auto found = topics.find(partition.topic);
+  return partition_text(found == topics.end() ? std::to_string(partition.topic.value)
+                                              : found->second.name,
+                        partition.number);
+}
+
+} // namespace waybill::cli::restoring

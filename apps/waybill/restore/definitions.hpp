@@ -1,0 +1,35 @@
+// Topics, users and AMQP records of a restored directory, which keeps them as a single node does.
+// A node of a cluster takes them from there too. Bytes: docs/internals/format.md.
+#pragma once
+
+#include "actors/coordination/known_topics.hpp"
+#include "apps/waybill/restore/target.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace waybill::cli::restoring {
+
+/// By the coordinator's key.
+using record_map = std::map<std::string, std::string>;
+
+/// Functions that read or write throw `client_error`.
+struct definitions {
+  std::map<topic_id, known_topic> topics;
+  record_map amqp, security;
+  /// Those of `topics` that the source of a standby has deleted, and when their data expires.
+  std::map<topic_id, wall_time> deleted;
+
+  /// @param records of a coordinator; topics that are being deleted are left out
+  [[nodiscard]] static definitions parse(const record_map& records);
+  [[nodiscard]] static definitions read(const store& data);
+  /// Makes the store's records equal to these, in one synced write. AMQP queues whose topic is not
+  /// here are left out, with their bindings. @returns whether anything has changed
+  bool write(store& data) const;
+
+  [[nodiscard]] std::vector<partition_id> partitions() const;
+  /// `TOPIC/NUMBER`; a topic that is not here is called by its id.
+  [[nodiscard]] std::string name_of(partition_id partition) const;
+};
+
+} // namespace waybill::cli::restoring

@@ -1,0 +1,210 @@
+// `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
+#include "apps/waybill/backup/archive_reader.hpp"
+#include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/restore/commands.hpp"
+#include "apps/waybill/restore/report.hpp"
+
+#include <atomic>
+
+namespace waybill::cli::restoring {
+
+namespace {
+
+using base_ptr = std::unique_ptr<base_reader>;
+
+[[noreturn]] void refuse_restore(ec code, const std::string& why) {
+  throw client_error{{code, why}};
+}
+
+/// With `--partial`, the files before a faulty one are used.
+void check_loaded(context& c, const restore_options& options, const base_reader& base,
+                  const result<void>& loaded) {
+  if (loaded)
+    return;
+  const auto reached = base.index().reached;
+  if (options.is_partial)
+    return c.err.note(sentence(loaded.error().detail) + " Only the files before it are restored.");
+  refuse_restore(loaded.error().code,
+                 sentence(loaded.error().detail) +
+                     (reached == wall_time{}
+                          ? " Replace the file, or name the folder of an older base."
+                          : " Replace the file, or restore the files before it with --until " +
+                                iso_time(reached) + "."));
+}
+
+base_ptr newest_base(context& c, const restore_options& options) {
+  const auto folders = value_of(bases_to_read(options.archive));
+  base_ptr later;
+  for (auto each = folders.rbegin(); each != folders.rend(); ++each) {
+    auto base = std::make_unique<base_reader>(*each);
+    check_loaded(c, options, *base, base->load(later ? &later->index() : nullptr));
+    if (options.is_partial || base->index().reached != wall_time{})
+      return base;
+    c.err.note("`" + each->string() +
+               "` is skipped, because its backup has not yet read every partition; --partial "
+               "restores what it has.");
+    later = std::move(base);
+  }
+  refuse_restore(ec::not_found, "`" + options.archive + "` contains no complete backup.");
+}
+
+/// The first base that covers the time. Bases are named by the time at which they begin.
+base_ptr base_covering(context& c, const restore_options& options, wall_time until) {
+  const auto folders = value_of(bases_to_read(options.archive));
+  auto each = folders.begin();
+  while (std::next(each) != folders.end() && std::next(each)->filename() <= base_name_at(until))
+    ++each;
+  wall_time reached{};
+  for (; each != folders.end(); ++each) {
+    auto base = std::make_unique<base_reader>(*each);
+    check_loaded(c, options, *base, base->load_until(until));
+    reached = std::max(reached, base->index().reached);
+    if (reached >= until)
+      return base;
+  }
+  refuse_restore(ec::bad_argument,
+                 "The archive does not reach " + told_time(until) +
+                     (reached == wall_time{} ? "" : "; it ends at " + told_time(reached)) +
+                     ". Name an earlier time, or leave out --until.");
+}
+
+/// Of topics that had the same name, the one that was created last before the time.
+std::map<std::string, topic_id> topics_at(const base_index& index, std::optional<wall_time> until) {
+  std::map<std::string, topic_id> found;
+  for (const auto& [id, topic] : index.topics) {
+    const bool is_deleted = topic.deleted != wall_time{} && (!until || topic.deleted <= *until);
+    if (is_deleted || (until && topic.created > *until))
+      continue;
+    auto& chosen = found.try_emplace(topic.name, id).first->second;
+    if (index.topics.at(chosen).created < topic.created)
+      chosen = id;
+  }
+  return found;
+}
+
+std::set<topic_id> chosen_topics(const base_index& index, const restore_options& options) {
+  const auto present = topics_at(index, options.until);
+  std::set<topic_id> chosen;
+  for (const auto& [name, id] : present)
+    if (options.topics.empty() || contains(options.topics, name))
+      chosen.insert(id);
+  for (const auto& name : options.topics)
+    if (!present.contains(name))
+      refuse_restore(ec::unknown_topic,
+                     "The archive has no topic \"" + name + "\" " +
+                         (options.until ? "as of " + told_time(*options.until) : "at its end") +
+                         ". For a deleted topic, name a time before the deletion with --until.");
+  if (chosen.empty() && options.until)
+    refuse_restore(ec::not_found, "The archive has no topic as of " + told_time(*options.until) +
+                                      "; its base begins at " + told_time(index.started) + ".");
+  return chosen;
+}
+
+/// The catalog that was in force at the time. A topic that it lacks was created before the next
+/// backup, which then also has its queue and bindings.
+definitions catalog_for(base_reader& base, std::set<topic_id> topics,
+                        std::optional<wall_time> until) {
+  const auto& all = base.index().catalogs;
+  if (all.empty())
+    refuse_restore(ec::not_found,
+                   "`" + base.folder().string() + "` does not define any topic yet.");
+  auto at = all.size() - 1;
+  while (until && at > 0 && all[at].time > *until)
+    --at;
+  const auto read = [&](std::size_t which) {
+    return definitions::parse(value_of(base.read_catalog(all[which])));
+  };
+  auto found = read(at);
+  std::erase_if(found.topics,
+                [&topics](const auto& each) { return topics.erase(each.first) == 0; });
+  const auto take_missing = [&](definitions from) {
+    const auto missing = topics.size();
+    for (const auto& [id, each] : from.topics)
+      if (topics.erase(id) > 0)
+        found.topics.emplace(id, each);
+    if (topics.size() == missing)
+      return;
+    from.amqp.merge(found.amqp);
+    found.amqp = std::move(from.amqp);
+  };
+  for (auto later = at + 1; later < all.size() && !topics.empty(); ++later)
+    take_missing(read(later));
+  // The backup may have read the catalog of a coordinator that had just lost its records.
+  for (auto earlier = at; earlier > 0 && !topics.empty(); --earlier)
+    take_missing(read(earlier - 1));
+  for (const auto id : topics) { // it was created after the last catalog was read
+    const auto& topic = base.index().topics.at(id);
+    found.topics.emplace(id, known_topic{topic.name, {id, topic.partitions, topic.created}});
+  }
+  return found;
+}
+
+void refuse_gaps(const std::vector<restore_gap>& gaps, const definitions& catalog,
+                 wall_time until) {
+  if (gaps.empty())
+    return;
+  const auto& [partition, from, to] = gaps.front();
+  std::vector<std::string> times;
+  if (from != wall_time{})
+    times.push_back("before " + iso_time(from));
+  if (to != wall_time{})
+    times.push_back("from " + iso_time(to) + " on");
+  refuse_restore(
+      ec::bad_argument,
+      catalog.name_of(partition) +
+          (gaps.size() > 1 ? " and " + counted(gaps.size() - 1, "other partition") : "") +
+          " cannot be restored as of " + told_time(until) +
+          ": the node had deleted settled entries of that time before the backup read them. " +
+          (times.empty() ? "Leave out --until" : "Name a time " + joined(times, " or ")) +
+          ", or choose other topics with --topic.");
+}
+
+} // namespace
+
+status restore_archive(context& c, const restore_options& options) {
+  const auto until = options.until;
+  const auto base = until ? base_covering(c, options, *until) : newest_base(c, options);
+  const auto catalog = catalog_for(*base, chosen_topics(base->index(), options), until);
+  restoration work{*base, until};
+  refuse_gaps(value_of(work.plan(catalog.partitions())), catalog, until.value_or(wall_time{}));
+  transfer_watch transfers;
+  target into{options.into, target::writer::restore, options.bounds, transfers.observer()};
+  std::atomic<std::uint64_t> done = 0;
+  const auto started = steady_now();
+  auto tidied = started;
+  {
+    const progress shown{c.err, [&] {
+                           const std::chrono::duration<double> took = steady_now() - started;
+                           return progress_text(
+                               {done >> 20, "megabyte", took.count(),
+                                static_cast<double>(done) / static_cast<double>(work.bytes() + 1)});
+                         }};
+    require(work.write(into.data(), into.builder(), started, [&](std::size_t bytes) {
+      done += bytes;
+      if (steady_now() - tidied >= std::chrono::seconds{1}) {
+        into.tidy(replica_builder::which::due);
+        transfers.missing(into.builder());
+        tidied = steady_now();
+      }
+      return stop_signal::requested()
+                 ? failure{ec::stopping, "Interrupted: run the command again to start over."}
+                 : result<void>{};
+    }));
+  }
+  into.tidy(replica_builder::which::changed);
+  catalog.write(into.data());
+  into.mark(target::marker::none);
+  auto said = describe(into, catalog, until.value_or(base->index().reached), transfers);
+  said.object["base"] = base->folder().string();
+  for (const auto& [id, each] : catalog.topics)
+    if (const auto noticed = base->index().topics.at(id).deleted; noticed != wall_time{})
+      said.text += "Topic " + each.name + " was deleted before " + iso_time(noticed) +
+                   "; it ends where the backup last read it.\n";
+  answer(c, said.object,
+         said.text + "Restored " + counted(catalog.topics.size(), "topic") + " into " +
+             options.into +
+             ". Start a node on it; in a cluster, then run `waybill cluster adopt`.\n");
+  return status::done;
+}
+
+} // namespace waybill::cli::restoring

@@ -1,0 +1,267 @@
+// Entries that continue a replica go straight into the store. Anything else is a `refetch`.
+#include "apps/waybill/restore/standby.hpp"
+
+#include "apps/waybill/common/text.hpp"
+#include "apps/waybill/restore/source_changes.hpp"
+#include "net/client/client.hpp"
+
+#include <algorithm>
+
+namespace waybill::cli::restoring {
+
+namespace {
+
+using outcome_kind = shipping_outcome::kind;
+
+constexpr std::size_t standby_write_bytes = 4u << 20;
+/// Each takes as much disk space as its partition, while it waits for a checkpoint of the source.
+constexpr std::size_t refetches_max = 4;
+
+/// The standby's own disk has failed, or it was told to stop.
+bool ends_round(const client_error& e) {
+  return e.code() == ec::storage_failed || e.code() == ec::stopping;
+}
+
+shipping_outcome waits_for_refetch() {
+  return {outcome_kind::incomplete, "waits until other partitions have been fetched again"};
+}
+
+failure needs_refetch() { return {ec::not_found, "the source has deleted entries"}; }
+
+} // namespace
+
+standby::standby(target& into, handlers on) : into_{into}, on_{std::move(on)} {
+  refetch::recover(into_);
+  own_ = definitions::read(into_.data());
+  for (const auto& [id, found] : into_.data().recovered())
+    if (!own_.topics.contains(id.topic)) // a kill came between the replica and its record
+      require(into_.data().end_copy(id));
+  open_replicas();
+  update_marker();
+}
+
+/// A damaged replica stays closed, and stays on disk until its replacement has been fetched.
+void standby::open_replicas() {
+  for (const auto id : own_.partitions()) {
+    if (!into_.data().current(id))
+      into_.mark(target::marker::first_pass);
+    const auto opened = into_.builder().open(id, steady_now());
+    if (!opened && opened.error().code == ec::damaged)
+      on_.note(own_.name_of(id) + " will be fetched again: " + sentence(opened.error().detail));
+    else
+      require(opened);
+  }
+}
+
+void standby::update_marker() {
+  if (into_.marked() == target::marker::replacing &&
+      std::ranges::none_of(refetches_, [](const auto& each) { return each.second.is_fetched(); }))
+    into_.mark(target::marker::none);
+}
+
+standby_round standby::follow(cluster_source& source, catalog_read catalog) {
+  round_ = {};
+  const auto listed = source.topics();
+  if (!listed) {
+    round_.problems.push_back(listed.error().detail);
+    if (!retry_can_help(listed.error().code))
+      round_.refusal = listed.error();
+    return round_;
+  }
+  std::set<topic_id> unlisted;
+  for (const auto& [id, each] : own_.topics)
+    if (is_live(id))
+      unlisted.insert(id);
+  bool differs = false;
+  for (const auto& each : *listed)
+    differs = unlisted.erase(each.id) == 0 || differs;
+  if (differs || !unlisted.empty() || catalog == catalog_read::always)
+    follow_catalog(source, *listed);
+  for (const auto id : unlisted)
+    if (is_live(id))
+      round_.problems.push_back("the source does not serve topic " + own_.topics.at(id).name);
+  for (const auto& each : *listed)
+    follow_topic(source, each);
+  if (const auto written = flush(); !written && written.error().code == ec::disk_full)
+    round_.problems.push_back(written.error().detail);
+  else
+    require(written);
+  if (into_.marked() == target::marker::first_pass && round_.problems.empty() &&
+      round_.stale_catalog.empty() && catalog == catalog_read::always)
+    into_.mark(target::marker::none);
+  return round_;
+}
+
+// ---- Topics, users and AMQP ---------------------------------------------------------------------
+
+bool standby::is_live(topic_id id) const {
+  return own_.topics.contains(id) && !own_.deleted.contains(id);
+}
+
+bool standby::holds_messages(const known_topic& topic) {
+  for (std::uint32_t number = 0; number < topic.record.partitions; ++number) {
+    const auto* const state = into_.builder().state({topic.record.id, number});
+    if (!state || held_by({state->snapshot(), state->groups().needed()}) > 0)
+      return true;
+  }
+  return false;
+}
+
+void standby::follow_catalog(cluster_source& source, const std::vector<source_topic>& listed) {
+  auto records = source.read_catalog();
+  if (!records) {
+    round_.stale_catalog = records.error().detail;
+    if (!retry_can_help(records.error().code))
+      round_.refusal = records.error();
+    return;
+  }
+  const auto is_expired = [now = this_moment()](const auto& each) { return each.second <= now; };
+  if (taken_ == *records && std::ranges::none_of(own_.deleted, is_expired))
+    return;
+  auto theirs = definitions::parse(*records);
+  // Nodes go on serving while they write back what ZooKeeper has lost.
+  for (const auto& each : listed)
+    if (is_live(each.id) && !theirs.topics.contains(each.id)) {
+      round_.stale_catalog = "the source's coordinator has no record of topic " + each.name;
+      return;
+    }
+  auto next = value_of(follow_source(own_, std::move(theirs), this_moment(),
+                                     [this](const known_topic& t) { return holds_messages(t); }));
+  try {
+    take_catalog(std::move(next));
+    taken_ = *std::move(records);
+  } catch (const client_error& e) {
+    if (ends_round(e))
+      throw;
+    round_.stale_catalog = e.what();
+  }
+}
+
+/// A record never names a replica that the store lacks.
+void standby::take_catalog(definitions next) {
+  for (const auto id : next.partitions())
+    if (!own_.topics.contains(id.topic))
+      into_.open(id);
+  round_.has_changed = next.write(into_.data());
+  const auto before = std::exchange(own_, std::move(next));
+  round_.has_changed_topics =
+      before.deleted != own_.deleted || before.partitions() != own_.partitions();
+  for (const auto& [id, expires] : own_.deleted)
+    if (!before.deleted.contains(id))
+      on_.note("The source has deleted topic " + before.topics.at(id).name + ". It is kept as " +
+               own_.topics.at(id).name +
+               (expires == wall_time::max() ? "." : " until " + iso_time(expires) + "."));
+  std::erase_if(refetches_, [this](const auto& each) {
+    return !is_live(each.first.topic) && !each.second.is_fetched();
+  });
+  for (const auto id : before.partitions())
+    if (!own_.topics.contains(id.topic)) {
+      into_.builder().close(id);
+      require(into_.data().end_copy(id));
+    }
+}
+
+// ---- Logs ---------------------------------------------------------------------------------------
+
+void standby::follow_topic(cluster_source& source, const source_topic& topic) {
+  if (!is_live(topic.id))
+    return round_.problems.push_back("the record of topic " + topic.name + " was not read yet");
+  const auto count =
+      std::min<std::size_t>(topic.partitions.size(), own_.topics.at(topic.id).record.partitions);
+  for (std::uint32_t number = 0; number < count; ++number) {
+    const auto& [commit, unavailable] = topic.partitions[number];
+    shipping_outcome outcome{outcome_kind::incomplete, unavailable};
+    try {
+      if (unavailable.empty())
+        outcome = follow_partition(source, {{topic.name, {topic.id, number}}, commit});
+    } catch (const client_error& e) {
+      if (ends_round(e))
+        throw;
+      outcome.detail = e.what();
+    }
+    if (outcome.what != outcome_kind::complete && outcome.what != outcome_kind::deleted)
+      round_.problems.push_back(partition_text(topic.name, number) + ": " + outcome.detail);
+  }
+}
+
+shipping_outcome standby::follow_partition(cluster_source& source, const shipping_goal& goal) {
+  const auto id = goal.partition.id;
+  const auto* const state = into_.builder().state(id);
+  if (!state || refetches_.contains(id))
+    return fetch_again(source, goal);
+  shipped_log log{{state->at(), state->next_offset(), state->last_stamp()}};
+  shipped_ = state->at().index;
+  has_met_gap_ = false;
+  auto outcome = ship(goal, source, *this, log);
+  if (!has_met_gap_ && (!outcome || outcome->what != outcome_kind::diverged))
+    return value_of(std::move(outcome));
+  if (refetches_.size() >= refetches_max)
+    return waits_for_refetch();
+  require(flush());
+  if (!has_met_gap_)
+    on_.diverged(own_.name_of(id) + " has diverged: " + sentence(outcome->detail) + " " +
+                 save_diverged(into_, goal.partition, source));
+  else if (shipped_ != log_index{})
+    on_.note(own_.name_of(id) + " is fetched again, because the source has deleted settled "
+                                "entries before the standby read them.");
+  return fetch_again(source, goal);
+}
+
+shipping_outcome standby::fetch_again(cluster_source& source, const shipping_goal& goal) {
+  const auto id = goal.partition.id;
+  if (!refetches_.contains(id) && refetches_.size() >= refetches_max)
+    return waits_for_refetch();
+  const auto& topic = own_.topics.at(id.topic);
+  const archived_topic described{topic.name, topic.record.partitions, topic.record.created};
+  const auto each = refetches_.try_emplace(id, into_, id, described, on_.progress).first;
+  shipping_outcome outcome;
+  try {
+    outcome = each->second.resume(goal, source);
+  } catch (const client_error&) {
+    if (!each->second.is_fetched()) // a writer is useless after an error
+      refetches_.erase(each);
+    throw;
+  }
+  if (outcome.what != outcome_kind::incomplete)
+    refetches_.erase(each);
+  update_marker();
+  if (outcome.what != outcome_kind::complete)
+    return outcome;
+  round_.has_changed = true;
+  // It may have been fetched for an earlier round.
+  if (into_.open(id).at().index < goal.commit.index)
+    return {outcome_kind::incomplete, "has just been replaced"};
+  return outcome;
+}
+
+result<void> standby::put_run(partition_id, const log_run& run, std::span<const entry> entries,
+                              const shared_bytes& bytes) {
+  has_met_gap_ = run.from.at.index != shipped_;
+  if (has_met_gap_)
+    return needs_refetch();
+  shipped_ = run.to.at.index;
+  round_.has_changed = true;
+  unwritten_.insert(unwritten_.end(), entries.begin(), entries.end());
+  unwritten_bytes_ += bytes.size();
+  if (unwritten_bytes_ >= standby_write_bytes)
+    if (auto written = flush(); !written)
+      return written;
+  return on_.progress(bytes.size());
+}
+
+// Only a log with a gap is sent a state.
+result<void> standby::begin_state(partition_id, const checkpoint&, const shared_bytes&) {
+  return needs_refetch();
+}
+result<void> standby::put_letters(partition_id, const shared_bytes&) { return needs_refetch(); }
+result<void> standby::finish_state(partition_id, const log_point&) { return needs_refetch(); }
+
+result<void> standby::flush() {
+  unwritten_bytes_ = 0;
+  auto written = into_.builder().append(std::exchange(unwritten_, {}));
+  if (written || written.error().code == ec::disk_full)
+    into_.tidy(replica_builder::which::due);
+  return written;
+}
+
+} // namespace waybill::cli::restoring

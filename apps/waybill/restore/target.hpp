@@ -1,0 +1,66 @@
+// The data directory that a restore or a standby writes: its lock, its marker, and its store.
+#pragma once
+
+#include "actors/rules/backup/replica_builder.hpp"
+
+#include <filesystem>
+#include <memory>
+
+namespace waybill::cli::restoring {
+
+using waybill::store; // net/admin has a function of this name
+
+/// Every member function throws `client_error`.
+class target {
+public:
+  enum class writer : std::uint8_t {
+    restore, ///< takes an empty directory, or begins an interrupted restore again
+    standby  ///< also continues in a directory that either has written and no node has opened
+  };
+
+  /// A new directory is marked as incomplete before anything else is written.
+  target(std::filesystem::path directory, writer who, const limits& bounds,
+         replica_builder::apply_observer observer);
+  ~target();
+  target(const target&) = delete;
+  target& operator=(const target&) = delete;
+
+  [[nodiscard]] const std::filesystem::path& directory() const { return directory_; }
+  [[nodiscard]] store& data() { return *data_; }
+  [[nodiscard]] replica_builder& builder() { return *builder_; }
+
+  /// Why nodes refuse the directory.
+  enum class marker : std::uint8_t { none, restoring, first_pass, replacing };
+  [[nodiscard]] marker marked() const { return marker_; }
+  /// Durable on return.
+  void mark(marker next);
+
+  /// Opens the partition in the builder, and creates an empty replica if there is none.
+  const replicated_state& open(partition_id partition);
+  /// Writes those checkpoints, and deletes what they make unnecessary. On a full disk it writes
+  /// all that it can, because only that makes room.
+  void tidy(replica_builder::which checkpoints);
+
+private:
+  void take_directory(writer who);
+  void check_unused_by_node() const;
+
+  class directory_lock;
+  std::filesystem::path directory_;
+  std::unique_ptr<directory_lock> lock_;
+  marker marker_ = marker::none;
+  std::unique_ptr<store> data_;
+  std::optional<replica_builder> builder_;
+};
+
+[[nodiscard]] milliseconds steady_now();
+/// @throws client_error
+void require(const result<void>& outcome);
+template <class T>
+[[nodiscard]] T value_of(result<T> outcome) {
+  if (!outcome)
+    require(outcome.error());
+  return *std::move(outcome);
+}
+
+} // namespace waybill::cli::restoring

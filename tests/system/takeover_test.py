@@ -1,0 +1,140 @@
+#!/usr/bin/python3
+"""The procedures of docs/backup.md for a second site: it takes over after a disaster, and hands back as planned.
+
+Example: tests/system/takeover_test.py --bin build/release/apps
+"""
+import contextlib
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from typing import Any
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from restore_scene import contents, fill, lines_of, proves  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
+
+
+@contextlib.contextmanager
+def channel_to(site: Cluster) -> Iterator[Any]:
+    """To the last node, which has no standby's directory."""
+    with pika.BlockingConnection(pika.URLParameters(f"amqp://{site.amqp[-1]}")) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+        yield channel
+
+
+def route(site: Cluster, body: bytes) -> None:
+    """Through an exchange that only the first site's clients have declared."""
+    def is_confirmed() -> bool:
+        with contextlib.suppress(pika.exceptions.NackError), channel_to(site) as channel:
+            channel.basic_publish("events", "order.paid", body, mandatory=True)
+            return True
+        return False
+    until("a message to the exchange is confirmed", is_confirmed)
+
+
+def standby(source: Cluster, site: Cluster, node: int) -> list[Any]:
+    return ["restore", "--from-cluster", ",".join(source.servers), "--into", site.directory / f"node-{node}"]
+
+
+def take_over(site: Cluster) -> None:
+    site.up("--nodes", "3")
+    site.cli.call("cluster", "adopt", "--yes")
+    until("every partition has three replicas in sync", lambda: all(
+        len(each["in_sync"]) == 3 for topic in ("orders", "paid")
+        for each in site.cli.objects("topic", "describe", topic)[0]["partitions"]))
+
+
+def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
+    """Two standbys follow it through a failover, and end at different places."""
+    cli = first.cli
+    with open(work / "standby.log", "w") as notes:
+        follower = cli.begin(*standby(first, second, 1), "--follow", stdout=subprocess.DEVNULL, stderr=notes)
+    try:
+        fill(cli, "orders", work / "first", "--partitions", "1")
+        cli.call("user", "add", "shop", "--publish", "orders", "--token")
+        with channel_to(first) as channel:
+            channel.exchange_declare("events", "topic", durable=True)
+            channel.queue_declare("paid", durable=True)
+            channel.queue_bind("paid", "events", "*.paid")
+            for body in (b"acknowledged", b"first site"):
+                channel.basic_publish("events", "order.paid", body)
+            channel.basic_ack(channel.basic_get("paid")[0].delivery_tag)
+        cli.call(*standby(first, second, 2))
+        leader = cli.objects("partition", "describe", "orders", "0")[0]["leader"]
+        first.do("kill", leader)
+        (work / "input").write_text("".join(f"{line}\n" for line in lines_of("till", 10)))
+        cli.call("publish", "orders", work / "input", "--producer", "till", "--receipts", work / "failover")
+        cli.call("topic", "create", "last", "--partitions", "1")
+        until("the standby has caught up", lambda: "Caught up: 3 topics" in (work / "standby.log").read_text(),
+              details=(work / "standby.log").read_text)
+    finally:
+        follower.kill()
+        follower.wait()
+
+
+def disaster(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
+    work_at_first_site(first, second, work)
+    with open(work / "input", "a") as more:
+        more.write("confirmed, and not at the standby\n")
+    first.cli.call("publish", "orders", work / "input", "--producer", "till")
+    first.cli.call("publish", "orders", "--receipts", work / "late", lines=["late"])
+    users = first.cli.objects("user", "list")
+    first.end()
+    take_over(second)
+    cli = second.cli
+    must("acks and dead letters are there", contents(cli)["orders", 0] == (110, [("billing", 40, 3)]), contents(cli))
+    proves(cli, work / "first", work / "failover")
+    must("the users too", cli.objects("user", "list") == users, cli.objects("user", "list"))
+    lost = {line for node in (1, 2, 3) for line in cli.try_call("lost", first.directory / f"node-{node}")[1].splitlines()
+            if "@" in line}
+    must("the old disks tell exactly what is missing", len(lost) == 2 and (work / "late").read_text().strip() in lost, lost)
+    must("and so does a receipt", cli.try_call("verify", "--file", work / "late")[0] == 1)
+    cli.call("publish", "orders", work / "input", "--producer", "till")
+    must("a producer's retry adds only what is missing", contents(cli)["orders", 0][0] == 111, contents(cli))
+    route(second, b"second site")
+    say("the second site has taken over, and knows what it lacks")
+
+
+def way_back(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
+    second.cli.call("publish", "orders", "--receipts", work / "second", lines=lines_of("second", 10))
+    status, said = second.cli.try_call(*standby(second, first, 1))
+    must("an old directory is no standby", status == 1 and "A node has run" in programs.in_one_line(said), said)
+    shutil.rmtree(first.directory)
+    before = contents(second.cli)
+    report = second.cli.objects(*standby(second, first, 1))[0]
+    must("the standby says that it has everything", report["caught_up"], report)
+    second.end()
+    take_over(first)
+    must("nothing is lost on the way back", contents(first.cli) == before, (before, contents(first.cli)))
+    proves(first.cli, work / "first", work / "failover", work / "second")
+    route(first, b"back")
+    with channel_to(first) as channel:
+        bodies = [channel.basic_get("paid", auto_ack=True)[2] for _ in range(4)]
+    must("the queue has the messages of all three", bodies == [b"first site", b"second site", b"back", None], bodies)
+    say("a planned switch back has lost nothing")
+
+
+def main() -> None:
+    binaries = programs.parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-takeover-") as folder:
+        work = pathlib.Path(folder)
+        first, second = Cluster(binaries, work / "site-a"), Cluster(binaries, work / "site-b")
+        try:
+            first.up("--nodes", "3")
+            disaster(first, second, work)
+            way_back(first, second, work)
+        finally:
+            for each in (first, second):
+                each.end_if_alive()
+
+
+if __name__ == "__main__":
+    main()
