@@ -158,7 +158,7 @@ class Cluster:
         with open(self.work / "token", "wb") as token:
             subprocess.run([self.programs.waybill, "--server", f"unix:{self.work / f'{self.nodes[0]}.sock'}",
                             "--timeout", str(START_PATIENCE), "user", "add", USER, "--manage", "*", "--manage",
-                            "waybill.*", "--publish", "*", "--consume", "*/*", "--token"],
+                            "waybill.*", "--publish", "*", "--consume", "*/*", "--backup", "--token"],
                            stdout=token, stderr=subprocess.DEVNULL, check=True)
         os.environ.update(WAYBILL_CA=str(self.work / "certs" / "ca.crt"), WAYBILL_SECRET_FILE=str(self.work / "token"))
 

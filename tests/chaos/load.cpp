@@ -194,7 +194,7 @@ std::vector<std::string> lines_of(const std::string& file) {
 
 int main(int argc, char** argv) {
   load_options o;
-  std::string lines, story_file;
+  std::string lines, story_file, receipts_file;
   std::uint32_t patience = 60;
   CLI::App app{"Load for tests/chaos/run: publishes and consumes until its standard input ends"};
   app.add_option("--servers", o.servers, "HOST:PORT, with commas between")
@@ -202,6 +202,7 @@ int main(int argc, char** argv) {
       ->required();
   app.add_option("--file", lines, "Whose lines are published, again and again")->required();
   app.add_option("--history", story_file, "Where every operation is written")->required();
+  app.add_option("--receipts", receipts_file, "Where every receipt is written")->required();
   app.add_option("--topic", o.topic, "Which is there, and empty")->required();
   app.add_option("--producers", o.producers);
   app.add_option("--rate", o.rate, "Messages a second, of all producers");
@@ -210,7 +211,15 @@ int main(int argc, char** argv) {
   tally counts;
   try {
     history_writer story{story_file};
-    workload work{.options = o, .texts = bodies{lines_of(lines)}, .story = story, .counts = counts};
+    const std::unique_ptr<std::FILE, int (*)(std::FILE*)> receipts{
+        std::fopen(receipts_file.c_str(), "w"), std::fclose};
+    if (!receipts)
+      throw std::runtime_error{receipts_file + " cannot be written"};
+    workload work{.options = o,
+                  .texts = bodies{lines_of(lines)},
+                  .story = story,
+                  .counts = counts,
+                  .receipts = receipts.get()};
     run(work, std::chrono::seconds{patience});
     story.close();
   } catch (const std::exception& e) {

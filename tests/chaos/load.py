@@ -36,10 +36,11 @@ class Load:
         self.last = {}
         self.log = work / "load.log"
         self.history = work / "history.txt"
+        self.receipts = work / "receipts.txt"
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(
                 [program, "--servers", ",".join(cluster.servers), "--file", source, "--topic", topic, "--rate",
-                 str(rate), "--history", self.history],
+                 str(rate), "--history", self.history, "--receipts", self.receipts],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()

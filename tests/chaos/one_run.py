@@ -12,6 +12,7 @@ import time
 import node_logs
 import plan
 import report
+from backup import Backup
 from client_loads import start_amqp, start_http
 from cluster import ZOOKEEPER, Cluster
 from faults import FAULTS, IN_SYNC_PATIENCE
@@ -60,9 +61,10 @@ class Run:
         source = self.work / "input.txt"
         real_input(source, self.options.lines)
         progress = Progress(self.lines[-1].at)
-        load = None
+        load = backup = None
         try:
             self.cluster.start(TOPIC, PARTITIONS)
+            backup = Backup(self.cluster)
             load = Load(self.programs.load, self.cluster, TOPIC, source, self.work, self.options.rate, progress)
             load.await_begun()
             if self.cluster.amqp:
@@ -85,17 +87,21 @@ class Run:
                 for each in client.finish():
                     self.findings.wrong(each)
             self.audit()
+            for each in backup.finish():
+                self.findings.wrong(each)
             self.keep_what_it_says()
             self.cluster.look()
             self.cluster.stop()
             progress.show(doing="comparing replicas, reading the history")
             self.compare_replicas()
+            progress.show(doing="restoring the backup")
+            for each in backup.restore(load.receipts):
+                self.findings.wrong(each)
         finally:
             progress.clear()
-            if load:
-                load.kill()
-            for client in self.clients:
-                client.kill()
+            for process in (load, backup, *self.clients):
+                if process:
+                    process.kill()
             self.cluster.kill()
 
     def audit(self):

@@ -70,6 +70,7 @@ void produce(workload& work, std::uint32_t who) {
           work.story.add(confirmation{own, sent, answered, where, got->entry.written.value,
                                       got->entry.index.value});
           work.counts.confirmed(where);
+          std::fputs((to_string(*got) + "\n").c_str(), work.receipts);
         });
     due = std::max(due + between, std::chrono::steady_clock::now() - 100ms);
     std::this_thread::sleep_until(due);

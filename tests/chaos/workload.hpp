@@ -6,6 +6,7 @@
 #include "tests/chaos/tally.hpp"
 
 #include <atomic>
+#include <cstdio>
 
 namespace waybill::chaos {
 
@@ -71,6 +72,7 @@ struct workload {
   const bodies texts;
   history_writer& story;
   tally& counts;
+  std::FILE* receipts; ///< gets a line for each confirmed message
   std::atomic<bool> producers_over{false}, consumers_over{false};
 };
 

@@ -16,6 +16,7 @@ waybill_test(simulation_test OPTIMISED SOURCES simulation_test.cpp LIBRARIES way
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
              disk_stories_test.cpp
              LIBRARIES waybill_simulation)
+waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_simulation waybill_shipping)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 500
                      PROGRAMS waybill-simulate)
 

@@ -42,6 +42,7 @@ public:
   /// A replica has applied an entry: its books balance, and are those of all who were there.
   void keeps_books(const replicated_state& state);
   [[nodiscard]] log_index committed() const { return log_index{log_.size()}; }
+  [[nodiscard]] const std::vector<entry>& entries() const { return entries_; }
 
   // ---- Producers
   void sends(const std::string& message) { ++sent_[message]; }
