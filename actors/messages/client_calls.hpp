@@ -39,64 +39,119 @@ using consumer_session_actor = receiver_actor::extend<
     caf::reacts_to<atom::take, call_id>, caf::reacts_to<atom::close, call_id>,
     caf::reacts_to<atom::vanished>, caf::reacts_to<atom::tick>>;
 
+struct topic_details {
+  std::string name;
+  topic_id id;
+  wall_time created{};
+  retention_settings retention;
+  durability confirms = durability::replicated;
+  std::vector<partition_view> partitions;
+  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+};
+struct group_details {
+  std::string name;
+  group_policy policy;
+  struct part {
+    std::uint32_t partition = 0;
+    group_view view;
+  };
+  std::vector<part> partitions;
+};
+struct letters_page {
+  letter_list letters;
+  message_offset next;
+  bool more = false;
+  transfers_ptr transfers{}; ///< none: not known, nobody leads the partition
+};
+using findings = std::vector<finding>; ///< by partition
+/// What the node's process has used since it started, and what its store has done.
+struct node_figures {
+  process_figures used;
+  wall_time started{};
+  std::uint64_t syncs = 0; ///< `fdatasync` and `fsync`, of all files and directories
+};
+struct alarms_answer {
+  wall_time started{}; ///< the node's process: numbers of news are its
+  alarm_news_ptr news;
+};
+using figures_ptr = std::shared_ptr<const node_figures>; ///< large, and rarely asked for
+
+// Each call names the alternative of `client_answer` that answers it, unless it fails.
 struct create_topic_call {
+  using answer = done;
   std::string name;
   topic_wish wish;
 };
 struct set_topic_call {
+  using answer = done;
   std::string name;
   topic_update change;
 };
-struct list_topics_call {};
+struct list_topics_call {
+  using answer = std::vector<topic_details>;
+};
 struct describe_topic_call {
+  using answer = std::vector<topic_details>;
   std::string name;
 };
 struct delete_topic_call {
+  using answer = done;
   std::string name;
   topic_id id{}; ///< the topic must have it; 0: whichever has the name
 };
 /// Answered with the sum over all partitions.
 struct count_group_call {
+  using answer = group_count;
   std::string topic;
   count_wish wish;
 };
 struct close_partition_call {
+  using answer = close_result;
   std::string topic;
   std::uint32_t partition = 0;
   close_wish wish{};
   topic_id id{}; ///< as in `delete_topic_call`
 };
 struct find_leaders_call {
+  using answer = topic_ptr;
   std::string topic;
 };
 struct list_groups_call {
+  using answer = std::vector<group_details>;
   std::string topic;
 };
 struct set_group_call {
+  using answer = done;
   std::string topic, group;
   policy_update change;
 };
 struct delete_group_call {
+  using answer = done;
   std::string topic, group;
 };
 struct seek_group_call {
+  using answer = seek_result;
   std::string topic, group;
   std::uint32_t partition = 0;
   seek_target target;
 };
 struct explain_group_call {
+  using answer = findings;
   std::string topic, group;
 };
 struct purge_topic_call {
+  using answer = purge_result;
   std::string topic;
   std::uint32_t partition = 0;
   purge_wish wish;
 };
 /// A person knows what retention has dropped unread.
 struct saw_dropped_call {
+  using answer = done;
   std::string topic, group;
 };
 struct list_letters_call {
+  using answer = letters_page;
   std::string topic, group;
   std::uint32_t partition = 0;
   message_offset from;
@@ -105,6 +160,7 @@ struct list_letters_call {
 };
 enum class letters_action : std::uint8_t { redrive, purge, transfer, release };
 struct redrive_call {
+  using answer = redrive_result;
   std::string topic, group;
   std::uint32_t partition = 0;
   std::vector<message_offset> offsets;
@@ -112,58 +168,73 @@ struct redrive_call {
   transfer_wish to{}; ///< for a transfer
 };
 struct audit_call {
+  using answer = audit_answer;
   std::string topic;
   std::uint32_t partition = 0;
   std::string node{};       ///< whose replica; empty: the leader's
   std::uint64_t number = 0; ///< of an audit that was begun; 0: begin one
 };
-struct audit_edges_call {};
+struct audit_edges_call {
+  using answer = std::vector<node_edges>;
+};
 struct verify_call {
+  using answer = verify_result;
   std::string topic;
   std::uint32_t partition = 0;
   message_offset offset;
   log_position entry;
 };
 struct list_alarms_call {
+  using answer = alarms_answer;
   wall_time started{};     ///< of the process that `after` is a number of
   std::uint64_t after = 0; ///< known already
   milliseconds patience{}; ///< for news; none: all at once
 };
 struct tell_alarms_call {
+  using answer = done;
   told_alarms what;
 };
 struct node_stats_call {
+  using answer = figures_ptr;
   bool reset_memory_peak = false; ///< once the answer is made
 };
 struct list_nodes_call {
+  using answer = node_list;
   bool only_addresses = false; ///< what every client may know
 };
 struct finalize_call {
+  using answer = done;
   bool dry_run = false;
 };
 struct move_partition_call {
+  using answer = done;
   move_wish wish;
 };
 struct force_leader_call {
+  using answer = forced_leader;
   std::string topic;
   std::uint32_t partition = 0;
   std::string node;
 };
 struct adopt_call {
+  using answer = adoption_ptr;
   adopt_wish wish;
 };
 struct trace_call {
+  using answer = story_ptr;
   std::string topic;
   std::uint32_t partition = 0;
   message_offset offset;
 };
 struct find_messages_call {
+  using answer = found_messages;
   std::string topic, key;
   std::uint32_t partition = 0;
   std::uint32_t most = 0;
   log_index before; ///< 0: from the newest on
 };
 struct browse_call {
+  using answer = browsed_ptr;
   std::string topic;
   std::uint32_t partition = 0;
   browse_wish wish;
@@ -208,42 +279,6 @@ struct subscribed {
 struct logged_in {
   admin_session_actor session;
 };
-struct topic_details {
-  std::string name;
-  topic_id id;
-  wall_time created{};
-  retention_settings retention;
-  durability confirms = durability::replicated;
-  std::vector<partition_view> partitions;
-  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
-};
-struct group_details {
-  std::string name;
-  group_policy policy;
-  struct part {
-    std::uint32_t partition = 0;
-    group_view view;
-  };
-  std::vector<part> partitions;
-};
-struct letters_page {
-  letter_list letters;
-  message_offset next;
-  bool more = false;
-  transfers_ptr transfers{}; ///< none: not known, nobody leads the partition
-};
-using findings = std::vector<finding>; ///< by partition
-/// What the node's process has used since it started, and what its store has done.
-struct node_figures {
-  process_figures used;
-  wall_time started{};
-  std::uint64_t syncs = 0; ///< `fdatasync` and `fsync`, of all files and directories
-};
-struct alarms_answer {
-  wall_time started{}; ///< the node's process: numbers of news are its
-  alarm_news_ptr news;
-};
-using figures_ptr = std::shared_ptr<const node_figures>; ///< large, and rarely asked for
 using client_answer =
     std::variant<failure, done, logged_in, opened_producer, publish_outcome, subscribed,
                  settle_outcome, std::vector<topic_details>, std::vector<group_details>,

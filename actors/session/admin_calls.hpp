@@ -26,6 +26,34 @@ struct admin_calls {
   void answer(call_id call, client_answer what) { args.port->answer(call, std::move(what)); }
   void refuse(call_id call, const caf::error& why) { answer(call, to_failure(why)); }
 
+  template <class Answer>
+  struct pass_answer {
+    admin_calls* session;
+    call_id call;
+    void operator()(const Answer& found) const { session->answer(call, found); }
+  };
+  struct pass_error {
+    admin_calls* session;
+    call_id call;
+    void operator()(const caf::error& why) const { session->refuse(call, why); }
+  };
+
+  /// Answers the call with the response to a request. The compiler compares their types.
+  template <class Call, class Response>
+  void forward(call_id call, const Call& /*what*/, Response response) {
+    response.then(pass_answer<typename Call::answer>{this, call}, pass_error{this, call});
+  }
+
+  /// Answers the call with the response of its partition's leader to this message.
+  template <class Call, class... Message>
+  void forward_to_leader(call_id call, const Call& what, Message... message) {
+    with_leader(call, what.topic, what.partition,
+                [this, call, message...](partition_id, const partition_leader_actor& leader) {
+                  self->request(leader, patience(), message...)
+                      .then(pass_answer<typename Call::answer>{this, call}, pass_error{this, call});
+                });
+  }
+
   /// Goes on with the topic, or answers why not.
   void with_topic(call_id call, const std::string& topic,
                   std::function<void(const topic_view&)> then) {

@@ -30,9 +30,9 @@ struct admin_letter_calls : admin_calls {
                           if (what.is_by_person)
                             self->send(leader, atom::looked_v, what.group);
                         },
-                        [this, call](const caf::error& why) { refuse(call, why); });
+                        pass_error{this, call});
               },
-              [this, call](const caf::error& why) { refuse(call, why); });
+              pass_error{this, call});
     });
   }
 
@@ -71,24 +71,16 @@ struct admin_letter_calls : admin_calls {
   void operator()(call_id call, const redrive_call& what) {
     if (what.offsets.size() > offsets_max)
       return answer(call, failure{ec::bad_argument, "more than 1,000 dead letters in one call"});
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  const auto ask = [&](auto what_to_do, auto... more) {
-                    self->request(leader, patience(), what_to_do, what.group, what.offsets, more...)
-                        .then([this, call](const redrive_result& result) { answer(call, result); },
-                              [this, call](const caf::error& why) { refuse(call, why); });
-                  };
-                  switch (what.what) {
-                  case letters_action::redrive:
-                    return ask(atom::redrive_v);
-                  case letters_action::purge:
-                    return ask(atom::purge_v);
-                  case letters_action::transfer:
-                    return ask(atom::transfer_v, what.to);
-                  case letters_action::release:
-                    return ask(atom::release_v);
-                  }
-                });
+    switch (what.what) {
+    case letters_action::redrive:
+      return forward_to_leader(call, what, atom::redrive_v, what.group, what.offsets);
+    case letters_action::purge:
+      return forward_to_leader(call, what, atom::purge_v, what.group, what.offsets);
+    case letters_action::transfer:
+      return forward_to_leader(call, what, atom::transfer_v, what.group, what.offsets, what.to);
+    case letters_action::release:
+      return forward_to_leader(call, what, atom::release_v, what.group, what.offsets);
+    }
   }
 };
 

@@ -46,19 +46,20 @@ struct admin_session_state : admin_letter_calls {
   // ---- Topics -----------------------------------------------------------------------------------
 
   void operator()(call_id call, const create_topic_call& what) {
-    answer_done(call,
-                self->request(partitions(), patience() * 4, atom::create_v, what.name, what.wish));
+    forward(call, what,
+            self->request(partitions(), patience() * 4, atom::create_v, what.name, what.wish));
   }
   void operator()(call_id call, const set_topic_call& what) {
-    answer_done(
-        call, self->request(partitions(), patience() * 4, atom::retain_v, what.name, what.change));
+    forward(call, what,
+            self->request(partitions(), patience() * 4, atom::retain_v, what.name, what.change));
   }
   void operator()(call_id call, const delete_topic_call& what) {
     if (what.id == topic_id{})
-      answer_done(call, self->request(partitions(), patience() * 4, atom::remove_v, what.name));
+      forward(call, what, self->request(partitions(), patience() * 4, atom::remove_v, what.name));
     else
-      answer_done(call, self->request(partitions(), patience() * 4, atom::remove_v, what.name,
-                                      exact_topic{what.id}));
+      forward(call, what,
+              self->request(partitions(), patience() * 4, atom::remove_v, what.name,
+                            exact_topic{what.id}));
   }
   void operator()(call_id call, const close_partition_call& what) {
     with_leader(call, what.topic, what.partition,
@@ -67,22 +68,14 @@ struct admin_session_state : admin_letter_calls {
                     return answer(
                         call, failure{ec::unknown_topic, "the topic \"" + what.topic +
                                                              "\" was deleted and created again"});
-                  self->request(leader, patience(), atom::close_v, what.wish)
-                      .then([this, call](const close_result& result) { answer(call, result); },
-                            [this, call](const caf::error& why) { refuse(call, why); });
+                  forward(call, what, self->request(leader, patience(), atom::close_v, what.wish));
                 });
-  }
-
-  template <class Response>
-  void answer_done(call_id call, Response response) {
-    response.then([this, call](done) { answer(call, done{}); },
-                  [this, call](const caf::error& why) { refuse(call, why); });
   }
 
   void operator()(call_id call, const list_topics_call&) {
     self->request(partitions(), patience(), atom::list_v)
         .then([this, call](const topic_list& found) { describe_all(call, found); },
-              [this, call](const caf::error& why) { refuse(call, why); });
+              pass_error{this, call});
   }
   void operator()(call_id call, const describe_topic_call& what) {
     look_up_topic(self, args.node, what.name,
@@ -205,12 +198,7 @@ struct admin_session_state : admin_letter_calls {
   }
 
   void operator()(call_id call, const seek_group_call& what) {
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  self->request(leader, patience(), atom::seek_v, what.group, what.target)
-                      .then([this, call](const seek_result& result) { answer(call, result); },
-                            [this, call](const caf::error& why) { refuse(call, why); });
-                });
+    forward_to_leader(call, what, atom::seek_v, what.group, what.target);
   }
 
   /// A partition without a leader gets its finding here, because there is no leader to ask.
@@ -273,12 +261,7 @@ struct admin_session_state : admin_letter_calls {
   }
 
   void operator()(call_id call, const purge_topic_call& what) {
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  self->request(leader, patience(), atom::purge_v, what.wish)
-                      .then([this, call](const purge_result& result) { answer(call, result); },
-                            [this, call](const caf::error& why) { refuse(call, why); });
-                });
+    forward_to_leader(call, what, atom::purge_v, what.wish);
   }
 
   void operator()(call_id call, const saw_dropped_call& what) {
@@ -357,44 +340,27 @@ struct admin_session_state : admin_letter_calls {
       if (what.partition >= found.partitions.size())
         return answer(call, verify_result{verify_finding::unknown,
                                           no_partition(found, what.partition).detail});
-      const auto told = [this, call](const verify_result& result) { answer(call, result); };
-      const auto failed = [this, call](const caf::error& why) { refuse(call, why); };
       if (const auto& leader = found.partitions[what.partition].leader)
-        self->request(leader, patience(), atom::verify_v, what.offset, what.entry)
-            .then(told, failed);
+        forward(call, what,
+                self->request(leader, patience(), atom::verify_v, what.offset, what.entry));
       else // the message may still be in some node's store, even a damaged one
-        self->request(partitions(), patience(), atom::verify_v, found.name, what.partition,
-                      what.offset, what.entry)
-            .then(told, failed);
+        forward(call, what,
+                self->request(partitions(), patience(), atom::verify_v, found.name, what.partition,
+                              what.offset, what.entry));
     });
   }
 
   void operator()(call_id call, const trace_call& what) {
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  self->request(leader, patience(), atom::trace_v, what.offset)
-                      .then([this, call](const story_ptr& story) { answer(call, story); },
-                            [this, call](const caf::error& why) { refuse(call, why); });
-                });
+    forward_to_leader(call, what, atom::trace_v, what.offset);
   }
 
   void operator()(call_id call, const find_messages_call& what) {
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  self->request(leader, patience(), atom::trace_v, what.key, what.before,
-                                std::min(what.most, found_max))
-                      .then([this, call](const found_messages& found) { answer(call, found); },
-                            [this, call](const caf::error& why) { refuse(call, why); });
-                });
+    forward_to_leader(call, what, atom::trace_v, what.key, what.before,
+                      std::min(what.most, found_max));
   }
 
   void operator()(call_id call, const browse_call& what) {
-    with_leader(call, what.topic, what.partition,
-                [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  self->request(leader, patience(), atom::read_v, what.wish)
-                      .then([this, call](const browsed_ptr& found) { answer(call, found); },
-                            [this, call](const caf::error& why) { refuse(call, why); });
-                });
+    forward_to_leader(call, what, atom::read_v, what.wish);
   }
 
   void operator()(call_id call, const backup_call& request) {
@@ -403,11 +369,9 @@ struct admin_session_state : admin_letter_calls {
 
   // ---- Alarms -----------------------------------------------------------------------------------
 
-  void operator()(call_id call, const tell_alarms_call& told) {
-    self->request(find_role<alarm_desk_actor>(self->system(), role::alarm_desk), patience(),
-                  atom::alarm_v, told.what)
-        .then([this, call](done) { answer(call, done{}); },
-              [this, call](const caf::error& why) { refuse(call, why); });
+  void operator()(call_id call, const tell_alarms_call& what) {
+    const auto handler = find_role<alarm_desk_actor>(self->system(), role::alarm_desk);
+    forward(call, what, self->request(handler, patience(), atom::alarm_v, what.what));
   }
 
   /// A client that names another process knows none of this process's news.
@@ -421,7 +385,7 @@ struct admin_session_state : admin_letter_calls {
             [this, call](const alarm_news_ptr& news) {
               answer(call, alarms_answer{args.node->started, news});
             },
-            [this, call](const caf::error& why) { refuse(call, why); });
+            pass_error{this, call});
   }
 
   // ---- The cluster ------------------------------------------------------------------------------
@@ -429,29 +393,26 @@ struct admin_session_state : admin_letter_calls {
   void operator()(call_id call, const list_nodes_call& what) {
     self->request(partitions(), patience(), atom::nodes_v)
         .then([this, call, what](const node_list& nodes) { answer(call, shown(nodes, what)); },
-              [this, call](const caf::error& why) { refuse(call, why); });
+              pass_error{this, call});
   }
   void operator()(call_id call, const finalize_call& what) {
     const auto keeper = find_role<version_keeper_actor>(self->system(), role::version_keeper);
     if (what.dry_run)
-      answer_done(call, self->request(keeper, patience() * 4, atom::verify_v));
+      forward(call, what, self->request(keeper, patience() * 4, atom::verify_v));
     else
-      answer_done(call, self->request(keeper, patience() * 4, atom::finalize_v));
+      forward(call, what, self->request(keeper, patience() * 4, atom::finalize_v));
   }
   void operator()(call_id call, const move_partition_call& what) {
-    answer_done(call, self->request(partitions(), patience() * 4, atom::move_v, what.wish));
+    forward(call, what, self->request(partitions(), patience() * 4, atom::move_v, what.wish));
   }
   void operator()(call_id call, const force_leader_call& what) {
-    self->request(partitions(), patience() * 4, atom::force_v, what.topic, what.partition,
-                  what.node)
-        .then([this, call](const forced_leader& how) { answer(call, how); },
-              [this, call](const caf::error& why) { refuse(call, why); });
+    forward(call, what,
+            self->request(partitions(), patience() * 4, atom::force_v, what.topic, what.partition,
+                          what.node));
   }
 
   void operator()(call_id call, const adopt_call& what) {
-    self->request(partitions(), patience() * 4, atom::adopt_v, what.wish)
-        .then([this, call](const adoption_ptr& told) { answer(call, told); },
-              [this, call](const caf::error& why) { refuse(call, why); });
+    forward(call, what, self->request(partitions(), patience() * 4, atom::adopt_v, what.wish));
   }
 
   // ---- The process ------------------------------------------------------------------------------
