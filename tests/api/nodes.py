@@ -62,6 +62,7 @@ class Three:
     def __init__(self, binaries: pathlib.Path, work: pathlib.Path) -> None:
         self.work = work
         self.waybill = CommandLine(binaries, 0)
+        self.started: dict[str, Any] = {}  # what `waybill cluster up` has printed
 
     def do(self, *words: str) -> str:
         return run(self.waybill.program, "cluster", *words, "--dir", self.work / "cluster")
@@ -85,7 +86,8 @@ def a_cluster(binaries: pathlib.Path, *options: str) -> Iterator[Three]:
         with subprocess.Popen(words, stdout=subprocess.PIPE, text=True, env=os.environ) as process:
             try:
                 assert process.stdout
-                three.waybill.environment["WAYBILL_SERVERS"] = json.loads(process.stdout.readline())["servers"]
+                three.started = json.loads(process.stdout.readline())
+                three.waybill.environment["WAYBILL_SERVERS"] = three.started["servers"]
                 yield three
             finally:
                 process.terminate()
