@@ -1,18 +1,15 @@
 # Compiles files into a program.
 
 if(NOT CMAKE_SCRIPT_MODE_FILE)
-  # waybill_embed(TARGET FUNCTION FOLDER [PATTERN glob] DEPENDS file-or-target…): TARGET defines
+  # waybill_embed(TARGET FUNCTION FOLDER DEPENDS file-or-target…): TARGET defines
   # `waybill::api::FUNCTION()` (net/api/embedded.hpp), which has the files that FOLDER holds at build
   # time. A folder that is not there has none.
   function(waybill_embed target function folder)
-    cmake_parse_arguments(E "" "PATTERN" "DEPENDS" ${ARGN})
-    if(NOT E_PATTERN)
-      set(E_PATTERN *)
-    endif()
+    cmake_parse_arguments(E "" "" "DEPENDS" ${ARGN})
     set(source ${CMAKE_CURRENT_BINARY_DIR}/${function}.cpp)
     add_custom_command(OUTPUT ${source}
       COMMAND ${CMAKE_COMMAND} -Dfunction=${function} -Dfolder=${folder} -Dsource=${source}
-              -Dpattern=${E_PATTERN} -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
+              -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
       DEPENDS ${E_DEPENDS} ${CMAKE_CURRENT_FUNCTION_LIST_FILE} VERBATIM)
     target_sources(${target} PRIVATE ${source})
     set_source_files_properties(${source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
@@ -21,7 +18,7 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
   return()
 endif()
 
-file(GLOB_RECURSE names RELATIVE ${folder} ${folder}/${pattern})
+file(GLOB_RECURSE names RELATIVE ${folder} ${folder}/*)
 set(entries "")
 foreach(name IN LISTS names)
   file(READ ${folder}/${name} bytes HEX)

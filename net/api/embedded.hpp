@@ -9,8 +9,6 @@ namespace waybill::api {
 /// The bytes of each file, by its path within its folder.
 using embedded_files = std::map<std::string_view, std::string_view>;
 
-/// The schemas that are written by hand, in net/api/openapi.
-[[nodiscard]] const embedded_files& description_parts();
 /// What apps/console/bundle.js has made; none in a node without pages.
 [[nodiscard]] const embedded_files& console_files();
 

@@ -224,7 +224,9 @@ struct service::impl {
 
   http::answer watch(const call& c, const pass& as) {
     using enum live_news::carrier;
-    const auto watched = c.texts("watch");
+    const auto* given = c.field("watch"); // `live_news` refuses too many, as `limit_reached`
+    const auto watched =
+        given ? given->get<std::vector<std::string>>() : std::vector<std::string>{};
     const auto news =
         std::make_shared<live_news>(c.request().is_websocket() ? websocket : events, watched);
     if (watched.empty() && !c.request().is_websocket())

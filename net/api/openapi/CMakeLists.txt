@@ -5,10 +5,6 @@ add_library(waybill_openapi STATIC
 target_link_libraries(waybill_openapi PUBLIC waybill_admin)
 waybill_units(waybill_openapi)
 
-include(embed)
-file(GLOB schemas CONFIGURE_DEPENDS *.json)
-waybill_embed(waybill_openapi description_parts ${CMAKE_CURRENT_SOURCE_DIR} PATTERN *.json DEPENDS ${schemas})
-
 add_executable(waybill-openapi EXCLUDE_FROM_ALL main.cpp)
 target_link_libraries(waybill-openapi PRIVATE waybill_openapi)
 waybill_cold(waybill-openapi std)

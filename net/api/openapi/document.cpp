@@ -3,7 +3,6 @@
 
 #include "net/admin/duration.hpp"
 #include "net/api/answers/answers.hpp"
-#include "net/api/embedded.hpp"
 
 #include <algorithm>
 
@@ -38,8 +37,7 @@ constexpr std::string_view schema_prefix = "#/components/schemas/";
 
 json named_schemas() {
   auto all = answer_schemas();
-  for (const auto& [name, text] : description_parts())
-    all.update(json::parse(text));
+  all.update(message_body_schemas());
   return all;
 }
 
@@ -71,6 +69,8 @@ json properties_of(const json& schemas, const json& schema) {
 }
 
 json answer_schema(const operation& row) {
+  if (row.answer == "application/octet-stream")
+    return json::parse(R"({"type": "string", "format": "binary"})");
   if (row.answers_with == operation::answer_kind::other)
     return with_field("type", row.answer == "application/json" ? "object" : "string");
   if (row.answers_with != operation::answer_kind::list)
@@ -232,6 +232,8 @@ json operation_json(const operation& row) {
     entry["requestBody"]["content"]["application/json"]["schema"] = body_schema(row.body);
   for (const auto& each : row.raw_bodies)
     entry["requestBody"]["content"][each.media_type]["schema"] = json::parse(each.schema);
+  if (row.needs_body)
+    entry["requestBody"]["required"] = true;
   const bool is_job = row.answers_with == operation::answer_kind::job;
   auto response = with_field("description", is_job ? "The job; Location has its link" : "Done");
   const bool is_json = row.answers_with != operation::answer_kind::other;

@@ -10,11 +10,31 @@ constexpr std::string_view settle_notes =
     "lease_lost, each lease is in one of them.";
 constexpr std::string_view message_list_schema =
     R"({"type": "array", "items": {"$ref": "#/components/schemas/MessageToPublish"}})";
+constexpr std::string_view body_schemas = R"({
+  "MessageToPublish": {
+    "type": "object",
+    "description": "A line of `waybill export` also fits. Missing fields are taken from the query.",
+    "properties": {
+      "key": {"type": "string"}, "key_base64": {"type": "string"},
+      "headers": {"oneOf": [{"type": "array", "items": {"$ref": "#/components/schemas/SentHeader"}},
+                            {"type": "object", "additionalProperties": {"type": "string"}}]},
+      "body": {"type": "string"}, "body_base64": {"type": "string"},
+      "deliver_at": {"type": "string"}, "expires": {"type": "string"}}},
+  "SentHeader": {
+    "type": "object", "additionalProperties": false, "required": ["name"],
+    "properties": {"name": {"type": "string"}, "name_base64": {"type": "string"},
+                   "value": {"type": "string"}, "value_base64": {"type": "string"}}},
+  "LeaseList": {"oneOf": [
+    {"type": "array", "items": {"type": "string"}},
+    {"type": "object", "additionalProperties": false, "required": ["leases"],
+     "properties": {"leases": {"type": "array", "items": {"type": "string"}}}}]}
+})";
 
 operation& add_settling(operation_table& table, const std::string& verb, std::string_view id,
                         std::string_view summary) {
-  return table.add("POST /v1/topics/{topic}/groups/{group}/" + verb, id, summary)
-      .with_notes(settle_notes)
+  auto& row = table.add("POST /v1/topics/{topic}/groups/{group}/" + verb, id, summary);
+  row.needs_body = true;
+  return row.with_notes(settle_notes)
       .with_raw_body("text/plain", R"({"type": "string", "description": "One lease per line"})")
       .with_raw_body("application/json", R"({"$ref": "#/components/schemas/LeaseList"})")
       .returns("SettledLeases");
@@ -36,10 +56,8 @@ void add_session_operations(operation_table& table) {
   table.add("GET /v1/live", "watch", "Stream lists whenever they change, at most once a second")
       .with_notes("Server-sent events, or a WebSocket. Each event or message is a LiveFrame. Over "
                   "a WebSocket, {\"watch\": [...]} replaces what is watched.")
-      .with_query(
-          {argument{"watch", value_type::text,
-                    "A path below /v1, such as alarms; at most " + std::to_string(watched_max)}
-               .list()})
+      .with_query({argument{"watch", value_type::text, "A path below /v1, such as alarms"}.list(
+          watched_max)})
       .returns_other("text/event-stream");
 }
 
@@ -118,6 +136,8 @@ void add_consume_operations(operation_table& table) {
 }
 
 } // namespace
+
+json message_body_schemas() { return json::parse(body_schemas); }
 
 void add_message_operations(operation_table& table) {
   add_session_operations(table);

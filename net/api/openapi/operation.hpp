@@ -50,6 +50,7 @@ struct operation {
   argument_list variables, query, body, headers;
   std::vector<raw_body> raw_bodies;
   bool is_open = false; ///< nobody logs in for it
+  bool needs_body = false;
   answer_kind answers_with = answer_kind::object;
   std::string answer; ///< the name of a schema, or a media type
 
@@ -73,6 +74,8 @@ public:
 void add_command_operations(operation_table& table);
 void add_message_operations(operation_table& table);
 void add_overview_operations(operation_table& table);
+/// By name, the bodies of publishing and settling. Their handlers parse them without a table.
+[[nodiscard]] json message_body_schemas();
 
 // What a row and its handler both need.
 /// The values of `sort`; the first is the default.
