@@ -24,6 +24,8 @@ set(WAYBILL_QUICK_TESTS
   limits_test extensions_test consumers_test amqp_test access_test node_stats_test stop_test
   http_front_test answers_test openings_test compression_test topic_retention_test trace_test
   origin_test queue_test
+  # What released programs depend on
+  api_compatibility
   # Simulated histories
   stories_test simulate_command
   # Each protocol on one node, and on a cluster whose leader is killed

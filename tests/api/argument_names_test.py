@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""Arguments that have a usual name and an older one: both work, and a pair that disagrees is refused."""
+"""Arguments are read by their rows: older names work, errors name the field, and bounds are the same everywhere."""
 from typing import Any, Optional
 
 from commands import bury, dead_in, job_lines, publish, same
 from nodes import Served, a_node, parse_bin
 from support.checks import must, say, until
+from support.programs import in_one_line
 
 ORDERS = "/v1/topics/orders"
 BILLING = f"{ORDERS}/groups/billing"
@@ -82,6 +83,36 @@ def monitor_and_look(s: Served) -> None:
     watch.refused(403, "not_allowed", "GET", f"{ORDERS}/messages")
 
 
+def errors_name_the_field(s: Served) -> None:
+    for link, body, field in ((f"{LETTERS}/redrive", {"ids": ["0/1", None]}, "ids[1]"),
+                              ("/v1/users/shop/tokens", {"from": [["10.0.0.0/8"]]}, "from[0]"),
+                              (f"{BILLING}/seek", {}, "to")):
+        detail = s.api.refused(400, "bad_argument", "POST", link, body=body)["detail"]
+        must(f"the error names {field}", detail.startswith(f"`{field}` "), detail)
+    detail = s.api.refused(400, "bad_argument", "PATCH", "/v1/users/shop", body={"limits": {"partitions": []}})["detail"]
+    must("the error names the limit", detail.startswith("`limits.partitions` "), detail)
+
+
+def bounds_agree(s: Served) -> None:
+    """The document's bounds are those that HTTP and the command line enforce, and that the help shows."""
+    for method, link, command in (("PUT", "/v1/topics/new", "topic create new"), ("PATCH", BILLING, "group set orders billing"),
+                                  ("POST", f"{LETTERS}/redrive", "dlq redrive orders --group billing --all")):
+        operation = s.api.description.operation(method, link)
+        assert operation
+        fields = operation["requestBody"]["content"]["application/json"]["schema"]["properties"]
+        bounded = {name: each for name, each in fields.items() if "maximum" in each}
+        must(f"{link} has bounded fields", bounded)
+        shown = in_one_line(s.waybill.call(*command.split(), "--help"))
+        for name, field in bounded.items():
+            bounds, option = f"{field['minimum']:,} to {field['maximum']:,}", "--" + name.replace("_", "-")
+            must(f"the help shows {bounds} for {option}", bounds in shown.partition(f"{option} N ")[2], shown)
+            for value in (field["minimum"] - 1, field["maximum"] + 1):
+                detail = s.api.refused(400, "bad_argument", method, link, body={name: value})["detail"]
+                status, said = s.waybill.try_call(*command.split(), f"{option}={value}")
+                must(f"both refuse {name} {value}", status == 2 and bounds in detail and bounds in in_one_line(said),
+                     (detail, said))
+
+
 def main() -> None:
     with a_node(parse_bin(__doc__)) as s:
         s.api.call("PUT", ORDERS, body={"partitions": 1})
@@ -89,7 +120,7 @@ def main() -> None:
             s.waybill.call("group", "set", "orders", group)
         publish(s.waybill, "orders", [{"key": "k", "body": str(i)} for i in range(20)])
         for test in (max_and_most, pattern_and_shape, duration_and_span, permanent_and_for_good, certificates,
-                     monitor_and_look):
+                     monitor_and_look, errors_name_the_field, bounds_agree):
             test(s)
             say(f"ok: {test.__name__}")
 

@@ -118,6 +118,7 @@ def views(r: Recorder) -> None:
     bury(r.api, BILLING, ["declined"] * 4)  # raises an alarm, until they are listed
     until("the statistics have the dead letters", lambda: r.api.items("/v1/dead-letters"))
     until("the alarm about them is listed", lambda: r.api.items("/v1/alarms"))
+    until("the statistics have the audit", lambda: all(each["checked"] for each in r.api.items("/v1/books", topic="orders")))
     until("the group has a series", lambda: r.api.ask("GET", f"{BILLING}/series").status == 200)
     r.run("alarms")
     r.ask("GET /v1/alarms")
