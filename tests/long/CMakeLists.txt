@@ -48,4 +48,7 @@ waybill_long_run(images HOURS 1 PROGRAMS installable
   COMMAND ${tests}/containers/image_run.py --build ${PROJECT_BINARY_DIR})
 waybill_long_run(manifests HOURS 1 PROGRAMS waybill
   COMMAND ${tests}/containers/manifests_run.py --bin ${apps})
+waybill_long_run(backup_s3 HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/backup/s3_run.py --bin ${apps})
+waybill_long_run(backup_fuzz HOURS 1 COMMAND ${tests}/backup/fuzz/run 1800)
 waybill_long_run(fuzz HOURS 2 COMMAND ${tests}/amqp/fuzz/run 3600)

@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+"""A backup of three nodes goes on through a failover, names a partition without a leader, and keeps what a forced
+leader has lost.
+
+Example: tests/backup/cluster_test.py --bin build/release/apps
+"""
+import sys
+import tempfile
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+from archives import bases_of, following, has_alarm, must_hold, publish, read_again, verdicts  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.local_cluster import LocalCluster  # noqa: E402
+
+
+def main() -> None:
+    binaries = programs.parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-backup-") as directory, \
+            LocalCluster(binaries, Path(directory)) as cluster:
+        work = Path(directory)
+        archive = work / "archive"
+        cluster.call("topic", "create", "risky", "--replicas", "2", "--min-in-sync", "1")
+        partition = cluster.await_in_sync()["risky", 0]
+        first = partition["leader"]
+        (second,) = set(partition["replicas"]) - {first}
+        (third,) = {"1", "2", "3"} - {first, second}
+        cluster.environment["WAYBILL_SERVERS"] = cluster.servers[int(third) - 1]  # so reads cross between nodes
+
+        with following(cluster, archive, "--every", "200ms", "--name", "site"):
+            kept = publish(cluster, "risky", 5_000, work / "kept", size=1_000)
+            until("it has the first messages", lambda: verdicts(cluster, archive, kept) == {"in-backup"})
+            cluster.act("stop", first)
+            until("the other replica leads alone", lambda: cluster.partitions()["risky", 0]["in_sync"] == [second])
+            lost = publish(cluster, "risky", 10, work / "lost")
+            until("it follows the new leader", lambda: verdicts(cluster, archive, lost) == {"in-backup"})
+        must("a failover needs no new base", len(bases_of(archive)) == 1)
+        say("a failover changes nothing")
+
+        cluster.act("stop", second)
+        cluster.act("start", first)
+        until("nobody leads", lambda: cluster.partitions()["risky", 0]["state"] == "offline")
+        status, said = cluster.try_call("--timeout", "2s", "backup", "run", archive, "--name", "site")
+        must("the partition is named", status == 1 and "risky/0 has no leader" in said, said)
+        say("a partition without a leader fails the run")
+
+        until("a leader is forced", lambda: cluster.try_call("partition", "force-leader", "risky", "0", first,
+                                                             "--yes-lose-data")[0] == 0)
+        new = publish(cluster, "risky", 10, work / "new")
+        cluster.call("backup", "run", archive, "--name", "site", "--keep", "1")
+        must("the old base stays beside a new one", len(bases_of(archive)) == 2, bases_of(archive))
+        must_hold(cluster, archive, kept, lost, new)
+        must("only the old base has what was lost",
+             verdicts(cluster, bases_of(archive)[1], lost) <= {"different", "not-in-backup"})
+        must("the second reader finds no fault", not read_again(archive)["faults"], read_again(archive))
+        until("backup-diverged is raised", lambda: has_alarm(cluster, "backup-diverged", "site"))
+        say("a forced leader starts a new base")
+
+
+if __name__ == "__main__":
+    main()
