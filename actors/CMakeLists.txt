@@ -15,7 +15,7 @@ add_library(waybill_rules STATIC
   rules/delivery/groups_state.cpp rules/delivery/groups_view.cpp rules/delivery/key_order.cpp
   rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp
   rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/request_keys.cpp
-  rules/delivery/retention.cpp
+  rules/delivery/publish_lane.cpp rules/delivery/retention.cpp
   rules/delivery/transfers.cpp
   rules/replication/adoption.cpp rules/replication/can_stop.cpp rules/replication/claimant.cpp
   rules/replication/cluster_view.cpp rules/replication/commit_wait.cpp
@@ -42,7 +42,7 @@ target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
 add_library(waybill_amqp_rules STATIC
   rules/amqp/arguments.cpp rules/amqp/confirm_window.cpp rules/amqp/deaths.cpp rules/amqp/envelope.cpp
   rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
-  rules/amqp/names.cpp rules/amqp/properties.cpp rules/amqp/publish_lane.cpp rules/amqp/records.cpp
+  rules/amqp/names.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
   rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 

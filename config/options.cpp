@@ -233,6 +233,27 @@ void add_coordinator(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.coordinator.secret_file; }, is_path));
 }
 
+option net_loops() {
+  option made{"net.loops",
+              "loops",
+              "a whole number from 0 to 64",
+              "The number of event loops, each with a thread, over which client connections are "
+              "spread; 0: one for every four cores, at least 1 and at most 8.",
+              {},
+              {},
+              {},
+              {}};
+  made.read = [](const node_settings& from) { return setting_value{from.net.loops}; };
+  made.write = [](node_settings& to, const setting_value& value) {
+    const auto given = std::get<std::uint64_t>(value);
+    if (given > 64)
+      return false;
+    to.net.loops = given;
+    return true;
+  };
+  return made;
+}
+
 void add_net(std::vector<option>& to) {
   to.push_back(listen(
       "net.listen", "Address for client connections.",
@@ -266,6 +287,7 @@ void add_net(std::vector<option>& to) {
       "Where a process can log in as its system user without a secret: on any local connection "
       "(machine), or only on net.socket (socket).",
       {"machine", "socket"}, [](auto& in) -> auto& { return in.net.local_logins; }));
+  to.push_back(net_loops());
 }
 
 void add_tls(std::vector<option>& to) {

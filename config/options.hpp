@@ -60,6 +60,7 @@ struct node_settings {
     std::string proxy_from{};             ///< networks of load balancers, with commas between
     std::string local_logins = "machine"; ///< where a system user is recognised; or `socket`
     std::string advertise{};
+    std::uint64_t loops = 0; ///< 0: by the number of cores
   } net;
   struct {
     std::optional<listen_address> listen{{"127.0.0.1", 7413}}; ///< none: no HTTP is served

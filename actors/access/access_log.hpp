@@ -3,15 +3,10 @@
 // replicated and chained like any message, so `waybill audit` shows that no line was changed.
 #pragma once
 
-#include "actors/rules/alarms/alarms.hpp"
-
 #include <functional>
-#include <memory>
+#include <mutex>
 #include <string>
-
-namespace caf {
-class actor_system;
-}
+#include <string_view>
 
 namespace waybill {
 
@@ -29,27 +24,22 @@ struct access_event {
 struct access_log_options {
   std::string node;
   std::function<void(const std::string&)> log; ///< a line for people
-  std::function<void(alarm_report)> alarms;
   std::function<bool()> has_users;
 };
 
-/// Any thread; so are the functions in its options. Callers never wait. Lines that the topic does
-/// not take are counted, with the alarm `access-log-behind`.
+/// Any thread; so are the functions that it is given. Callers never wait.
 class access_log {
 public:
-  /// `system` outlives `stop`.
-  access_log(caf::actor_system& system, access_log_options options);
-  ~access_log();
+  explicit access_log(access_log_options options) : options_{std::move(options)} {}
 
   void note(const access_event& what);
-  /// Call now and then: retries the lines that the topic has refused.
-  void look();
-  /// Blocks for a moment, while the waiting lines are written.
-  void stop();
+  /// @param topic_writer gets the lines that belong in the topic, one at a time; empty: nobody
+  void forward_to(std::function<void(std::string)> topic_writer);
 
 private:
-  struct impl;
-  std::unique_ptr<impl> impl_;
+  const access_log_options options_;
+  std::mutex guard_;
+  std::function<void(std::string)> topic_writer_;
 };
 
 } // namespace waybill

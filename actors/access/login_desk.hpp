@@ -9,6 +9,7 @@
 #include "actors/access/user_store.hpp"
 #include "actors/rules/access/check_queue.hpp"
 #include "actors/rules/access/paces.hpp"
+#include "actors/rules/alarms/alarms.hpp"
 #include "storage/job_queue.hpp"
 
 #include <deque>

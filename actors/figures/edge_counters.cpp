@@ -12,9 +12,15 @@ void edge_counters::count(edge_protocol by, answered_request what) {
     gateway.unconfirmed += what.stored - what.confirmed;
 }
 
-void edge_counters::set(edge_protocol of, const gateway_counts& totals) {
+void edge_counters::advance(edge_protocol of, const gateway_counts& from,
+                            const gateway_counts& to) {
+  using counts = gateway_counts;
   const std::lock_guard lock{guard_};
-  counts_.gateways[static_cast<std::size_t>(of)] = totals;
+  auto& sum = counts_.gateways[static_cast<std::size_t>(of)];
+  for (const auto term :
+       {&counts::confirmed, &counts::fanout, &counts::unconfirmed, &counts::stored,
+        &counts::unroutable, &counts::returned, &counts::queue_deleted})
+    sum.*term += to.*term - from.*term; // wraps around when a term falls
 }
 
 void edge_counters::count_dropped(drop_reason why, std::uint64_t messages) {

@@ -17,8 +17,9 @@ public:
   };
   /// For gateways that answer a request as a whole.
   void count(edge_protocol by, answered_request what);
-  /// For the AMQP gateway, which counts on its loop. @pre no batch is half counted
-  void set(edge_protocol of, const gateway_counts& totals);
+  /// For gateways that count on each loop: adds the change of one loop's totals.
+  /// @pre no batch is half counted
+  void advance(edge_protocol of, const gateway_counts& from, const gateway_counts& to);
   void count_dropped(drop_reason why, std::uint64_t messages);
 
   /// `dropped` includes what the gateways have dropped.

@@ -2,7 +2,6 @@
 #include "apps/node/node.hpp"
 
 #include "actors/extension_board.hpp"
-#include "actors/limit_gauge.hpp"
 #include "actors/node/alarm_log.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/node_supervisor.hpp"
@@ -13,7 +12,8 @@
 #include "config/advertised.hpp"
 #include "config/memory_plan.hpp"
 #include "net/amqp/gateway.hpp"
-#include "net/rpc/rpc_server.hpp"
+#include "net/frontend/custom_protocol.hpp"
+#include "net/rpc/protocol.hpp"
 #include "storage/store.hpp"
 #include "tls/keys.hpp"
 
@@ -110,9 +110,8 @@ struct node::impl {
   node_supervisor_actor root;
   caf::actor watcher; ///< held: an unreachable actor is removed, and then reports nothing
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
-  std::unique_ptr<http_front> front;      ///< null: nothing is served over HTTP
-  std::optional<limit_gauge> connections; ///< read by the server's thread
-  std::unique_ptr<rpc::rpc_server> server;
+  std::unique_ptr<http_front> front; ///< null: nothing is served over HTTP
+  std::unique_ptr<frontend::server> server;
 
   std::mutex guard;
   bool stopped = false;
@@ -210,7 +209,7 @@ struct node::impl {
             *access.users,
             *access.logins,
             *access.log,
-            to_string(listen_address{host == "*" ? "127.0.0.1" : host, server->port()}),
+            to_string(listen_address{host == "*" ? "127.0.0.1" : host, server->port("net.listen")}),
             access.takes_plain,
             settings.http.access != "all",
             settings.http.bodies,
@@ -234,56 +233,55 @@ struct node::impl {
     std::error_code unknown;
     if (std::filesystem::exists(settings.node.data_dir / "FORMAT", unknown))
       return {};
-    return rpc::rpc_server::probe(to_string(settings.net.listen));
+    return frontend::server::probe({"net.listen", to_string(settings.net.listen)});
+  }
+
+  [[nodiscard]] std::vector<frontend::protocol_entry> protocols() const {
+    const auto& settings = config.values();
+    std::vector<frontend::listener> native{{"net.listen", to_string(settings.net.listen)}};
+    if (!settings.net.socket.empty())
+      native.push_back({.key = "net.socket", .address = settings.net.socket, .is_unix = true});
+    const auto& asked = settings.amqp;
+    std::vector<frontend::listener> amqp;
+    if (asked.listen)
+      amqp.push_back({"amqp.listen", to_string(*asked.listen)});
+    if (asked.tls_listen)
+      amqp.push_back(
+          {.key = "amqp.tls-listen", .address = to_string(*asked.tls_listen), .is_tls_only = true});
+    std::vector<frontend::protocol_entry> all{
+        rpc::make_protocol(native),
+        amqp::make_protocol({asked.product, asked.nack_counts, asked.keep_expired}, amqp)};
+    for (const auto& each : options.protocols)
+      all.push_back(frontend::custom_protocol(each));
+    return all;
   }
 
   result<void> listen() {
     const auto& settings = config.values();
-    connections.emplace(alarms_to_desk(*system), "net.connections-max", "",
-                        near_limit{config.bounds().net.connections_max});
-    rpc::server_options serving{
-        to_string(settings.net.listen),
-        settings.node.id,
-        context->development,
-        config.bounds().net,
-        config.bounds().producers.remembered_batches,
-        [this] { return find_role<session_supervisor_actor>(*system, role::session_supervisor); },
-        [log = options.log](const std::string& line) { log(log_level::info, line); },
-        [this](std::uint64_t open) {
-          figures->connections = open;
-          connections->look(open);
-        },
-        settings.net.socket,
-        config.bounds().users,
-        closed->access(),
-    };
-    serving.edges = {context->figures, &context->figures->edges};
-    serving.memory = figures->memory;
-    serving.clients = context->figures->clients;
     const auto& asked = settings.amqp;
-    amqp::add_gateway(serving, *system, context,
-                      {asked.product, asked.nack_counts, asked.keep_expired});
-    if (asked.listen)
-      serving.gateway_doors.push_back({"amqp.listen", to_string(*asked.listen)});
-    if (asked.tls_listen)
-      serving.gateway_doors.push_back({"amqp.tls-listen", to_string(*asked.tls_listen), true});
-    if (asked.tls_listen && !serving.access.keys->now()->for_clients)
+    if (asked.tls_listen && !closed->keys()->now()->for_clients)
       return failure{ec::bad_argument,
                      "amqp.tls-listen needs certificates: create them with `waybill certs new`, "
                      "and set tls.directory to their directory"};
-    auto started = rpc::rpc_server::start(serving);
+    auto started = frontend::server::start(
+        *system, context,
+        {settings.net.loops, closed->access(),
+         [log = options.log](const std::string& line) { log(log_level::info, line); },
+         protocols()});
     if (!started)
       return started.error();
     server = *std::move(started);
-    for (std::size_t at = 0; at < serving.gateway_doors.size(); ++at) {
-      const bool is_tls_only = serving.gateway_doors[at].is_tls_only;
-      auto address = is_tls_only ? *asked.tls_listen : *asked.listen;
-      address.port = server->gateway_ports()[at];
-      address = advertised_to_clients(settings, address,
-                                      is_tls_only ? asked.tls_advertise : asked.advertise);
-      options.log(log_level::info, std::string{"AMQP clients connect to "} +
-                                       (is_tls_only ? "amqps://" : "amqp://") + to_string(address));
-    }
+    const auto announce = [&](const std::string& scheme, listen_address address, const char* key,
+                              const std::string& advertise) {
+      address.port = server->port(key);
+      options.log(log_level::info,
+                  "AMQP clients connect to " + scheme +
+                      to_string(advertised_to_clients(settings, address, advertise)));
+    };
+    if (asked.listen)
+      announce("amqp://", *asked.listen, "amqp.listen", asked.advertise);
+    if (asked.tls_listen)
+      announce("amqps://", *asked.tls_listen, "amqp.tls-listen", asked.tls_advertise);
     return {};
   }
 
@@ -359,6 +357,8 @@ struct node::impl {
       server->stop_accepting();
     if (closed)
       closed->stop();
+    if (server)
+      server->flush_access_log();
     if (system && !failed) {
       caf::scoped_actor asker{*system};
       // Every step below has its own time-out, so this request ends.
@@ -366,7 +366,6 @@ struct node::impl {
           .receive([](done) {}, [](const caf::error&) {});
     }
     server.reset();
-    connections.reset();
     root = node_supervisor_actor{};
     watcher = caf::actor{};
     front.reset();
@@ -401,10 +400,12 @@ result<std::unique_ptr<node>> node::start(node_config& config, node_options opti
 
 node::~node() { impl_->stop(); }
 
-std::uint16_t node::port() const { return impl_->server->port(); }
+std::uint16_t node::port() const { return impl_->server->port("net.listen"); }
 
-std::uint16_t node::amqp_port() const {
-  return impl_->config.values().amqp.listen ? impl_->server->gateway_ports().front() : 0;
+std::uint16_t node::amqp_port() const { return impl_->server->port("amqp.listen"); }
+
+std::uint16_t node::protocol_port(std::string_view name) const {
+  return impl_->server->port(frontend::listener_key_of(name));
 }
 
 void node::reload() { impl_->closed->reload(); }

@@ -4,6 +4,7 @@
 
 #include "actors/messages.hpp"
 #include "apps/node/node_config.hpp"
+#include "net/frontend/protocol.hpp"
 
 #include <functional>
 #include <memory>
@@ -24,6 +25,7 @@ struct node_options {
   leveldb::Env* env = nullptr; ///< null: the machine's files; tests put theirs here
   /// Bytes free on the data directory's disk; null: as its file system says. Any thread.
   std::function<std::uint64_t()> disk_free{};
+  std::vector<protocol_definition> protocols{}; ///< of one's own, beside the node's
 };
 
 class node {
@@ -40,6 +42,8 @@ public:
   [[nodiscard]] std::uint16_t port() const;
   /// The port of `amqp.listen`; 0: that is not set.
   [[nodiscard]] std::uint16_t amqp_port() const;
+  /// The port of one of `node_options::protocols`; 0: none has that name.
+  [[nodiscard]] std::uint16_t protocol_port(std::string_view name) const;
   /// Checks the certificates now instead of within ten seconds. Any thread, while the node runs.
   void reload();
   /// A clean stop. No new connections are taken. Requests in flight are answered or left for the
@@ -51,7 +55,7 @@ public:
   /// Calls back once, from another thread, when the node ends by itself.
   void on_failure(std::function<void(const failure&)> then);
 
-  /// Whether the node's essential parts still answer: the server's loop, and each actor that has no
+  /// Whether the node's essential parts still answer: the event loops, and each actor that has no
   /// substitute. All are asked at once. An actor that its parent is restarting counts as answering.
   /// Any thread, while the node runs.
   /// @errors `timed_out`: names the part that has not answered within `patience`

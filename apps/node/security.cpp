@@ -48,7 +48,6 @@ struct security::impl {
   void look_at_users() {
     users->look();
     logins->look();
-    trail->look();
     const bool has = find_user(*users->table(), users->how(), anonymous) != nullptr;
     if (std::exchange(has_anonymous, has) != has)
       alarms({"anonymous-allowed", std::string{anonymous}, alarm_level::warning,
@@ -139,8 +138,8 @@ void security::serve(caf::actor_system& system) {
   auto& i = *impl_;
   i.alarms = alarms_to_desk(system);
   i.users->follow(system);
-  i.trail.emplace(system, access_log_options{i.settings.node.id, i.log, i.alarms,
-                                             [&i] { return i.users->table()->named() > 0; }});
+  i.trail.emplace(access_log_options{i.settings.node.id, i.log,
+                                     [&i] { return i.users->table()->named() > 0; }});
   i.logins.emplace(*i.users, *i.trail, i.alarms);
   if (i.takes_plain())
     i.alarms({"plain-allowed", i.settings.net.allow_insecure ? "net.allow-insecure" : "net.tls",
@@ -150,7 +149,7 @@ void security::serve(caf::actor_system& system) {
   i.thread = std::thread{[&i] { i.run(); }};
 }
 
-rpc::server_access security::access() const {
+frontend::access_options security::access() const {
   auto& i = *impl_;
   return {.keys = i.keys->ring().get(),
           .key_folder = i.keys->folder(),
@@ -187,8 +186,6 @@ void security::stop() {
     i.logins->stop();
   if (i.users)
     i.users->stop();
-  if (i.trail)
-    i.trail->stop();
 }
 
 } // namespace waybill

@@ -4,7 +4,7 @@
 
 #include "actors/node/node_supervisor.hpp"
 #include "config/options.hpp"
-#include "net/rpc/rpc_server.hpp"
+#include "net/frontend/node_services.hpp"
 
 #include <memory>
 
@@ -30,7 +30,7 @@ public:
   void close(cluster_place& place) const;
   /// The node's actors run. `system` outlives `stop`.
   void serve(caf::actor_system& system);
-  [[nodiscard]] rpc::server_access access() const;
+  [[nodiscard]] frontend::access_options access() const;
   /// Checks the certificates now instead of within ten seconds. Any thread.
   void reload();
   /// Call before the node's actors end. The objects that `access` points to stay, but answer no

@@ -10,17 +10,34 @@ constexpr milliseconds exhaustion_lasts{1'000};
 
 } // namespace
 
-void admission_queue::admit_waiting() {
+admission_queue::admission_queue(bridge& over, admission_state& shared)
+    : bridge_{over}, shared_{shared}, slot_{shared.loops.emplace_back()} {
+  slot_.wake = [this, post = over.on().make_poster()] { post([this] { admit_own(); }); };
+}
+
+void admission_queue::admit_own() {
   while (!waiting_.empty()) {
     auto& first = *waiting_.front();
-    if (!first.try_grant())
+    if (!first.try_grant()) {
+      slot_.has_waiting = true;
       return;
+    }
     first.wake_();
   }
 }
 
+/// Memory that this loop has freed may be what another one waits for.
+void admission_queue::admit_waiting() {
+  admit_own();
+  if (bridge_.on().node().memory().blocked_connections == 0)
+    return;
+  for (auto& each : shared_.loops)
+    if (&each != &slot_ && each.has_waiting.exchange(false))
+      each.wake();
+}
+
 bool admission_queue::is_exhausted() const {
-  return exhausted_at_ && bridge_.on().now() - *exhausted_at_ < exhaustion_lasts;
+  return bridge_.on().now() < shared_.exhausted_until.load();
 }
 
 admission::admission(admission_queue& among, std::function<void()> wake)
@@ -36,21 +53,21 @@ bool admission::try_grant() {
 }
 
 /// What the last exemption has added must be gone first. It is after `amqp.confirm-timeout`.
-bool admission::may_be_exempt() const {
-  if (queue_.exempt_)
-    return is_exempt();
+bool admission::try_exempt() {
   const auto& bridge = queue_.bridge_;
-  return account_.pool().used <= account_.pool().limit ||
-         (waits_since_ &&
-          bridge.on().now() - *waits_since_ >= bridge.node().bounds.amqp.confirm_timeout);
+  const admission* nobody = nullptr;
+  if (!is_exempt_ && (account_.pool().used <= account_.pool().limit ||
+                      (waits_since_ && bridge.on().now() - *waits_since_ >=
+                                           bridge.node().bounds.amqp.confirm_timeout)))
+    is_exempt_ = queue_.shared_.exempt.compare_exchange_strong(nobody, this);
+  return is_exempt_;
 }
 
 bool admission::request(std::uint64_t bytes, holdings has) {
   wanted_ = bytes;
   if (granted_.bytes() > 0 || try_grant())
     return true;
-  if (has.has_unfinished && !has.has_in_flight && may_be_exempt()) {
-    queue_.exempt_ = this;
+  if (has.has_unfinished && !has.has_in_flight && try_exempt()) {
     granted_.resize(bytes);
     stop_waiting();
     return true;
@@ -61,9 +78,11 @@ bool admission::request(std::uint64_t bytes, holdings has) {
     ++memory_.blocked_connections;
   }
   if (!has.has_in_flight)
-    queue_.exhausted_at_ = now;
+    queue_.shared_.exhausted_until = now + exhaustion_lasts;
   if (!place_ && account_.held() == 0) // else its own share may stop it, and all behind it
     place_ = queue_.waiting_.insert(queue_.waiting_.end(), this);
+  if (place_)
+    queue_.slot_.has_waiting = true;
   return false;
 }
 
@@ -75,8 +94,8 @@ void admission::stop_waiting() {
 }
 
 void admission::end_exemption() {
-  if (is_exempt())
-    queue_.exempt_ = nullptr;
+  if (std::exchange(is_exempt_, false))
+    queue_.shared_.exempt = nullptr;
 }
 
 void admission::withdraw() {

@@ -2,23 +2,35 @@
 // a message that was begun can be finished. On the loop.
 //
 // A client may also interleave messages on several channels, or gather them in a transaction. Such
-// connections could fill the memory and all wait for more. So one of them at a time is exempt until
-// it has finished what it began; `net.connection-bytes-max` bounds that one.
+// connections could fill the memory and all wait for more. So one of them, on all loops, is exempt
+// until it has finished what it began; `net.connection-bytes-max` bounds that one.
 #pragma once
 
 #include "net/amqp/bridge.hpp"
 
+#include <deque>
 #include <list>
 
 namespace waybill::amqp {
 
 class admission;
 
-/// The connections of a node that wait for memory, the longest first.
+/// What the queues of all loops share.
+struct admission_state {
+  struct loop_slot {
+    std::function<void()> wake;           ///< makes that loop try its waiting connections
+    std::atomic<bool> has_waiting{false}; ///< and no wake-up is under way
+  };
+  std::deque<loop_slot> loops; ///< constant once clients are served
+  std::atomic<const admission*> exempt{nullptr};
+  std::atomic<milliseconds> exhausted_until{milliseconds{0}};
+};
+
+/// The connections of one loop that wait for memory, the longest first.
 class admission_queue {
 public:
-  /// @param over outlives this
-  explicit admission_queue(bridge& over) : bridge_{over} {}
+  /// Both outlive this.
+  admission_queue(bridge& over, admission_state& shared);
 
   /// Call when memory may have become free.
   void admit_waiting();
@@ -27,10 +39,12 @@ public:
 
 private:
   friend class admission;
+  void admit_own();
+
   bridge& bridge_;
+  admission_state& shared_;
+  admission_state::loop_slot& slot_;
   std::list<admission*> waiting_;
-  const admission* exempt_ = nullptr;
-  std::optional<milliseconds> exhausted_at_;
 };
 
 class admission {
@@ -53,7 +67,7 @@ public:
   [[nodiscard]] memory_reservation take() { return std::move(granted_); }
   [[nodiscard]] std::uint64_t granted_bytes() const { return granted_.bytes(); }
   [[nodiscard]] bool is_waiting() const { return waits_since_.has_value(); }
-  [[nodiscard]] bool is_exempt() const { return queue_.exempt_ == this; }
+  [[nodiscard]] bool is_exempt() const { return is_exempt_; }
   /// The connection has nothing unfinished.
   void end_exemption();
   /// The connection reads no further message.
@@ -61,7 +75,7 @@ public:
 
 private:
   friend class admission_queue;
-  [[nodiscard]] bool may_be_exempt() const;
+  [[nodiscard]] bool try_exempt();
   [[nodiscard]] bool try_grant();
   void stop_waiting();
 
@@ -71,6 +85,7 @@ private:
   const memory_account account_;
   memory_reservation granted_;
   std::uint64_t wanted_ = 0;
+  bool is_exempt_ = false;
   std::optional<milliseconds> waits_since_;
   std::optional<std::list<admission*>::iterator> place_; ///< in the queue
 };

@@ -1,33 +1,95 @@
-// The count of unroutable messages, and the tick of the shared parts.
+// The parts that exist once for a node, the count of unroutable messages, and the tick.
 #include "net/amqp/broker.hpp"
+
+#include "actors/rules/amqp/arguments.hpp"
 
 namespace waybill::amqp {
 
-void broker::count_unroutable(std::string_view exchange) {
-  const auto found = view().find_exchange(exchange);
-  if (!found || ++unroutable_[found->id] > 1)
-    return;
-  const auto name = exchange.empty() ? std::string{"(default)"} : escaped(exchange);
-  alarms_to_desk(sessions.system())({"amqp-unroutable", name, alarm_level::notice,
-                                     "the exchange " + name +
-                                         " has dropped a message for which no "
-                                         "queue is bound"});
+struct broker::topology_parts {
+  topology_parts(bridge& over, std::function<void(const queue_ptr&)> changed)
+      : records{over, std::move(changed)}, exchanges{over, records}, queues{over, records,
+                                                                            exchanges} {}
+  catalog records;
+  exchange_desk exchanges;
+  queue_desk queues;
+  admission_state admissions;
+  std::mutex guard; ///< of the next; no view is locked while it is held
+  std::map<entity_id, std::uint64_t> unroutable;
+};
+
+struct broker::cleanup_parts {
+  explicit cleanup_parts(broker& of)
+      : letters{of.sessions, of.records, of.out,
+                of.settings.keep_expired ? letter_forwarder::expired_letters::kept
+                                         : letter_forwarder::expired_letters::removed},
+        keeper{of.sessions, of.records, of.queues, letters} {}
+  letter_forwarder letters;
+  queue_keeper keeper;
+};
+
+broker::broker(loop& on, gateway_settings given, broker* first)
+    : settings{std::move(given)}, sessions{on}, first_{first ? *first : *this},
+      topology_{first ? nullptr
+                      : std::make_unique<topology_parts>(
+                            sessions,
+                            [this](const queue_ptr& queue) { cleanup_->keeper.changed(queue); })},
+      at_home{first ? first->on() : on, on}, records{first_.topology_->records},
+      exchanges{first_.topology_->exchanges}, queues{first_.topology_->queues},
+      admissions{sessions, first_.topology_->admissions}, out{sessions, at_home, records, queues},
+      cleanup_{first ? nullptr : std::make_unique<cleanup_parts>(*this)} {}
+
+broker::~broker() = default;
+
+task<freshness> broker::catch_up(read_mark when) {
+  if (const auto known = records.freshness_at(when); known != freshness::unknown)
+    co_return known;
+  co_return co_await at_home(records.catch_up(when));
 }
 
-std::uint64_t broker::unroutable_of(const exchange_record& exchange) const {
-  const auto found = unroutable_.find(exchange.id);
-  return found == unroutable_.end() ? 0 : found->second;
+void broker::orphaned(const std::string& queue) {
+  at_home.get().post([&keeper = first_.cleanup_->keeper, queue] { keeper.orphaned(queue); });
+}
+
+void broker::count_unroutable(std::string_view exchange) {
+  const auto found = view()->find_exchange(exchange);
+  auto& shared = *first_.topology_;
+  if (const std::lock_guard lock{shared.guard}; !found || ++shared.unroutable[found->id] > 1)
+    return;
+  const auto name = exchange.empty() ? std::string{"(default)"} : escaped(exchange);
+  sessions.alarms()(
+      {"amqp-unroutable", name, alarm_level::notice,
+       "the exchange " + name + " has dropped a message for which no queue is bound"});
+}
+
+amqp_info broker::describe() const {
+  auto& shared = *first_.topology_;
+  const auto routes = view();
+  amqp_info all;
+  for (const auto& [name, each] : routes->exchanges()) {
+    const auto bindings = static_cast<std::uint32_t>(routes->bindings_from(each->id).size());
+    const std::lock_guard lock{shared.guard};
+    const auto dropped = shared.unroutable.find(each->id);
+    all.exchanges.push_back(
+        {name, each->type, bindings, dropped == shared.unroutable.end() ? 0 : dropped->second});
+  }
+  for (const auto& [name, each] : routes->queues())
+    all.queues.push_back(
+        {name, each->topic, static_cast<std::uint32_t>(routes->bindings_to(each->id).size()),
+         each->owner.has_value(), each->auto_delete, shown_arguments(each->arguments)});
+  return all;
 }
 
 void broker::tick() {
-  sessions.tick();
-  records.tick();
   out.tick();
-  sessions.report_counts();
+  out.report_counts();
+  if (!topology_)
+    return;
+  records.tick();
   if (!is_stopping)
-    keeper.tick();
-  std::erase_if(unroutable_,
-                [this](const auto& each) { return !view().find_exchange(each.first); });
+    cleanup_->keeper.tick();
+  const std::lock_guard lock{topology_->guard};
+  std::erase_if(topology_->unroutable,
+                [this](const auto& each) { return !records.view().find_exchange(each.first); });
 }
 
 } // namespace waybill::amqp

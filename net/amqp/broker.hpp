@@ -1,4 +1,8 @@
-// What all AMQP connections of a node share. On the loop.
+// What the AMQP connections of one loop share. On that loop.
+//
+// Each loop publishes and consumes by itself, and reads the node's one view of the routes. All else
+// exists once, on the first loop: the tasks of `records`, `exchanges` and `queues` are awaited
+// through `at_home`.
 #pragma once
 
 #include "net/amqp/admission.hpp"
@@ -8,38 +12,52 @@
 namespace waybill::amqp {
 
 class broker {
+  struct topology_parts;
+  struct cleanup_parts;
+
 public:
-  /// `on` and `system` outlive the broker.
-  broker(loop& on, caf::actor_system& system, context_ptr node, gateway_settings given)
-      : settings{std::move(given)}, sessions{on, system, std::move(node)} {}
+  /// @param first the first loop's, which outlives all others; null: this is it
+  broker(loop& on, gateway_settings given, broker* first);
+  ~broker();
+  broker(const broker&) = delete;
+  broker& operator=(const broker&) = delete;
 
   [[nodiscard]] const limits& bounds() const { return sessions.node().bounds; }
-  [[nodiscard]] node_memory& memory() const { return *sessions.node().figures->memory; }
+  [[nodiscard]] node_memory& memory() const { return on().node().memory(); }
   [[nodiscard]] loop& on() const { return sessions.on(); }
-  [[nodiscard]] const topology& view() const { return records.view(); }
+  [[nodiscard]] catalog::locked_view view() const { return records.lock_view(); }
+  /// As `catalog::catch_up`.
+  [[nodiscard]] task<freshness> catch_up(read_mark when);
+  [[nodiscard]] task<freshness> catch_up() { return catch_up(records.mark()); }
+  /// As `queue_keeper::orphaned`.
+  void orphaned(const std::string& queue);
 
   /// A message without `mandatory` has found no queue. The first of each exchange is announced.
   void count_unroutable(std::string_view exchange);
-  [[nodiscard]] std::uint64_t unroutable_of(const exchange_record& exchange) const;
+  /// Any loop.
+  [[nodiscard]] amqp_info describe() const;
   /// Call a few times a second.
   void tick();
 
   const gateway_settings settings;
   bridge sessions;
-  admission_queue admissions{sessions};
-  catalog records{sessions, [this](const queue_ptr& queue) { keeper.changed(queue); }};
-  exchange_desk exchanges{sessions, records};
-  queue_desk queues{sessions, records, exchanges};
-  publisher out{sessions, records, queues};
-  letter_forwarder letters{sessions, records, out,
-                           settings.keep_expired ? letter_forwarder::expired_letters::kept
-                                                 : letter_forwarder::expired_letters::removed};
-  queue_keeper keeper{sessions, records, queues, letters};
+
+private:
+  broker& first_;
+  const std::unique_ptr<topology_parts> topology_; ///< null on the other loops
+
+public:
+  const home_loop at_home;
+  catalog& records;
+  exchange_desk& exchanges;
+  queue_desk& queues;
+  admission_queue admissions;
+  publisher out;
   std::uint64_t last_transaction = 0;
   bool is_stopping = false; ///< auto-delete queues then stay for clients that go to another node
 
 private:
-  std::map<entity_id, std::uint64_t> unroutable_;
+  const std::unique_ptr<cleanup_parts> cleanup_; ///< likewise
 };
 
 } // namespace waybill::amqp

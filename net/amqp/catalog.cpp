@@ -15,24 +15,19 @@ constexpr milliseconds flush_patience{2'000};
 
 catalog::catalog(bridge& over, std::function<void(const queue_ptr&)> changed)
     : bridge_{over}, changed_{std::move(changed)}, flushed_{over.on()},
-      exchanges_{alarms_to_desk(over.system()), "amqp.exchanges-max", "",
+      exchanges_{over.alarms(), "amqp.exchanges-max", "",
                  near_limit{over.node().bounds.amqp.exchanges_max}},
-      bindings_{alarms_to_desk(over.system()), "amqp.bindings-max", "",
+      bindings_{over.alarms(), "amqp.bindings-max", "",
                 near_limit{over.node().bounds.amqp.bindings_max}},
-      synced_{over.on()}, recovery_alarm_{alarms_to_desk(over.system()), "amqp-routes-lost",
-                                          over.node().node, alarm_level::critical},
-      relay_{spawn_record_relay(
-          over.system(), [this, post = over.on().way_in()](versioned_list records, news_kind kind) {
-            post([this, records = std::move(records), kind] { take(records, kind); });
-          })} {
+      synced_{over.on()}, recovery_alarm_{over.alarms(), "amqp-routes-lost", over.node().node,
+                                          alarm_level::critical},
+      relay_{over.on(), std::string{record_prefix}, std::bind_front(&catalog::take, this)} {
   if (over.node().cluster.is_clustered)
     open_replica();
 }
 
-catalog::~catalog() { caf::anon_send_exit(relay_, caf::exit_reason::user_shutdown); }
-
 void catalog::tick() {
-  caf::anon_send(relay_, atom::tick_v);
+  relay_.tick();
   if (sync_)
     tick_sync();
 }
@@ -50,12 +45,13 @@ entity_id catalog::draw_id() {
 void catalog::take(const versioned_list& records, news_kind kind) {
   if (sync_)
     return take_for_replica(records, kind);
+  const std::lock_guard lock{view_guard_};
   if (kind == news_kind::everything)
     for (const auto& key : view_.keys())
       view_.take(key, 0, {});
-  is_listed_ = true;
   for (const auto& [key, each] : records)
     apply(key, each.version, each.value);
+  is_listed_ = true;
   look_at_gauges();
 }
 
@@ -69,21 +65,13 @@ void catalog::look_at_gauges() {
   bindings_.look(view_.binding_count());
 }
 
-pending<result<versioned_record>> catalog::run(record_errand errand) {
-  const pending<result<versioned_record>> told{bridge_.on()};
-  errand.then = [told, post = bridge_.on().way_in()](result<versioned_record> answer) {
-    post([told, answer = std::move(answer)] { told.give(answer); });
-  };
-  caf::anon_send(relay_, errand_ptr{std::make_shared<const record_errand>(std::move(errand))});
-  return told;
-}
-
 // ---- Catching up --------------------------------------------------------------------------------
 
 freshness catalog::freshness_at(read_mark when) const {
+  const bool has_ended = ended_ > when.value;
   if (succeeded_ > when.value || is_listed_)
     return freshness::fresh;
-  return ended_ > when.value ? freshness::doubtful : freshness::unknown;
+  return has_ended ? freshness::doubtful : freshness::unknown;
 }
 
 task<> catalog::flush_while_wanted() {
@@ -97,9 +85,9 @@ task<> catalog::flush_while_wanted() {
     const auto told = co_await run(errand);
     while (told && is_starting() && bridge_.on().now() < until)
       co_await synced_.next();
-    ended_ = begun_;
     if (told && is_in_step())
-      succeeded_ = begun_;
+      succeeded_ = begun_.load();
+    ended_ = begun_.load();
     flushed_.notify();
   }
 }

@@ -1,5 +1,6 @@
 // This node's view of the AMQP records, and the way to change them. The coordinator's news alone
-// changes the view, and a write is answered once its news has come. On the loop.
+// changes the view, and a write is answered once its news has come. On the first loop; the
+// others read the view under a lock, so a change that was answered holds on every loop.
 //
 // In a cluster the node also keeps a replica of the records on its disk, and writes it back if the
 // coordinator loses them. The view stands still until the coordinator can be trusted again.
@@ -10,9 +11,15 @@
 #include "actors/rules/amqp/topology.hpp"
 #include "actors/rules/amqp/topology_sync.hpp"
 #include "net/amqp/bridge.hpp"
-#include "net/amqp/record_relay.hpp"
+#include "net/frontend/record_relay.hpp"
+#include "storage/model/assert.hpp"
+
+#include <shared_mutex>
 
 namespace waybill::amqp {
+
+using frontend::news_kind;
+using frontend::record_errand;
 
 /// How many catch-ups had begun when something was read from a client.
 using read_mark = tagged<struct read_mark_tag>;
@@ -46,13 +53,39 @@ class catalog {
 public:
   /// @param changed hears of each queue whose record is new or has changed
   catalog(bridge& over, std::function<void(const queue_ptr&)> changed);
-  ~catalog();
   catalog(const catalog&) = delete;
   catalog& operator=(const catalog&) = delete;
 
-  [[nodiscard]] const topology& view() const { return view_; }
+  /// How far the view can be trusted. It changes together with the view.
+  struct view_status {
+    /// The view may lack any route, even of a message for which it has some.
+    bool may_lack_routes = false;
+    /// A node that has not been heard since this one's start may know further routes.
+    bool is_alone = false;
+  };
+  /// The view does not change while this lives. Hold one at a time, and never across a `co_await`.
+  class locked_view {
+  public:
+    explicit locked_view(const catalog& of) : of_{of}, lock_{of.view_guard_} {}
+    const topology* operator->() const { return &of_.view_; }
+    [[nodiscard]] view_status status() const { return of_.status_; }
+
+  private:
+    const catalog& of_;
+    std::shared_lock<std::shared_mutex> lock_;
+  };
+
+  // ---- Any loop
+  [[nodiscard]] locked_view lock_view() const { return locked_view{*this}; }
   [[nodiscard]] read_mark mark() const { return read_mark{begun_}; }
+  /// It speaks of a view that is locked now, or read later.
   [[nodiscard]] freshness freshness_at(read_mark when) const;
+
+  // ---- The first loop, which alone changes the view and so needs no lock to read it
+  [[nodiscard]] const topology& view() const {
+    WAYBILL_ASSERT(bridge_.on().is_current());
+    return view_;
+  }
   /// Those who wait at one time share one question to the coordinator. A single node needs none.
   /// @returns `fresh` or `doubtful`
   [[nodiscard]] task<freshness> catch_up(read_mark when);
@@ -61,16 +94,10 @@ public:
 
   /// Whether the coordinator's records count: it is known to have lost none of this node's.
   [[nodiscard]] bool is_in_step() const { return !sync_ || sync_->is_in_step(); }
-  /// Whether the view may lack any route, even of a message for which it has some.
-  [[nodiscard]] bool may_lack_routes() const {
-    return sync_ && (sync_->is_recovering() || awaits_peers());
-  }
   /// How long clients have been able to declare again, since the start or the last recovery.
   [[nodiscard]] milliseconds recovered_for() const {
     return sync_ ? bridge_.on().now() - recovering_at_ : milliseconds::max();
   }
-  /// Whether a node that has not been heard since this one's start may know further routes.
-  [[nodiscard]] bool is_alone() const { return sync_ && sync_->is_alone(); }
   /// The answer to what cannot be done while the node is not in step.
   [[nodiscard]] static failure out_of_step();
 
@@ -84,7 +111,9 @@ public:
   [[nodiscard]] static entity_id draw_id();
 
 private:
-  [[nodiscard]] pending<result<versioned_record>> run(record_errand errand);
+  [[nodiscard]] pending<result<versioned_record>> run(record_errand errand) {
+    return relay_.run(std::move(errand));
+  }
   void take(const versioned_list& records, news_kind kind);
   void apply(const std::string& key, std::uint64_t version, std::string_view text);
   void look_at_gauges();
@@ -97,8 +126,10 @@ private:
   // In a cluster: catalog_sync.cpp.
   void open_replica();
   [[nodiscard]] bool awaits_peers() const;
-  /// After each change of the markers, because every publish asks `awaits_peers`.
-  void count_peers();
+  /// After each change of the markers or of the recovery. @pre `view_guard_` is held
+  void update_status();
+  /// The same, when the view stays as it is.
+  void apply_status();
   [[nodiscard]] task<> look_for_older_peer();
   void take_for_replica(const versioned_list& records, news_kind kind);
   void apply_trusted();
@@ -117,9 +148,13 @@ private:
 
   bridge& bridge_;
   const std::function<void(const queue_ptr&)> changed_;
+  mutable std::shared_mutex view_guard_; ///< is held to change the next two
   topology view_;
-  bool is_listed_ = false;                                           ///< on a single node
-  std::uint64_t wanted_ = 0, begun_ = 0, ended_ = 0, succeeded_ = 0; ///< numbers of catch-ups
+  view_status status_;
+  std::atomic<bool> is_listed_{false}; ///< on a single node
+  /// Numbers of catch-ups. `succeeded_` rises before `ended_`, and after the view has changed.
+  std::atomic<std::uint64_t> begun_{0}, ended_{0}, succeeded_{0};
+  std::uint64_t wanted_ = 0;
   signal flushed_;
   limit_gauge exchanges_, bindings_;
   std::optional<topology_sync> sync_; ///< a single node's store is its coordinator
@@ -131,9 +166,9 @@ private:
   standing_alarm recovery_alarm_;
   std::string recovery_detail_;
   milliseconds recovering_at_{}; ///< when it was last seen so
-  bool has_heard_peers_ = false; ///< most of them, as of `count_peers`
+  bool has_heard_peers_ = false; ///< most of them, as of `update_status`
   bool has_older_peer_ = false;  ///< one of the previous release has been seen since the start
-  record_relay_actor relay_;
+  frontend::record_relay relay_;
   task<> flushing_, syncing_, surveying_;
 };
 

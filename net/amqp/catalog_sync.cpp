@@ -22,9 +22,9 @@ void catalog::open_replica() {
   const auto& node = bridge_.node();
   auto stored = node.data->records(std::string{topology_replica::store_prefix});
   if (!stored)
-    bridge_.on().log("this node cannot read its replica of the AMQP exchanges, queues and "
-                     "bindings, and uses the coordinator's: " +
-                     stored.error().detail);
+    bridge_.log("this node cannot read its replica of the AMQP exchanges, queues and "
+                "bindings, and uses the coordinator's: " +
+                stored.error().detail);
   // A node gives up a session after two timeouts. Only then does it reach a new coordinator.
   sync_.emplace(node.node, stored ? *std::move(stored) : stored_lines{},
                 3 * node.cluster.session_timeout);
@@ -32,6 +32,7 @@ void catalog::open_replica() {
   if (!has_served_in_cluster(*node.data))
     if (const auto own = node.data->records(std::string{topology_replica::single_node_prefix}))
       sync_->replica().inherit(*own);
+  status_ = {.may_lack_routes = true, .is_alone = sync_->is_alone()};
 }
 
 void catalog::take_for_replica(const versioned_list& records, news_kind kind) {
@@ -52,10 +53,11 @@ void catalog::take_for_replica(const versioned_list& records, news_kind kind) {
 
 void catalog::apply_trusted() {
   const auto news = sync_->take_trusted();
+  const std::lock_guard lock{view_guard_};
   for (const auto& [key, each] : news)
     apply(key, each.version, each.text);
   applied_ += news.size();
-  count_peers();
+  update_status();
   look_at_gauges();
 }
 
@@ -64,7 +66,16 @@ void catalog::apply_trusted() {
 /// without that, because such a node writes no markers.
 bool catalog::awaits_peers() const { return sync_ && !has_older_peer_ && !has_heard_peers_; }
 
-void catalog::count_peers() { has_heard_peers_ = sync_->has_peers() && !sync_->is_alone(); }
+void catalog::update_status() {
+  const bool is_alone = sync_->is_alone();
+  has_heard_peers_ = sync_->has_peers() && !is_alone;
+  status_ = {.may_lack_routes = sync_->is_recovering() || awaits_peers(), .is_alone = is_alone};
+}
+
+void catalog::apply_status() {
+  const std::lock_guard lock{view_guard_};
+  update_status();
+}
 
 task<> catalog::look_for_older_peer() {
   const admin_call call = list_nodes_call{};
@@ -74,6 +85,7 @@ task<> catalog::look_for_older_peer() {
       return each.reachable && each.record.process != process_id{} &&
              versions_of(each.record).highest < newest_cluster_version;
     });
+  apply_status();
 }
 
 // ---- Steps --------------------------------------------------------------------------------------
@@ -139,7 +151,7 @@ task<bool> catalog::sync_step() {
   if (!*written || !is_in_step)
     co_return !changes.empty();
   sync_->end_step();
-  count_peers();
+  apply_status();
   while (can_store()) {
     record_errand storing{.what = record_errand::kind::store, .patience = request_timeout()};
     storing.lines = sync_->replica().take_unstored(lines_per_write);

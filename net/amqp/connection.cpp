@@ -20,13 +20,13 @@ constexpr milliseconds parting_patience{3'000};
 
 } // namespace
 
-connection::connection(broker& all, guest& who, std::function<void()> wake)
-    : client_{all, who, std::move(wake)}, heard_at_{all.on().now()}, wrote_at_{heard_at_} {}
+connection::connection(broker& all, frontend::connection& socket, std::function<void()> wake)
+    : client_{all, socket, std::move(wake)}, heard_at_{all.on().now()}, wrote_at_{heard_at_} {}
 
 connection::~connection() {
   client_.all.queues.leaves(client_.owner);
   for (const auto& each : client_.exclusive_queues)
-    client_.all.keeper.orphaned(each);
+    client_.all.orphaned(each);
 }
 
 // ---- Input --------------------------------------------------------------------------------------
@@ -264,11 +264,11 @@ void connection::watch_line(milliseconds now) {
     client_.wake();
   }
   if (heartbeat_.count() > 0 && now - heard_at_ >= 2 * heartbeat_) {
-    client_.who.tell("it has missed two heartbeats");
+    client_.socket.log_refusal("it has missed two heartbeats");
     return vanished();
   }
   if (client_.writing_bytes > 0 && now - wrote_at_ >= client_.all.bounds().amqp.consumer_timeout) {
-    client_.who.tell("it has read nothing for amqp.consumer-timeout");
+    client_.socket.log_refusal("it has read nothing for amqp.consumer-timeout");
     return vanished();
   }
   if (heartbeat_.count() > 0 && client_.unwritten_bytes() == 0 && now - wrote_at_ >= heartbeat_ / 2)
@@ -304,7 +304,7 @@ void connection::end_channels(leaving how) {
 void connection::close_for_fault() {
   const auto& what = *client_.failed;
   if (what.why.code != reply::connection_forced && what.why.code != reply::access_refused)
-    client_.who.tell(escaped(what.why.text()));
+    client_.socket.log_refusal(escaped(what.why.text()));
   write_close(client_.out(), 0, what.why, what.cause);
   client_.is_mute = true;
   client_.room.notify();
@@ -339,10 +339,11 @@ task<> connection::delete_exclusive_queues() {
   const auto names = client_.all.is_stopping ? std::set<std::string>{} : client_.exclusive_queues;
   const close_wish anyway{.if_empty = false};
   for (const auto& name : names) {
-    const auto queue = client_.all.view().find_queue(name);
+    const auto queue = client_.all.view()->find_queue(name);
     result<close_verdict> removed = close_verdict::closed;
     if (queue && queue->owner == client_.owner)
-      removed = co_await client_.all.queues.retire(queue, anyway, removal_cause::no_owner);
+      removed = co_await client_.all.at_home(
+          client_.all.queues.retire(queue, anyway, removal_cause::no_owner));
     if (removed && *removed == close_verdict::closed)
       client_.exclusive_queues.erase(name);
   }

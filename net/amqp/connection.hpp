@@ -8,9 +8,9 @@ namespace waybill::amqp {
 
 class connection {
 public:
-  /// `all` and `who` outlive the connection. @param wake asks for `flush` in a later step of the
+  /// `all` and `socket` outlive the connection. @param wake asks for `flush` in a later step of the
   /// loop
-  connection(broker& all, guest& who, std::function<void()> wake);
+  connection(broker& all, frontend::connection& socket, std::function<void()> wake);
   ~connection();
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
@@ -37,7 +37,6 @@ public:
   void tick();
   /// Closes with 320, since the node stops.
   void stop();
-  [[nodiscard]] bool has_opened() const { return has_opened_; }
   /// The socket may be closed.
   [[nodiscard]] bool is_over() const;
 
@@ -80,7 +79,7 @@ private:
   client_scope client_;
   admission admission_{client_.all.admissions, [this] { client_.wake(); }};
   state state_ = state::header;
-  bool has_opened_ = false, hears_of_blocks_ = false;
+  bool hears_of_blocks_ = false;
   channel_number channel_max_ = 0;
   milliseconds heartbeat_{0}; ///< 0: none
   std::map<channel_number, std::unique_ptr<channel>> channels_;

@@ -59,7 +59,7 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   auto why = co_await made->open(credit());
   if (why)
     co_return why;
-  const auto noted = co_await scope_.all.queues.note_consumer(queue);
+  const auto noted = co_await scope_.all.at_home(scope_.all.queues.note_consumer(queue));
   if (!noted) {
     made->close(leaving::closed);
     co_return refusal_of(noted.error());
@@ -173,7 +173,6 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
         to.u32(static_cast<std::uint32_t>(std::min<std::uint64_t>(*ready, UINT32_MAX)));
     }
     write_content(client.out(), scope_.number, what, client.frame_max);
-    client.who.visitor().charge_delivered(which.what.bytes);
     if (no_ack)
       return from->settle(which, settle_kind::ack);
     const auto deadline = scope_.all.on().now() + patience_of(*from);
@@ -230,7 +229,7 @@ void consuming::deliver_waiting() {
     if (const auto each = find(number))
       line_up(*each);
   while (const auto from = scope_.failed ? nullptr : next_in_line()) {
-    if (client.who.visitor().delivery_wait().count() > 0)
+    if (client.user().delivery_wait().count() > 0)
       return; // a tick goes on
     waits_for_room_ = !client.has_room();
     if (waits_for_room_)
@@ -373,7 +372,7 @@ task<verdict> consuming::get(basic_get what, queue_ptr queue) {
   auto& sessions = scope_.all.sessions;
   while (!scope_.client.has_room())
     co_await scope_.client.room.next();
-  if (const auto wait = scope_.client.who.visitor().delivery_wait(); wait.count() > 0)
+  if (const auto wait = scope_.client.user().delivery_wait(); wait.count() > 0)
     co_await sessions.sleep(wait);
   for (const auto until = sessions.deadline(); !scope_.client.is_mute && !scope_.failed;) {
     auto why = co_await open_getter(queue);
@@ -381,10 +380,10 @@ task<verdict> consuming::get(basic_get what, queue_ptr queue) {
       co_return why;
     getters_[queue->name].second = until; // it is not idle while it is asked
     const auto from = getters_[queue->name].first;
-    client_answer told = failure{ec::stopping, "the queue's session has ended; try again"};
+    result<taken_message> told = failure{ec::stopping, "the queue's session has ended; try again"};
     if (from->is_open())
       told = co_await from->take();
-    const auto* const taken = std::get_if<taken_message>(&told);
+    const auto* const taken = told ? &*told : nullptr;
     const bool is_empty = taken && !taken->offset;
     const bool is_written = taken && !is_empty && from->has_waiting() && !scope_.client.is_mute &&
                             deliver(from, what.no_ack, taken->ready);
@@ -394,7 +393,7 @@ task<verdict> consuming::get(basic_get what, queue_ptr queue) {
     if (is_empty || is_written)
       break;
     if (!taken && sessions.on().now() >= until)
-      co_return refusal_of(*failure_in(told));
+      co_return refusal_of(told.error());
     if (!taken)
       co_await sessions.sleep(take_again);
   }

@@ -16,7 +16,7 @@ struct found_queue {
 class declaring {
 public:
   explicit declaring(channel_scope& scope)
-      : scope_{scope}, all_{scope.all}, who_{scope.client.who} {}
+      : scope_{scope}, all_{scope.all}, client_{scope.client} {}
 
   [[nodiscard]] task<verdict> serve(exchange_declare what);
   [[nodiscard]] task<verdict> serve(exchange_delete what);
@@ -47,7 +47,7 @@ private:
 
   channel_scope& scope_;
   broker& all_;
-  guest& who_;
+  client_scope& client_;
 };
 
 /// The grant for a deed to the queue or exchange of that name.

@@ -21,19 +21,19 @@ task<verdict> declaring::create(exchange_record wish) {
     co_return refusal{reply::access_refused, "exchange name '" + escaped(wish.name) +
                                                  "' contains reserved prefix '" +
                                                  wish.name.substr(0, wish.name.find('.')) + ".*'"};
-  auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
+  auto why = co_await client_.permit(need_of(need::kind::manage, wish.name));
   if (!why && wish.alternate && wish.alternate->empty())
     why = not_for_default();
   if (!why && wish.alternate == topics_exchange)
     why = refusal{reply::precondition_failed, "the exchange " + std::string{topics_exchange} +
                                                   " cannot be an alternate exchange"};
   if (!why && wish.alternate)
-    why = co_await who_.permit(need_of(need::kind::publish, *wish.alternate));
+    why = co_await client_.permit(need_of(need::kind::publish, *wish.alternate));
   if (!why) {
-    const auto made = co_await all_.exchanges.create(wish);
+    const auto made = co_await all_.at_home(all_.exchanges.create(wish));
     why = made ? difference(**made, wish) : refusal_of(made.error());
   }
-  who_.note("exchange declare " + escaped(wish.name), why);
+  client_.note("exchange declare " + escaped(wish.name), why);
   co_return why;
 }
 
@@ -47,10 +47,10 @@ task<verdict> declaring::serve(exchange_declare what) {
   auto why = what.passive ? verdict{} : read_terms(wish);
   if (why)
     co_return why;
-  const auto known = co_await all_.records.catch_up();
-  auto found = all_.view().find_exchange(what.name);
+  const auto known = co_await all_.catch_up();
+  auto found = all_.view()->find_exchange(what.name);
   if (found && !what.passive && known == freshness::fresh && !difference(*found, wish))
-    found = co_await all_.exchanges.redeclare(found);
+    found = co_await all_.at_home(all_.exchanges.redeclare(found));
   if (what.passive && !found)
     why = missing(named("exchange", what.name), known);
   else if (!found)
@@ -68,18 +68,18 @@ task<verdict> declaring::serve(exchange_delete what) {
   if (is_reserved(what.name))
     co_return refusal{reply::access_refused,
                       "deletion of system " + named("exchange", what.name) + " not allowed"};
-  auto why = co_await who_.permit(need_of(need::kind::manage, what.name));
-  const auto known = co_await all_.records.catch_up();
-  const auto found = all_.view().find_exchange(what.name);
+  auto why = co_await client_.permit(need_of(need::kind::manage, what.name));
+  const auto known = co_await all_.catch_up();
+  const auto found = all_.view()->find_exchange(what.name);
   if (!why && !found && known != freshness::fresh)
     why = missing(named("exchange", what.name), known);
-  if (!why && found && what.if_unused && !all_.view().bindings_from(found->id).empty())
+  if (!why && found && what.if_unused && !all_.view()->bindings_from(found->id).empty())
     why = refusal{reply::precondition_failed, named("exchange", what.name) + " in use"};
   if (!why && found) {
-    const auto removed = co_await all_.exchanges.remove(found);
+    const auto removed = co_await all_.at_home(all_.exchanges.remove(found));
     why = verdict_of(removed);
   }
-  who_.note("exchange delete " + escaped(what.name), why);
+  client_.note("exchange delete " + escaped(what.name), why);
   if (!why && !what.no_wait)
     scope_.answer(id::exchange_delete_ok);
   co_return why;
@@ -89,8 +89,8 @@ task<verdict> declaring::serve(exchange_delete what) {
 
 task<verdict> declaring::find_destination(binding_change what, std::optional<entity_id>& into) {
   if (!what.is_to_queue) {
-    auto why = co_await who_.permit(need_of(need::kind::publish, what.destination));
-    if (const auto found = all_.view().find_exchange(what.destination))
+    auto why = co_await client_.permit(need_of(need::kind::publish, what.destination));
+    if (const auto found = all_.view()->find_exchange(what.destination))
       into = found->id;
     else if (!why)
       why = refusal{reply::not_found, "no " + named("exchange", what.destination)};
@@ -104,7 +104,7 @@ task<verdict> declaring::find_destination(binding_change what, std::optional<ent
                       named("queue", found.queue->name) + " is a group of a topic, and cannot be " +
                           "bound: publish through the exchange " + std::string{topics_exchange}};
   into = found.queue->id;
-  co_return co_await who_.permit(need_of(need::kind::publish, found.queue->name));
+  co_return co_await client_.permit(need_of(need::kind::publish, found.queue->name));
 }
 
 task<verdict> declaring::change(binding_change what) {
@@ -115,18 +115,18 @@ task<verdict> declaring::change(binding_change what) {
     co_return refusal{reply::access_refused, "the exchange " + std::string{topics_exchange} +
                                                  " takes no bindings: consume 'TOPIC/GROUP'"};
   // An old view could have a binding that is gone, or lack one that is there.
-  const auto known = co_await all_.records.catch_up();
+  const auto known = co_await all_.catch_up();
   if (known != freshness::fresh)
     co_return refusal{
         reply::connection_forced,
         "this node cannot reach the coordinator, which stores the bindings; try again"};
   verdict why;
-  if (!who_.may(need_of(need::kind::manage, what.source)))
-    why = co_await who_.permit(need_of(need::kind::read, what.source));
+  if (!client_.user().may(need_of(need::kind::manage, what.source)))
+    why = co_await client_.permit(need_of(need::kind::read, what.source));
   std::optional<entity_id> destination;
   if (!why)
     why = co_await find_destination(what, destination);
-  const auto source = all_.view().find_exchange(what.source);
+  const auto source = all_.view()->find_exchange(what.source);
   if (!why && !source)
     why = refusal{reply::not_found, "no " + named("exchange", what.source)};
   if (why) // what is not there is not bound either
@@ -137,17 +137,17 @@ task<verdict> declaring::change(binding_change what) {
                                std::string{what.arguments}};
   result<void> changed;
   if (!what.binds)
-    changed = co_await all_.exchanges.unbind(binding);
+    changed = co_await all_.at_home(all_.exchanges.unbind(binding));
   else if (why = check_binding(*source, what.arguments, what.routing_key); !why)
-    changed = co_await all_.exchanges.bind(binding);
+    changed = co_await all_.at_home(all_.exchanges.bind(binding));
   co_return why ? why : verdict_of(changed);
 }
 
 task<verdict> declaring::serve(binding_change what) {
   auto why = co_await change(what);
-  who_.note((what.binds ? "bind " : "unbind ") + escaped(what.source) + " to " +
-                escaped(what.destination) + " by " + escaped(what.routing_key),
-            why);
+  client_.note((what.binds ? "bind " : "unbind ") + escaped(what.source) + " to " +
+                   escaped(what.destination) + " by " + escaped(what.routing_key),
+               why);
   const auto of_queue = what.binds ? id::queue_bind_ok : id::queue_unbind_ok;
   const auto of_exchange = what.binds ? id::exchange_bind_ok : id::exchange_unbind_ok;
   if (!why && !what.no_wait)

@@ -44,13 +44,13 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
   const std::string meant{name.empty() ? scope_.last_queue : name};
   if (meant.empty())
     co_return found_queue{nullptr, refusal{reply::not_found, "no previously declared queue"}};
-  const auto known = co_await all_.records.catch_up();
-  const auto found = co_await all_.queues.find(meant);
+  const auto known = co_await all_.catch_up();
+  const auto found = co_await all_.at_home(all_.queues.find(meant));
   if (!found)
     co_return found_queue{nullptr, refusal_of(found.error())};
   const auto queue = *found;
   const auto needed = queue ? need{to, queue->topic, queue->group} : need_of(to, meant);
-  auto why = co_await who_.permit(needed);
+  auto why = co_await client_.permit(needed);
   if (!why && !queue)
     why = missing(named("queue", meant), known);
   if (!why && queue->owner && queue->owner != scope_.client.owner)
@@ -61,46 +61,46 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
 // ---- Declaring ----------------------------------------------------------------------------------
 
 task<found_queue> declaring::create(queue_record wish) {
-  auto why = co_await who_.permit(need_of(need::kind::manage, wish.name));
+  auto why = co_await client_.permit(need_of(need::kind::manage, wish.name));
   if (why && wish.name.starts_with("amq."))
     why->words =
         "the node generates this queue's name, so this user needs `manage` and `consume` on '" +
         std::string{wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-"} + "*'";
   if (!why && wish.terms.dead_letter_exchange)
-    why = co_await who_.permit(need_for_letters(wish.terms));
+    why = co_await client_.permit(need_for_letters(wish.terms));
   if (why)
     co_return found_queue{nullptr, why};
   if (wish.owner)
     scope_.client.exclusive_queues.insert(wish.name); // first, for the connection may end meanwhile
-  const queue_desk::topic_maker maker = std::bind_front(&guest::ask, &who_);
-  const auto made = co_await all_.queues.create(wish, maker);
+  const auto maker = client_.topic_maker();
+  const auto made = co_await all_.at_home(all_.queues.create(wish, maker));
   co_return made ? found_queue{*made, {}} : found_queue{nullptr, refusal_of(made.error())};
 }
 
 /// Declaring a group makes it, so that it gets what is published from now on.
 task<verdict> declaring::join(queue_ptr group) {
   const need needed{need::kind::consume, group->topic, group->group};
-  auto why = co_await who_.permit(needed);
+  auto why = co_await client_.permit(needed);
   if (why)
     co_return why;
   const admin_call call = set_group_call{group->topic, group->group, {}};
-  const auto told = co_await all_.queues.ask(group, call);
+  const auto told = co_await all_.at_home(all_.queues.ask(group, call));
   co_return failure_in(told) ? refusal_of(*failure_in(told)) : verdict{};
 }
 
 task<verdict> declaring::permit_declaring(std::string name) {
   auto enough = need_of(need::kind::manage, name);
-  if (who_.may(need_of(need::kind::know, name)))
+  if (client_.user().may(need_of(need::kind::know, name)))
     co_return std::nullopt;
-  co_await all_.records.catch_up();
-  const auto found = co_await all_.queues.find(name);
+  co_await all_.catch_up();
+  const auto found = co_await all_.at_home(all_.queues.find(name));
   if (found && *found && !(*found)->is_declared())
     enough = {need::kind::consume, (*found)->topic, (*found)->group};
   const need least{need::kind::know, enough.topic, enough.group};
   verdict why;
-  if (found && !who_.may(least))
-    why = co_await who_.permit(enough);
-  co_return who_.may(least) ? verdict{} : why;
+  if (found && !client_.user().may(least))
+    why = co_await client_.permit(enough);
+  co_return client_.user().may(least) ? verdict{} : why;
 }
 
 task<found_queue> declaring::find_or_create(queue_record wish) {
@@ -116,7 +116,7 @@ task<found_queue> declaring::find_or_create(queue_record wish) {
   }
   bool has_gone = false;
   if (found.queue && difference(*found.queue, wish)) // a record may have outlived its topic
-    has_gone = co_await all_.queues.is_gone(found.queue);
+    has_gone = co_await all_.at_home(all_.queues.is_gone(found.queue));
   if (has_gone || (!found.queue && found.why->code == reply::not_found)) {
     if (wish.name.starts_with("amq."))
       found.why = refusal{reply::access_refused, "queue name '" + escaped(wish.name) +
@@ -168,8 +168,8 @@ task<verdict> declaring::serve(queue_declare what) {
     if (found.why)
       co_return found.why;
     if (!what.passive)
-      co_await all_.queues.note_declaration(found.queue);
-    const auto counted = co_await all_.queues.count(found.queue, use);
+      co_await all_.at_home(all_.queues.note_declaration(found.queue));
+    const auto counted = co_await all_.at_home(all_.queues.count(found.queue, use));
     if (!counted && counted.error().code == ec::unknown_topic && tries < declarations_max)
       continue;
     if (!counted)
@@ -197,7 +197,7 @@ task<found_queue> declaring::make_reply_queue(basic_consume what) {
                           .owner = scope_.client.owner};
   auto made = co_await create(wish);
   if (!made.why)
-    made.why = co_await who_.permit(need_of(need::kind::consume, wish.name));
+    made.why = co_await client_.permit(need_of(need::kind::consume, wish.name));
   if (!made.why)
     scope_.reply_to = wish.name;
   co_return made;
@@ -217,7 +217,7 @@ task<verdict> declaring::serve(queue_purge what) {
     if (only_looks)
       purge.wish.before = message_offset{UINT64_MAX};
     const admin_call call = purge;
-    const auto told = co_await all_.queues.ask(found.queue, call);
+    const auto told = co_await all_.at_home(all_.queues.ask(found.queue, call));
     const auto* const why = failure_in(told);
     if (why && (why->code == ec::unknown_partition || why->code == ec::unknown_group))
       break;
@@ -229,7 +229,7 @@ task<verdict> declaring::serve(queue_purge what) {
       purged += result.groups.front().messages;
     purge.partition += only_looks ? 0 : 1;
   }
-  who_.note("queue purge " + escaped(found.queue->name), {});
+  client_.note("queue purge " + escaped(found.queue->name), {});
   if (!what.no_wait)
     scope_.write(id::queue_purge_ok).u32(shown_count(purged));
   co_return std::nullopt;
@@ -244,14 +244,14 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
                       whose + " is a group of a topic: delete it without if-empty and if-unused"};
   if (!queue->is_declared()) {
     const admin_call call = delete_group_call{queue->topic, queue->group};
-    const auto told = co_await all_.queues.ask(queue, call);
+    const auto told = co_await all_.at_home(all_.queues.ask(queue, call));
     const auto* const why = failure_in(told);
     co_return why && why->code != ec::unknown_group ? refusal_of(*why) : verdict{};
   }
   close_wish wish{.if_empty = what.if_empty, .if_no_letters = what.if_empty};
   if (what.if_unused)
     wish.if_unused_for = milliseconds{0};
-  const auto removed = co_await all_.queues.remove(queue, wish);
+  const auto removed = co_await all_.at_home(all_.queues.remove(queue, wish));
   if (!removed)
     co_return refusal_of(removed.error());
   if (*removed != close_verdict::closed)
@@ -268,10 +268,10 @@ task<verdict> declaring::serve(queue_delete what) {
   std::uint64_t ready = 0;
   if (found.queue) {
     const count_wish looking;
-    const auto counted = co_await all_.queues.count(found.queue, looking);
+    const auto counted = co_await all_.at_home(all_.queues.count(found.queue, looking));
     ready = counted ? counted->ready : 0;
     auto why = co_await remove(found.queue, what);
-    who_.note("queue delete " + escaped(found.queue->name), why);
+    client_.note("queue delete " + escaped(found.queue->name), why);
     if (why)
       co_return why;
   }
@@ -283,7 +283,7 @@ task<verdict> declaring::serve(queue_delete what) {
 task<> declaring::consumer_left(queue_ptr queue, milliseconds left_at) {
   if (!queue || !queue->auto_delete || !queue->is_declared() || all_.is_stopping)
     co_return;
-  const bool is_gone = co_await all_.queues.retire_if_abandoned(queue, left_at);
+  const bool is_gone = co_await all_.at_home(all_.queues.retire_if_abandoned(queue, left_at));
   if (is_gone)
     scope_.client.exclusive_queues.erase(queue->name);
 }

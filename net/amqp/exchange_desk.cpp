@@ -87,8 +87,8 @@ task<result<void>> exchange_desk::remove_if_unused(entity_id which, unbinding by
       co_return written.error();
     if (!*written)
       continue;
-    bridge_.on().log("the auto-delete exchange '" + escaped(found->name) +
-                     "' is deleted: its last binding was removed");
+    bridge_.log("the auto-delete exchange '" + escaped(found->name) +
+                "' is deleted: its last binding was removed");
     co_return co_await unbind_both_ends(which, by);
   }
   co_return result<void>{};

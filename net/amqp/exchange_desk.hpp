@@ -1,4 +1,4 @@
-// Makes and deletes exchanges and bindings. Grants are the caller's matter. On the loop.
+// Makes and deletes exchanges and bindings. Grants are the caller's matter. On the first loop.
 #pragma once
 
 #include "net/amqp/catalog.hpp"

@@ -1,15 +1,14 @@
-// AMQP 0-9-1 for a node's server. Source: docs/amqp.md.
+// AMQP 0-9-1 for a node's frontend. Source: docs/amqp.md.
 #pragma once
 
-#include "actors/context.hpp"
 #include "net/amqp/gateway_settings.hpp"
-#include "net/rpc/rpc_server.hpp"
+#include "net/frontend/server.hpp"
 
 namespace waybill::amqp {
 
-/// Sets `make_gateway`. The gateway runs even where nothing listens for it, because each node looks
-/// after the queues that it leads. `system` outlives the server.
-void add_gateway(rpc::server_options& to, caf::actor_system& system, context_ptr node,
-                 gateway_settings settings);
+/// The gateway runs even without a listener, because each node looks after the queues that it
+/// leads.
+[[nodiscard]] frontend::protocol_entry make_protocol(gateway_settings settings,
+                                                     std::vector<frontend::listener> listeners);
 
 } // namespace waybill::amqp

@@ -127,7 +127,7 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
       waiter->one_less();
     else
       out_.send(each, partition,
-                {std::make_shared<arrival>(waiter, each->topic, bridge_.counts()), content,
+                {std::make_shared<arrival>(waiter, each->topic, out_.counts()), content,
                  spans_of(given, each->terms, delay)});
 }
 

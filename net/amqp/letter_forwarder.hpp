@@ -1,5 +1,5 @@
 // Sends a queue's dead letters on to its dead-letter exchange, and removes those that have expired
-// without one. On the loop. Source: docs/amqp.md.
+// without one. On the first loop. Source: docs/amqp.md.
 //
 // A letter is removed only after every queue on its way has committed it. So none is lost. If this
 // node ends between the two steps, the next leader's node sends it again.

@@ -1,9 +1,10 @@
-// Carries the messages of all AMQP clients of this node into their partitions: one producer session
-// for each, so that a thousand clients share one sync. The host of `publish_lane`. On the loop.
+// Carries the messages of one loop's AMQP clients into their queues, through the frontend's
+// appender, and decides what becomes of them when a queue has gone. On that loop.
 #pragma once
 
-#include "actors/rules/amqp/publish_lane.hpp"
+#include "net/amqp/home_loop.hpp"
 #include "net/amqp/queue_desk.hpp"
+#include "net/frontend/appender.hpp"
 
 namespace waybill::amqp {
 
@@ -15,37 +16,31 @@ struct plain_topic {
 
 class publisher {
 public:
-  publisher(bridge& over, catalog& records, queue_desk& queues);
-  ~publisher();
+  publisher(bridge& over, const home_loop& at_home, catalog& records, queue_desk& queues);
 
-  /// The message goes out with all others of this turn of the loop. Its deadline is set here.
+  /// As `partition_writer::append`.
   void send(const queue_ptr& to, std::uint32_t partition, lane_message what);
   /// Null: `look_up` has not found it, or it has gone since.
   [[nodiscard]] const plain_topic* known_topic(std::string_view name) const;
   /// @errors `unknown_topic`, once the coordinator agrees
   [[nodiscard]] task<result<void>> look_up(std::string topic);
-  /// Gives up late messages, and closes producers that are idle.
-  void tick();
+  void tick() { out_.tick(); }
+
+  /// This loop's edge counts. The node sees them after `report_counts`.
+  [[nodiscard]] gateway_counts& counts() { return out_.counts(); }
+  void report_counts() { out_.report_counts(edge_protocol::amqp); }
 
 private:
-  class writer;
-  using place = std::pair<topic_id, std::uint32_t>;
-  void flush();
-  void feed_starved();
-  void flush_soon(const place& which);
-  /// The writer's topic is gone.
+  [[nodiscard]] task<> handle_missing_topic(queue_ptr queue, publish_lane& lane);
+  /// The queue's topic is gone.
   void abandon(const queue_ptr& queue, std::vector<lane_message> messages);
 
   bridge& bridge_;
+  const home_loop& at_home_;
   catalog& records_;
   queue_desk& queues_;
-  const std::string name_; ///< of every producer
   std::map<std::string, plain_topic, std::less<>> topics_;
-  std::map<place, std::unique_ptr<writer>> writers_;
-  std::vector<place> due_;
-  /// Writers that wait for memory for a batch, the longest first. A message to many queues is
-  /// serialised for a few of them at a time.
-  std::deque<place> starved_;
+  frontend::appender out_;
 };
 
 } // namespace waybill::amqp

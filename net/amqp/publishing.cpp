@@ -69,7 +69,7 @@ private:
     if (!why_)
       tally_.confirmed();
     if (why_ && confirms_)
-      scope->client.who.tell("a message gets basic.nack: " + why_->detail);
+      scope->client.socket.log_refusal("a message gets basic.nack: " + why_->detail);
     else if (why_ && scope->is_transactional)
       scope->incomplete = why_;
     else if (why_) // closing is the only word that such a client hears
@@ -104,7 +104,7 @@ private:
 
   const bool is_mandatory_;
   const std::shared_ptr<channel_scope*> scope_;
-  publish_tally tally_{(*scope_)->all.sessions.counts()};
+  publish_tally tally_{(*scope_)->all.out.counts()};
   std::shared_ptr<confirm_window> confirms_;
   std::uint64_t number_ = 0;
   open_calls::round in_channel_, in_connection_;
@@ -132,7 +132,7 @@ verdict publishing::take_header(std::string_view payload) {
   }
   if (!given)
     return refusal{reply::syntax_error, "the content header of a message is malformed"};
-  if (auto why = check_properties(*given, scope_.client.user))
+  if (auto why = check_properties(*given, scope_.client.user_name))
     return why;
   if (auto why = message.exchange() == topics_exchange ? check_key(*given) : std::nullopt)
     return why;
@@ -198,28 +198,28 @@ std::vector<need> publishing::needs() const {
 }
 
 bool publishing::is_permitted() {
-  auto& visitor = scope_.client.who.visitor();
+  const auto& user = scope_.client.user();
   const auto asked = needs();
-  if (asked.size() == 1 && permitted_at_ == visitor.reviews() && permitted_ == asked.front().topic)
+  if (asked.size() == 1 && permitted_at_ == user.reviews() && permitted_ == asked.front().topic)
     return true;
-  if (!visitor.may(asked))
+  if (!user.may(asked))
     return false;
   permitted_ = asked.front().topic;
-  permitted_at_ = visitor.reviews();
+  permitted_at_ = user.reviews();
   return true;
 }
 
 /// Where the default exchange finds no queue, a topic of that name takes the message. So a queue
 /// still gets its messages after the coordinator has lost its record.
-publishing::way publishing::way_from(const exchange_record& exchange) {
+publishing::way publishing::way_from(const exchange_record& exchange,
+                                     const catalog::locked_view& view) {
   const auto key = current_->message.routing_key();
   const auto headers = current_->given->headers();
   const bool is_to_topic = exchange.name == topics_exchange;
   way found;
   if (!is_to_topic)
-    found = {scope_.all.view().route_of(exchange, routing_keys(key, headers), headers)};
-  if (!is_to_topic &&
-      (!found.queues.empty() || !exchange.name.empty() || scope_.all.view().find_queue(key)))
+    found = {view->route_of(exchange, routing_keys(key, headers), headers)};
+  if (!is_to_topic && (!found.queues.empty() || !exchange.name.empty() || view->find_queue(key)))
     return found;
   if (const auto* const topic =
           scope_.all.out.known_topic(is_to_topic ? std::string{key} : topic_of(key))) {
@@ -231,36 +231,50 @@ publishing::way publishing::way_from(const exchange_record& exchange) {
 
 /// After a loss of the coordinator's data, only a message for one named queue or topic is sure to
 /// reach all that it should.
-bool publishing::may_lack_routes(const exchange_record& exchange, const way& to) const {
-  if (!scope_.all.records.may_lack_routes() || exchange.name == topics_exchange)
+bool publishing::may_lack_routes(const exchange_record& exchange, const way& to,
+                                 catalog::view_status status) const {
+  if (!status.may_lack_routes || exchange.name == topics_exchange)
     return false;
   const auto keys = routing_keys(current_->message.routing_key(), current_->given->headers());
   return !exchange.name.empty() || keys.size() > 1 || to.queues.empty() ||
          !to.queues.front()->is_declared();
 }
 
-bool publishing::send_at_once(frame_place place) {
-  if (scope_.client.declarations.has_open_before(place.declarations))
-    return false;
-  const auto exchange = scope_.all.view().find_exchange(current_->message.exchange());
-  if (!exchange || exchange->internal || !is_permitted())
-    return false;
-  auto to = way_from(*exchange);
-  if (may_lack_routes(*exchange, to))
-    return false;
-  const auto known = scope_.all.records.freshness_at(place.read);
+bool publishing::has_no_way(const exchange_record& exchange) {
+  return way_from(exchange, scope_.all.view()).queues.empty();
+}
+
+/// The route, and whether it can be trusted, come from one state of the view.
+std::optional<publishing::way> publishing::sure_way(read_mark read) {
+  const auto view = scope_.all.view();
+  const auto exchange = view->find_exchange(current_->message.exchange());
+  if (!exchange || exchange->internal)
+    return std::nullopt;
+  auto to = way_from(*exchange, view);
+  if (may_lack_routes(*exchange, to, view.status()))
+    return std::nullopt;
+  const auto known = scope_.all.records.freshness_at(read);
   if (to.queues.empty() &&
       (known == freshness::unknown || exchange->name.empty() || exchange->name == topics_exchange))
+    return std::nullopt;
+  to.is_doubtful = known == freshness::doubtful || view.status().is_alone;
+  return to;
+}
+
+bool publishing::send_at_once(frame_place place) {
+  if (scope_.client.declarations.has_open_before(place.declarations) || !is_permitted())
     return false;
-  ship(std::move(to), known);
-  return true;
+  auto to = sure_way(place.read);
+  if (to)
+    ship(*std::move(to));
+  return to.has_value();
 }
 
 /// A mistyped topic is an error, where a mistyped routing key is none.
 task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
   const std::string key{current_->message.routing_key()};
   if (exchange->name.empty()) {
-    const auto named_so = co_await scope_.all.queues.find(key);
+    const auto named_so = co_await scope_.all.at_home(scope_.all.queues.find(key));
     if (named_so && *named_so && !(*named_so)->is_declared())
       co_return refusal{reply::precondition_failed,
                         named("queue", key) + " is a group of a topic: publish through the " +
@@ -272,10 +286,10 @@ task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
     if (!failure_in(told))
       is_known = co_await scope_.all.out.look_up(topic_of(key));
     else if (failure_in(told)->code == ec::unknown_topic)
-      is_known = co_await scope_.all.queues.check_not_lost(topic_of(key));
+      is_known = co_await scope_.all.at_home(scope_.all.queues.check_not_lost(topic_of(key)));
     else
       is_known = *failure_in(told);
-    if (!is_known && retry_can_help(is_known.error().code) && way_from(*exchange).queues.empty())
+    if (!is_known && retry_can_help(is_known.error().code) && has_no_way(*exchange))
       current_->refuse(is_known.error());
     co_return std::nullopt;
   }
@@ -296,41 +310,53 @@ task<verdict> publishing::send(frame_place place) {
   co_await scope_.client.declarations.ended_before(place.declarations);
   const auto asked = needs();
   for (const auto& each : asked) {
-    auto why = co_await scope_.client.who.permit(each);
+    auto why = co_await scope_.client.permit(each);
     if (why)
       co_return why;
   }
-  const auto known = co_await scope_.all.records.catch_up(place.read);
+  const auto known = co_await scope_.all.catch_up(place.read);
   const auto name = current_->message.exchange();
-  const auto exchange = scope_.all.view().find_exchange(name);
-  if (!exchange)
-    co_return missing(named("exchange", name), known);
-  if (exchange->internal)
-    co_return refusal{reply::access_refused,
-                      "cannot publish to internal " + named("exchange", name)};
-  if ((name.empty() || name == topics_exchange) && way_from(*exchange).queues.empty()) {
+  const auto exchange = scope_.all.view()->find_exchange(name);
+  if (exchange && (name.empty() || name == topics_exchange) && has_no_way(*exchange)) {
     auto why = co_await look_up_topic(exchange);
     if (why)
       co_return why;
   }
-  auto to = way_from(*exchange);
-  if (to.queues.empty() && name == topics_exchange)
-    co_return refusal{reply::not_found, "no " + named("topic", current_->message.routing_key())};
-  if (may_lack_routes(*exchange, to)) {
-    current_->refuse(catalog::out_of_step());
-    to.queues.clear();
-  }
-  ship(std::move(to), known);
-  co_return std::nullopt;
+  co_return route_and_ship(known);
 }
 
-void publishing::ship(way to, freshness known) {
+/// The exchange and its bindings come from one state of the view.
+verdict publishing::route_and_ship(freshness known) {
+  const auto name = current_->message.exchange();
+  way to;
+  {
+    const auto view = scope_.all.view();
+    const auto exchange = view->find_exchange(name);
+    if (!exchange)
+      return missing(named("exchange", name), known);
+    if (exchange->internal)
+      return refusal{reply::access_refused,
+                     "cannot publish to internal " + named("exchange", name)};
+    to = way_from(*exchange, view);
+    if (to.queues.empty() && name == topics_exchange)
+      return refusal{reply::not_found, "no " + named("topic", current_->message.routing_key())};
+    if (may_lack_routes(*exchange, to, view.status())) {
+      current_->refuse(catalog::out_of_step());
+      to.queues.clear();
+    }
+    to.is_doubtful = known == freshness::doubtful || view.status().is_alone;
+  }
+  ship(std::move(to));
+  return std::nullopt;
+}
+
+void publishing::ship(way to) {
   if (auto why = to.is_delayed ? check_delay(*current_->given) : std::nullopt)
     return scope_.fail({*std::move(why), id::basic_publish});
   auto& client = scope_.client;
   const auto what = std::move(current_);
   if (to.queues.empty()) {
-    what->is_doubtful = known == freshness::doubtful || scope_.all.records.is_alone();
+    what->is_doubtful = to.is_doubtful;
   } else if (const auto headers = what->given->headers(); find_field(headers, "BCC")) {
     const auto open_headers = without_field(headers, "BCC");
     (*what->given)[property::headers] = open_headers;
@@ -341,7 +367,7 @@ void publishing::ship(way to, freshness known) {
   what->weight += further;
   what->memory.resize(what->weight);
   client.gathered_bytes += further;
-  if (const auto wait = client.who.visitor().charge_published(what->body_bytes); wait.count() > 0)
+  if (const auto wait = client.user().charge_published(what->body_bytes); wait.count() > 0)
     client.reads_from = scope_.all.on().now() + wait;
   if (scope_.is_transactional)
     uncommitted_.emplace_back(what, std::move(to));
@@ -391,7 +417,7 @@ void publishing::drop_gathered() {
 
 void publishing::flush() {
   ++turns_;
-  scope_.all.sessions.report_counts();
+  scope_.all.out.report_counts();
   if (confirms_)
     for (const auto& each : confirms_->take_answers())
       scope_.write(each.what == confirm_window::fate::stored ? id::basic_ack : id::basic_nack)

@@ -47,14 +47,20 @@ private:
   class publication;
   struct way : route {
     std::uint32_t partition = 0;
+    bool is_doubtful = false; ///< this node may not know all bindings
   };
   [[nodiscard]] verdict take_header(std::string_view payload);
   [[nodiscard]] std::vector<need> needs() const;
   [[nodiscard]] bool is_permitted();
-  [[nodiscard]] way way_from(const exchange_record& exchange);
-  [[nodiscard]] bool may_lack_routes(const exchange_record& exchange, const way& to) const;
+  [[nodiscard]] way way_from(const exchange_record& exchange, const catalog::locked_view& view);
+  [[nodiscard]] bool has_no_way(const exchange_record& exchange);
+  /// None: `send` has to find it.
+  [[nodiscard]] std::optional<way> sure_way(read_mark read);
+  [[nodiscard]] bool may_lack_routes(const exchange_record& exchange, const way& to,
+                                     catalog::view_status status) const;
   [[nodiscard]] task<verdict> look_up_topic(exchange_ptr exchange);
-  void ship(way to, freshness known);
+  [[nodiscard]] verdict route_and_ship(freshness known);
+  void ship(way to);
   void start(const std::shared_ptr<publication>& what, const way& to, std::uint64_t transaction);
 
   channel_scope& scope_;

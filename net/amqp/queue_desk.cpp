@@ -24,15 +24,25 @@ bool was_queue(const group_policy& of) { return of.factor == 1.0 && of.jitter ==
 // ---- Owners -------------------------------------------------------------------------------------
 
 queue_owner queue_desk::enters() {
+  const std::lock_guard lock{connections_guard_};
   connections_.insert(++last_connection_);
   return {bridge_.node().node, bridge_.node().process, last_connection_};
+}
+
+void queue_desk::leaves(const queue_owner& who) {
+  const std::lock_guard lock{connections_guard_};
+  connections_.erase(who.connection);
+}
+
+bool queue_desk::is_connected(std::uint64_t connection) {
+  const std::lock_guard lock{connections_guard_};
+  return connections_.contains(connection);
 }
 
 task<queue_desk::life> queue_desk::life_of(queue_owner who) {
   const auto& here = bridge_.node();
   if (who.node == here.node || !here.cluster.is_clustered)
-    co_return who.process == here.process&& connections_.contains(who.connection) ? life::alive
-                                                                                  : life::dead;
+    co_return who.process == here.process&& is_connected(who.connection) ? life::alive : life::dead;
   const auto found = co_await records_.get(node_key(who.node));
   if (!found || !records_.is_in_step()) // a backup names processes that have long ended
     co_return life::alive;

@@ -1,5 +1,5 @@
 // Makes, finds, counts and deletes queues: a record, and a topic of one partition with one group.
-// Grants are the caller's matter. On the loop. Source: docs/amqp.md.
+// Grants are the caller's matter. On the first loop. Source: docs/amqp.md.
 #pragma once
 
 #include "net/amqp/exchange_desk.hpp"
@@ -19,9 +19,9 @@ public:
   queue_desk(bridge& over, catalog& records, exchange_desk& exchanges)
       : bridge_{over}, records_{records}, exchanges_{exchanges} {}
 
-  /// A connection begins; exclusive queues are its own until it `leaves`.
+  /// A connection begins; exclusive queues are its own until it `leaves`. Both on any loop.
   [[nodiscard]] queue_owner enters();
-  void leaves(const queue_owner& who) { connections_.erase(who.connection); }
+  void leaves(const queue_owner& who);
   enum class life : std::uint8_t {
     alive,
     absent, ///< its node has no session with the coordinator
@@ -70,6 +70,7 @@ public:
   [[nodiscard]] task<result<void>> check_not_lost(std::string topic);
 
 private:
+  [[nodiscard]] bool is_connected(std::uint64_t connection);
   /// Null: the name is free, or another queue's by now.
   [[nodiscard]] queue_ptr current(const queue_record& queue) const;
   [[nodiscard]] task<result<queue_ptr>> find_group(std::string name);
@@ -88,6 +89,7 @@ private:
   bridge& bridge_;
   catalog& records_;
   exchange_desk& exchanges_;
+  std::mutex connections_guard_; ///< of the next two
   std::set<std::uint64_t> connections_;
   std::uint64_t last_connection_ = 0;
   std::map<entity_id, milliseconds> declared_at_; ///< of auto-delete queues, lately

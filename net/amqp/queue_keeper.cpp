@@ -23,7 +23,7 @@ queue_keeper::queue_keeper(bridge& over, catalog& records, queue_desk& queues,
                            letter_forwarder& letters)
     : bridge_{over}, records_{records}, queues_{queues}, letters_{letters} {
   over.node().bell.listen(
-      [this, post = over.on().way_in()](const std::string& topic, message_offset from) {
+      [this, post = over.on().make_poster()](const std::string& topic, message_offset from) {
         post([this, topic, from] { rung(topic, from); });
       });
 }
@@ -116,7 +116,7 @@ task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, 
   const auto& place = (*topic)->partitions.front();
   if (!place.leader && !place.out_of_service)
     co_return again_soon; // the bell rings before the supervisor knows the leader
-  if (!place.leader || place.leader.node() != bridge_.system().node())
+  if (!bridge_.on().node().leads(place))
     co_return std::nullopt;
   const auto for_letters = co_await look_at_letters(queue, of);
   if (for_letters && queue->terms.dead_letter_exchange)
@@ -146,8 +146,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
   if (of.waiting_letters && queue->terms.dead_letter_exchange &&
       (!of.alarm || reason != of.reason)) {
     if (!of.alarm)
-      of.alarm.emplace(alarms_to_desk(bridge_.system()), "amqp-letters-waiting", queue->topic,
-                       alarm_level::notice);
+      of.alarm.emplace(bridge_.alarms(), "amqp-letters-waiting", queue->topic, alarm_level::notice);
     of.alarm->raise("dead letters of " + queue->topic + " cannot be forwarded: " + reason);
   }
   of.reason = reason;

@@ -1,6 +1,7 @@
 // Looks after the queues whose partition this node leads: their dead letters, and their end by
 // `x-expires`, by auto-delete, or with their owner. The job moves with the leader, so it needs no
-// election. It also finishes records that were left in the middle of their steps. On the loop.
+// election. It also finishes records that were left in the middle of their steps. On the first
+// loop.
 #pragma once
 
 #include "net/amqp/letter_forwarder.hpp"

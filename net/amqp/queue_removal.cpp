@@ -189,8 +189,8 @@ task<result<close_verdict>> queue_desk::retire(queue_ptr queue, close_wish wish,
   if (!removed)
     co_return removed;
   if (*removed == close_verdict::closed && before && before->stage == queue_stage::ready)
-    bridge_.on().log("the queue '" + escaped(queue->name) +
-                     "' is deleted: " + std::string{cause_text(cause)});
+    bridge_.log("the queue '" + escaped(queue->name) +
+                "' is deleted: " + std::string{cause_text(cause)});
   // Nobody can read the queue any more, so it gets no further messages.
   if (*removed == close_verdict::not_empty && cause == removal_cause::no_owner)
     (void)co_await exchanges_.unbind_all(queue->id, unbinding::cleanup);

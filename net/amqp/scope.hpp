@@ -1,9 +1,10 @@
 // What the parts of one connection share, and what the parts of one channel share. On the loop.
 #pragma once
 
+#include "actors/rules/amqp/methods.hpp"
 #include "net/amqp/broker.hpp"
-#include "net/amqp/guest.hpp"
 #include "net/amqp/open_calls.hpp"
+#include "net/frontend/connection.hpp"
 
 namespace waybill::amqp {
 
@@ -23,8 +24,17 @@ struct frame_place {
 class client_scope {
 public:
   /// @param wake asks for `connection::flush` in a later step of the loop
-  client_scope(broker& of, guest& user, std::function<void()> wake)
-      : all{of}, who{user}, owner{of.queues.enters()}, room{of.on()}, wake_{std::move(wake)} {}
+  client_scope(broker& of, frontend::connection& over, std::function<void()> wake)
+      : all{of}, socket{over}, owner{of.queues.enters()}, room{of.on()}, wake_{std::move(wake)} {}
+
+  /// @pre the client has logged in
+  [[nodiscard]] frontend::client_context& user() const { return *socket.client(); }
+  /// Asks the coordinator before it refuses.
+  [[nodiscard]] task<verdict> permit(need what) const;
+  /// Writes a change of a user with a name into the access log.
+  void note(const std::string& what, const verdict& outcome) const;
+  /// For the first loop, which makes a queue's topic with this user's grants and limits.
+  [[nodiscard]] queue_desk::topic_maker topic_maker() const;
 
   /// Where frames for the client are appended.
   [[nodiscard]] std::string& out() {
@@ -39,13 +49,13 @@ public:
   [[nodiscard]] bool has_room() const { return is_mute || unwritten_bytes() < output_bytes_usual; }
 
   broker& all;
-  guest& who;
+  frontend::connection& socket;
   const queue_owner owner;
-  std::string user; ///< as the client has named it
+  std::string user_name; ///< as the client has named it
   std::size_t frame_max = 2 * frame_max_least;
   bool hears_of_cancels = false;
   std::set<std::string> exclusive_queues;
-  std::uint64_t subscriptions = 0;
+  std::uint64_t last_subscription = 0;
   /// Methods that may give messages a way, in any channel. Later publishes of the connection wait
   /// for them: programs bind on one channel and publish on another without waiting for the answer.
   open_calls declarations{all.on()};

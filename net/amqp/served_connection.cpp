@@ -21,10 +21,10 @@ void bear_untaken_bytes(kj::AsyncIoStream& line) {
 
 } // namespace
 
-served_connection::served_connection(broker& all, rpc::gate& at, kj::Own<kj::AsyncIoStream> socket,
-                                     const rpc::gateway_door& door, all_of_them& among)
-    : served_line{at, kj::mv(socket)}, all_{all}, door_{door}, among_{among} {
-  bear_untaken_bytes(line_);
+served_connection::served_connection(broker& all, frontend::accepted_socket socket,
+                                     all_of_them& among)
+    : frontend::connection{std::move(socket)}, all_{all}, among_{among} {
+  bear_untaken_bytes(stream_);
 }
 
 served_connection::~served_connection() {
@@ -33,12 +33,11 @@ served_connection::~served_connection() {
   among_.erase(this);
 }
 
-kj::Promise<void> served_connection::serve_calls() {
-  guest_.emplace(all_.sessions, gate_, line_);
-  link_.emplace(all_, *guest_, [this] { wake(); });
+kj::Promise<void> served_connection::serve_protocol() {
+  link_.emplace(all_, *this, [this] { wake(); });
   among_.insert(this);
-  if (!line_.secured() && (door_.is_tls_only || !guest_->visitor().is_private_enough())) {
-    guest_->tell("it connected without TLS");
+  if (!is_private_enough()) {
+    log_refusal("it connected without TLS");
     link_->refuse({reply::access_refused, "this port requires TLS: connect with amqps://"});
   }
   auto over = kj::newPromiseAndFulfiller<void>();
@@ -83,7 +82,7 @@ kj::Promise<void> served_connection::read() {
   }
   make_room(needed);
   char* const end = input_.get() + unread_.size();
-  return kj::evalNow([this, end] { return line_.tryRead(end, 1, input_bytes_ - unread_.size()); })
+  return kj::evalNow([this, end] { return stream_.tryRead(end, 1, input_bytes_ - unread_.size()); })
       .catch_([](kj::Exception&&) { return std::size_t{0}; })
       .then([this](std::size_t count) -> kj::Promise<void> {
         if (count == 0) {
@@ -123,7 +122,7 @@ void served_connection::write() {
   writing_ = link_->take_output();
   if (writing_.empty())
     return;
-  write_ = kj::evalNow([this] { return line_.write(writing_.data(), writing_.size()); })
+  write_ = kj::evalNow([this] { return stream_.write(writing_.data(), writing_.size()); })
                .then(
                    [this] {
                      writing_.clear();

@@ -2,25 +2,21 @@
 #pragma once
 
 #include "net/amqp/connection.hpp"
-#include "net/rpc/served_line.hpp"
 
 namespace waybill::amqp {
 
-class served_connection final : public rpc::served_line {
+class served_connection final : public frontend::connection {
 public:
   using all_of_them = std::set<served_connection*>;
-  /// `all`, `at`, `door` and `among` outlive this, which stands in `among` while it serves.
-  served_connection(broker& all, rpc::gate& at, kj::Own<kj::AsyncIoStream> socket,
-                    const rpc::gateway_door& door, all_of_them& among);
+  /// `all` and `among` outlive this, which stands in `among` while it serves.
+  served_connection(broker& all, frontend::accepted_socket socket, all_of_them& among);
   ~served_connection() override;
 
-  [[nodiscard]] bool is_stranger() const override { return !link_ || !link_->has_opened(); }
   /// @pre this stands in `among`
-  [[nodiscard]] connection& link() { return *link_; }
+  [[nodiscard]] amqp::connection& link() { return *link_; }
 
 private:
-  [[nodiscard]] kj::Promise<void> serve_calls() override;
-  [[nodiscard]] rpc::visitor* guest() override { return guest_ ? &guest_->visitor() : nullptr; }
+  [[nodiscard]] kj::Promise<void> serve_protocol() override;
   [[nodiscard]] kj::Promise<void> read();
   void make_room(std::size_t needed);
   void wake();
@@ -28,12 +24,10 @@ private:
   void write();
 
   broker& all_;
-  const rpc::gateway_door& door_;
   all_of_them& among_;
   const std::shared_ptr<served_connection*> alive_ = std::make_shared<served_connection*>(this);
   bool is_woken_ = false;
-  std::optional<amqp::guest> guest_;
-  std::optional<connection> link_;
+  std::optional<amqp::connection> link_;
   std::unique_ptr<char[]> input_;
   std::size_t input_bytes_ = 0;
   /// Of a large buffer. Any other one holds a single frame.

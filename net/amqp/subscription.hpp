@@ -1,11 +1,9 @@
 // One consumer session of a channel: a consumer, or the way by which `basic.get` takes messages of
-// a queue. It keeps what has come and is not written yet, and extends the leases. On the loop.
+// a queue. It sets the credit, gathers settlements, and extends the leases. On the loop.
 #pragma once
 
 #include "actors/rules/delivery/offset_set.hpp"
 #include "net/amqp/scope.hpp"
-
-#include <deque>
 
 namespace waybill::amqp {
 
@@ -22,12 +20,10 @@ struct held_delivery {
   chunk::message what;
 };
 
-class subscription final : private session_listener {
+class subscription final : private frontend::subscription_listener {
 public:
   /// @param news outlives this, and gets its number whenever a `flush` may have work to do
   subscription(channel_scope& scope, std::set<subscription_id>& news, subscription_terms terms);
-  /// An open session is told that its client has vanished.
-  ~subscription();
   subscription(const subscription&) = delete;
   subscription& operator=(const subscription&) = delete;
 
@@ -35,19 +31,19 @@ public:
   [[nodiscard]] subscription_id number() const { return id_; }
   /// @param prefetch 0: as many as the node allows
   [[nodiscard]] task<verdict> open(std::uint32_t prefetch);
-  [[nodiscard]] bool is_open() const { return static_cast<bool>(session_); }
+  [[nodiscard]] bool is_open() const { return source_ && source_->is_open(); }
   /// The node has ended the session: why, once.
   [[nodiscard]] std::optional<failure> take_end() { return std::exchange(ended_, std::nullopt); }
 
   // ---- Messages
-  [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
+  [[nodiscard]] bool has_waiting() const { return source_ && !source_->buffer().empty(); }
   /// Hands the first waiting message to `write`; it is out with the client from then on.
   void pop(const std::function<void(const held_delivery&, const message_view&)>& write);
   /// @pre within `write` of `pop`, with its arguments
   [[nodiscard]] message_place place_of(const held_delivery& which,
                                        const message_view& stored) const;
   /// Asks the leaders for one message; it is waiting by the time of a `taken_message` that has one.
-  [[nodiscard]] pending<client_answer> take();
+  [[nodiscard]] pending<result<taken_message>> take();
   /// Gives back what is waiting, uncounted.
   void give_back_waiting();
   /// Messages that are out with the client.
@@ -79,29 +75,22 @@ public:
   void close(leaving how);
 
 private:
-  struct arrival {
-    chunk what;
-    memory_reservation memory;
-    std::vector<message_view> contents{}; ///< of its batch, once they are needed
-    std::size_t next = 0;
-  };
   struct credit {
     std::uint32_t messages = 0; ///< 0: the session is paused
     std::uint64_t bytes = 0;
   };
-  void delivered(chunks what) override;
-  void settled(std::uint32_t partition, const std::vector<offset_range>& messages) override;
+  void delivered(std::size_t new_chunks) override;
   void leases_ended(std::uint32_t partition) override;
   void ended(const failure& why) override;
 
-  void opened(const pending<result<void>>& then, const client_answer& what);
+  [[nodiscard]] pending<result<frontend::subscription_info>> subscribe();
   [[nodiscard]] std::string consumer_name() const;
-  [[nodiscard]] subscribe_call opening_call();
-  [[nodiscard]] call_id counted_call();
+  /// Counts a call for the channel, until the result is called with its outcome.
+  [[nodiscard]] frontend::callback<result<void>> counted_call();
   [[nodiscard]] credit wanted() const;
   void grant(credit next);
   void send(std::uint32_t partition, settle_request request);
-  void let_go();
+  void extend_leases(const frontend::callback<result<settle_outcome>>& then);
   void note_news();
   void await_leaders();
 
@@ -110,11 +99,8 @@ private:
   bridge& bridge_;
   const subscription_terms terms_;
   const subscription_id id_;
-  call_id opening_;
-  consumer_session_actor session_;
-  std::uint64_t standing_ = 0; ///< its number with the visitor
+  std::unique_ptr<frontend::subscription> source_; ///< null before `open`
   std::optional<failure> ended_;
-  std::deque<arrival> waiting_;
   std::map<std::pair<std::uint32_t, settle_kind>, offset_set> gathered_; ///< by partition
   std::set<std::uint32_t> partitions_;                                   ///< that may have leases
   std::optional<std::pair<std::uint32_t, message_offset>> placeholder_;  ///< of `suspend`

@@ -23,29 +23,6 @@ constexpr milliseconds room_again{10};
 constexpr std::size_t lanes_without_rest = 256;
 constexpr std::chrono::microseconds rest_for_lane{4};
 
-/// The node judged the batch before it took it: this send put nothing into the log.
-bool is_surely_not_taken(ec code) {
-  switch (code) {
-  case ec::overloaded:
-  case ec::disk_full:
-  case ec::partition_offline:
-  case ec::unknown_topic:
-  case ec::unknown_partition:
-  case ec::bad_argument:
-  case ec::message_too_large:
-  case ec::batch_too_large:
-  case ec::malformed_batch:
-  case ec::fenced:
-  case ec::out_of_order:
-  case ec::unknown_producer:
-  case ec::rejected:
-  case ec::extension_failed:
-    return true;
-  default:
-    return false;
-  }
-}
-
 /// Nothing that this producer sends will be taken any more.
 bool ends_the_producer(ec code) {
   return code == ec::fenced || code == ec::unknown_topic || code == ec::not_allowed;

@@ -1,9 +1,9 @@
 // The HTTP server's thread: listens, accepts connections within their limit, and ends.
 #include "net/http/http_server.hpp"
 
+#include "net/frontend/loop_queue.hpp"
 #include "net/http/served_peer.hpp"
 #include "net/listening.hpp"
-#include "net/rpc/outbox.hpp"
 #include "tls/keys.hpp"
 
 #include <kj/async-io.h>
@@ -26,7 +26,7 @@ constexpr std::size_t logged_refusals_max = 100; ///< in that time: a scan fills
 
 struct http_server::impl final : private kj::TaskSet::ErrorHandler {
   server_options options;
-  std::shared_ptr<rpc::outbox> out = std::make_shared<rpc::outbox>();
+  std::shared_ptr<frontend::loop_queue> out = std::make_shared<frontend::loop_queue>();
   std::uint16_t bound = 0;
   std::promise<void> ended;
 

@@ -1,8 +1,8 @@
 // What the connections of one server share.
 #pragma once
 
+#include "net/frontend/loop_queue.hpp"
 #include "net/http/http_server.hpp"
-#include "net/rpc/outbox.hpp"
 
 #include <kj/timer.h>
 
@@ -15,7 +15,7 @@ class site {
 public:
   /// @param options outlives the site
   /// @param out carries answers of other threads to the loop
-  site(const server_options& options, std::shared_ptr<rpc::outbox> out, kj::Timer& timer)
+  site(const server_options& options, std::shared_ptr<frontend::loop_queue> out, kj::Timer& timer)
       : options_{options}, out_{std::move(out)}, timer_{timer} {}
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] kj::Timer& timer() const { return timer_; }
@@ -44,7 +44,7 @@ public:
 
 private:
   const server_options& options_;
-  std::shared_ptr<rpc::outbox> out_;
+  std::shared_ptr<frontend::loop_queue> out_;
   kj::Timer& timer_;
   const memory_account bodies_{options_.bodies};
   std::map<std::uint64_t, kj::Own<kj::PromiseFulfiller<void>>> waiting_; ///< for an answer

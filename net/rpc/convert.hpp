@@ -2,7 +2,7 @@
 // nothing.
 #pragma once
 
-#include "actors/messages.hpp"
+#include "net/frontend/session.hpp"
 #include "net/waybill.capnp.h"
 
 namespace waybill::rpc {

@@ -1,11 +1,9 @@
 // The capabilities of an open producer and of a subscription.
 #include "net/rpc/opened_services.hpp"
 
-#include "config/lent_thread.hpp"
 #include "net/rpc/convert.hpp"
-#include "storage/model/compression.hpp"
+#include "net/rpc/pending_reply.hpp"
 #include "storage/model/entry.hpp"
-#include "storage/model/records_codec.hpp"
 
 #include <kj/debug.h>
 
@@ -13,227 +11,258 @@ namespace waybill::rpc {
 
 namespace {
 
-constexpr std::size_t ranges_max = 10'000;
+constexpr std::size_t unanswered_deliveries_max = 8;   ///< as the schema says
+constexpr std::uint64_t delivery_bytes_max = 1u << 20; ///< of one call, beyond its first chunk
+constexpr std::uint64_t lease_ms_beyond_any = 1ull << 40;
 
-/// @returns the number under which the visitor knows the session
-std::uint64_t stand_on(connection& over, const need& on, const caf::actor_addr& session) {
-  return over.guest().stand_on(
-      on, [&over, session](const failure& why) { over.dismiss(session, why); });
+template <class Answer>
+client_answer as_answer(result<Answer>&& outcome) {
+  return outcome ? client_answer{*std::move(outcome)} : client_answer{outcome.error()};
 }
 
 // ---- Producers ----------------------------------------------------------------------------------
 
-/// @param sent none: the batch is compressed, so only its session has counted it
-void count_confirm(edge_counters& edges, std::optional<std::uint32_t> sent,
-                   const client_answer& answer) {
-  const auto* const outcome = std::get_if<publish_outcome>(&answer);
-  if (outcome && outcome->why.code == ec::none)
-    edges.count(edge_protocol::native, {.confirmed = sent.value_or(std::max(outcome->messages, 1U)),
-                                        .stored = outcome->messages});
+/// The state of each partition when a producer is opened.
+void write_places(wire::OpenProducerOutcome::Ok::Builder to,
+                  const std::vector<opened_producer::place>& places) {
+  const auto count = static_cast<kj::uint>(places.size());
+  auto last = to.initLast(count);
+  auto messages = to.initLastMessages(count);
+  auto since = to.initSince(count);
+  std::vector<kj::uint> out;
+  for (kj::uint i = 0; i < count; ++i) {
+    last.set(i, places[i].last.number.value);
+    messages.set(i, places[i].last.messages);
+    since.set(i, places[i].since);
+    if (places[i].why.code != ec::none)
+      out.push_back(i);
+  }
+  auto out_of_service = to.initOutOfService(static_cast<kj::uint>(out.size()));
+  for (kj::uint i = 0; i < out.size(); ++i) {
+    out_of_service[i].setPartition(out[i]);
+    write(out_of_service[i].initError(), places[out[i]].why);
+  }
 }
 
 class producer_service final : public wire::Producer::Server {
 public:
-  producer_service(std::shared_ptr<connection> over, producer_session_actor session, const need& on)
-      : over_{std::move(over)}, session_{std::move(session)}, standing_{stand_on(
-                                                                  *over_, on, session_.address())} {
-  }
-  ~producer_service() {
-    over_->guest().let_go(standing_);
-    over_->vanished(session_.address());
+  kj::Promise<void> open(frontend::client_context& client, open_producer_call request,
+                         std::function<wire::OpenProducerOutcome::Builder()> outcome) {
+    pending_reply reply;
+    producer_ = client.open_producer(
+        std::move(request), {},
+        reply.with([this, outcome = std::move(outcome)](result<frontend::producer_info>&& opened) {
+          if (!opened)
+            return write(outcome().initError(), opened.error());
+          auto ok = outcome().initOk();
+          ok.setProducer(thisCap());
+          write_places(ok, opened->partitions);
+          ok.setTopicId(opened->topic.value);
+        }));
+    return reply.promise();
   }
 
   kj::Promise<void> publish(PublishContext context) override {
     const auto params = context.getParams();
-    if (closed_) {
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::unknown_producer, "this producer was closed: open it again"});
-      return kj::READY_NOW;
-    }
-    if (const auto* why = over_->ended(session_.address())) {
-      write(context.getResults().initOutcome().initError(), *why);
-      return kj::READY_NOW;
-    }
     const auto batch = params.getBatch().asChars();
-    memory_reservation memory{over_->publishes()};
-    if (!memory.try_resize(batch.size())) { // refused instead of left unread, so that acks get by
-      write(context.getResults().initOutcome().initError(),
-            failure{ec::overloaded, "the messages waiting in this node's memory have reached what "
-                                    "memory.bytes-max allows; try again later"});
-      return kj::READY_NOW;
-    }
-    auto call = over_->begin(session_.address());
-    std::optional<lent_thread> here;
-    if (!is_compressed({batch.begin(), batch.size()})) // else it may unpack to megabytes
-      here.emplace(batch.size());
+    pending_reply reply;
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
-    caf::anon_send(session_, atom::publish_v, call.id, params.getPartition(),
-                   batch_number{params.getNumber()}, batch_number{params.getPrevious()},
-                   batch_with_room({batch.begin(), batch.size()}));
-    if (const auto wait = over_->guest().charge_published(batch.size()); wait > milliseconds{0})
-      call.answer = over_->at()
-                        .timer()
-                        .afterDelay(wait.count() * kj::MILLISECONDS)
-                        .then([answer = kj::mv(call.answer)]() mutable { return kj::mv(answer); });
-    const auto sent = messages_in_batch({batch.begin(), batch.size()});
+    producer_->publish({params.getPartition(), batch_number{params.getNumber()},
+                        batch_number{params.getPrevious()},
+                        batch_with_room({batch.begin(), batch.size()})},
+                       reply.with([context](result<publish_outcome>&& outcome) mutable {
+                         write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(),
+                               as_answer(std::move(outcome)));
+                       }));
     context.releaseParams();
-    return call.answer.then([context, sent, memory = std::move(memory),
-                             edges = over_->options().edges.get()](client_answer what) mutable {
-      memory.resize(0);
-      count_confirm(*edges, sent, what);
-      write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), what);
-    });
+    return reply.promise();
   }
 
   kj::Promise<void> close(CloseContext) override {
-    over_->guest().let_go(standing_);
-    if (std::exchange(closed_, true) || over_->ended(session_.address()))
-      return kj::READY_NOW;
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::close_v, call.id);
-    return call.answer.then([this](client_answer) { over_->closed(session_.address()); });
+    pending_reply reply;
+    producer_->close(reply.with([] {}));
+    return reply.promise();
   }
 
 private:
-  std::shared_ptr<connection> over_;
-  producer_session_actor session_;
-  const std::uint64_t standing_;
-  bool closed_ = false; ///< its session answers no more
+  std::unique_ptr<frontend::producer> producer_;
 };
 
 // ---- Consumers ----------------------------------------------------------------------------------
 
-class subscription_service final : public wire::Subscription::Server {
+class subscription_service final : public wire::Subscription::Server,
+                                   private frontend::subscription_listener,
+                                   private kj::TaskSet::ErrorHandler {
 public:
-  subscription_service(std::shared_ptr<connection> over, consumer_session_actor session,
-                       subscription_id id, const need& on, consumer_info consumer)
-      : over_{std::move(over)}, session_{std::move(session)}, id_{id}, standing_{stand_on(
-                                                                           *over_, on,
-                                                                           session_.address())} {
-    over_->guest().list_consumer(standing_, std::move(consumer));
-  }
-  ~subscription_service() {
-    over_->guest().let_go(standing_);
-    over_->remove_receiver(id_);
-    over_->vanished(session_.address());
+  subscription_service(frontend::node_services& node, wire::Receiver::Client receiver)
+      : node_{node}, receiver_{kj::mv(receiver)} {}
+
+  kj::Promise<void> open(frontend::client_context& client, subscribe_call request,
+                         std::function<wire::SubscribeOutcome::Builder()> outcome) {
+    pending_reply reply;
+    source_ = client.subscribe(std::move(request), {}, *this,
+                               reply.with([this, outcome = std::move(outcome)](
+                                              result<frontend::subscription_info>&& opened) {
+                                 if (!opened)
+                                   return write(outcome().initError(), opened.error());
+                                 auto ok = outcome().initOk();
+                                 ok.setSubscription(thisCap());
+                                 ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
+                                 ok.setPartitions(opened->partitions);
+                                 ok.setTopicId(opened->topic.value);
+                               }));
+    return reply.promise();
   }
 
   kj::Promise<void> ack(AckContext context) override {
-    const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::ack, {});
+    return settle_ranges(context, {0, {}, settle_kind::ack, {}});
   }
   kj::Promise<void> extend(ExtendContext context) override {
-    const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::extend,
-                  milliseconds{static_cast<std::int64_t>(
-                      std::min<std::uint64_t>(params.getLeaseMs(), over_longest))});
+    const auto lease = std::min(context.getParams().getLeaseMs(), lease_ms_beyond_any);
+    return settle_ranges(
+        context, {0, {}, settle_kind::extend, {}, milliseconds{static_cast<std::int64_t>(lease)}});
   }
   kj::Promise<void> giveBack(GiveBackContext context) override {
-    const auto params = context.getParams();
-    return settle(context, params.getPartition(), params.getRanges(), settle_kind::give_back, {},
-                  params.getAttempt());
+    settle_request request{0, {}, settle_kind::give_back, {}};
+    request.attempt = context.getParams().getAttempt();
+    return settle_ranges(context, std::move(request));
   }
   kj::Promise<void> nack(NackContext context) override {
     const auto params = context.getParams();
-    const message_offset offset{params.getOffset()};
     const auto kind = params.getBury() ? settle_kind::bury : settle_kind::nack;
-    settle_request what{0, {}, kind, {just(offset)}};
+    settle_request request{0, {}, kind, {just(message_offset{params.getOffset()})}};
     if (params.getDelayMs() >= 0)
-      what.span = milliseconds{params.getDelayMs()};
-    what.reason = read(params.getReason());
-    return send(context, params.getPartition(), std::move(what));
+      request.span = milliseconds{params.getDelayMs()};
+    request.reason = read(params.getReason());
+    return settle(context, std::move(request));
   }
 
   kj::Promise<void> setCredit(SetCreditContext context) override {
-    const auto params = context.getParams();
-    if (closed_ || over_->ended(session_.address()))
+    if (!source_->is_open())
       return kj::READY_NOW;
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::credit_v, call.id, params.getMessages(), params.getBytes());
-    return call.answer.then([](client_answer answer) {
-      // This call's results have no error field: a peer that asks for too much is faulty.
-      if (const auto* why = std::get_if<failure>(&answer))
-        kj::throwFatalException(KJ_EXCEPTION(FAILED, why->detail));
-    });
+    const auto params = context.getParams();
+    pending_reply reply;
+    source_->set_credit(params.getMessages(), params.getBytes(),
+                        reply.with([](const result<void>& outcome) {
+                          // These results have no error field: a peer that asks for too much is
+                          // faulty.
+                          if (!outcome)
+                            kj::throwFatalException(KJ_EXCEPTION(FAILED, outcome.error().detail));
+                        }));
+    return reply.promise();
   }
 
   kj::Promise<void> take(TakeContext context) override {
-    if (is_refused(context))
-      return kj::READY_NOW;
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::take_v, call.id);
-    return call.answer.then([context](client_answer answer) mutable {
-      write(context.getResults().initOutcome(), answer);
-    });
+    pending_reply reply;
+    source_->take(reply.with([context](result<taken_message>&& outcome) mutable {
+      write(context.getResults().initOutcome(), as_answer(std::move(outcome)));
+    }));
+    return reply.promise();
   }
 
   kj::Promise<void> close(CloseContext) override {
-    over_->guest().let_go(standing_);
-    if (std::exchange(closed_, true) || over_->ended(session_.address()))
-      return kj::READY_NOW;
-    over_->remove_receiver(id_);
-    auto call = over_->begin(session_.address());
-    caf::anon_send(session_, atom::close_v, call.id);
-    return call.answer.then([this](client_answer) { over_->closed(session_.address()); });
+    pending_reply reply;
+    source_->close(leaving::closed, reply.with([](const result<void>&) {}));
+    return reply.promise();
   }
 
 private:
-  static constexpr std::uint64_t over_longest = 1ull << 40; ///< beyond any span that is allowed
-
   template <class Context>
-  kj::Promise<void> settle(Context& context, std::uint32_t partition,
-                           capnp::List<wire::Range>::Reader ranges, settle_kind kind,
-                           std::optional<milliseconds> span, std::uint32_t attempt = 0) {
-    if (ranges.size() > ranges_max) {
-      write(context.getResults().initOutcome().initError(), too_many("ranges", ranges_max));
+  kj::Promise<void> settle_ranges(Context& context, settle_request request) {
+    const auto ranges = context.getParams().getRanges();
+    if (ranges.size() > frontend::settled_ranges_max) { // before they are copied
+      write(context.getResults().initOutcome().initError(),
+            frontend::too_many("ranges", frontend::settled_ranges_max));
       return kj::READY_NOW;
     }
-    return send(context, partition,
-                settle_request{0, {}, kind, read(ranges), span, {}, {}, attempt});
-  }
-
-  /// Answers the call if the subscription is over.
-  template <class Context>
-  bool is_refused(Context& context) const {
-    static const failure closed{ec::bad_argument,
-                                "this subscription was closed: its unacked messages were returned"};
-    const auto* why = closed_ ? &closed : over_->ended(session_.address());
-    if (why)
-      write(context.getResults().initOutcome().initError(), *why);
-    return why != nullptr;
+    request.ranges = read(ranges);
+    return settle(context, std::move(request));
   }
 
   template <class Context>
-  kj::Promise<void> send(Context& context, std::uint32_t partition, settle_request what) {
-    if (is_refused(context))
-      return kj::READY_NOW;
-    auto call = over_->begin(session_.address());
-    const lent_thread here{what.ranges.size() * sizeof(offset_range)};
-    caf::anon_send(session_, atom::settle_v, call.id, partition, std::move(what));
-    return call.answer.then([context](client_answer answer) mutable {
-      write(context.getResults().initOutcome(), answer);
-    });
+  kj::Promise<void> settle(Context& context, settle_request request) {
+    pending_reply reply;
+    source_->settle(context.getParams().getPartition(), std::move(request),
+                    reply.with([context](result<settle_outcome>&& outcome) mutable {
+                      write(context.getResults().initOutcome(), as_answer(std::move(outcome)));
+                    }));
+    return reply.promise();
   }
 
-  std::shared_ptr<connection> over_;
-  consumer_session_actor session_;
-  subscription_id id_;
-  const std::uint64_t standing_;
-  bool closed_ = false; ///< its session answers no more
+  void delivered(std::size_t /*new_chunks*/) override {
+    while (unanswered_ < unanswered_deliveries_max && source_->may_deliver())
+      send(source_->take_chunks(delivery_bytes_max));
+  }
+
+  /// Any answer is a sign of life, so nothing is sent while answers are due.
+  bool is_client_alive() override {
+    is_probed_ = true;
+    if (unanswered_ == 0)
+      send({});
+    return false;
+  }
+
+  void send(const chunks& some) {
+    std::uint64_t words = 64;
+    for (const auto& each : some)
+      words += each.batch.size() / 8 + 17 + 3 * each.messages.size();
+    auto request = receiver_.deliverRequest(capnp::MessageSize{words, 0});
+    write(request.initChunks(static_cast<kj::uint>(some.size())), some.data());
+    ++unanswered_;
+    calls_.add(request.send().ignoreResult().then([this] {
+      --unanswered_;
+      if (std::exchange(is_probed_, false))
+        source_->confirm_alive();
+      delivered(0);
+    }));
+  }
+
+  /// Chunks that were sent cannot be overtaken, because calls arrive in order.
+  void leases_ended(std::uint32_t partition) override {
+    auto request = receiver_.leasesEndedRequest();
+    request.setPartition(partition);
+    calls_.add(request.send().ignoreResult().catch_([](kj::Exception&& e) {
+      if (e.getType() != kj::Exception::Type::UNIMPLEMENTED) // an older client works on in vain
+        kj::throwFatalException(kj::mv(e));
+    }));
+  }
+
+  void ended(const failure& why) override {
+    auto request = receiver_.endedRequest();
+    write(request.initError(), why);
+    calls_.add(request.send().ignoreResult());
+  }
+
+  /// A receiver that throws is the client's defect: its deliveries stop, and the leases run out. A
+  /// broken connection ends by itself.
+  void taskFailed(kj::Exception&& e) override {
+    if (e.getType() != kj::Exception::Type::DISCONNECTED)
+      node_.log("a client's receiver failed: " + std::string{e.getDescription().cStr()});
+  }
+
+  frontend::node_services& node_;
+  wire::Receiver::Client receiver_;
+  std::unique_ptr<frontend::subscription> source_;
+  std::size_t unanswered_ = 0;
+  bool is_probed_ = false; ///< the session must hear of the next answer
+  kj::TaskSet calls_{*this};
 };
 
 } // namespace
 
-wire::Producer::Client serve_producer(std::shared_ptr<connection> over,
-                                      producer_session_actor session, const need& on) {
-  return kj::heap<producer_service>(std::move(over), std::move(session), on);
+kj::Promise<void> serve_producer(frontend::client_context& client, open_producer_call request,
+                                 std::function<wire::OpenProducerOutcome::Builder()> outcome) {
+  auto service = kj::heap<producer_service>();
+  auto opening = service->open(client, std::move(request), std::move(outcome));
+  return opening.attach(wire::Producer::Client{kj::mv(service)});
 }
 
-wire::Subscription::Client serve_subscription(std::shared_ptr<connection> over,
-                                              consumer_session_actor session, subscription_id id,
-                                              const need& on, consumer_info consumer) {
-  return kj::heap<subscription_service>(std::move(over), std::move(session), id, on,
-                                        std::move(consumer));
+kj::Promise<void> serve_subscription(frontend::client_context& client, subscribe_call request,
+                                     wire::Receiver::Client receiver,
+                                     std::function<wire::SubscribeOutcome::Builder()> outcome) {
+  auto service = kj::heap<subscription_service>(client.node(), kj::mv(receiver));
+  auto opening = service->open(client, std::move(request), std::move(outcome));
+  return opening.attach(wire::Subscription::Client{kj::mv(service)});
 }
 
 } // namespace waybill::rpc

@@ -1,20 +1,19 @@
-// The producers and subscriptions that a session opens for its client. Each needs a grant that was
-// checked before, and ends with that grant. On the loop.
+// The producers and subscriptions that a session opens for its client. On the loop.
 #pragma once
 
-#include "net/rpc/connection.hpp"
+#include "net/frontend/client_context.hpp"
+#include "net/waybill.capnp.h"
 
 namespace waybill::rpc {
 
-[[nodiscard]] wire::Producer::Client serve_producer(std::shared_ptr<connection> over,
-                                                    producer_session_actor session, const need& on);
-[[nodiscard]] wire::Subscription::Client serve_subscription(std::shared_ptr<connection> over,
-                                                            consumer_session_actor session,
-                                                            subscription_id id, const need& on,
-                                                            consumer_info consumer);
-
-[[nodiscard]] inline failure too_many(const char* what, std::size_t most) {
-  return {ec::bad_argument, "more than " + std::to_string(most) + " " + what + " in one call"};
-}
+/// Each writes the outcome, with the new capability, when the frontend has answered.
+/// @param outcome is called once, then
+[[nodiscard]] kj::Promise<void>
+serve_producer(frontend::client_context& client, open_producer_call request,
+               std::function<wire::OpenProducerOutcome::Builder()> outcome);
+[[nodiscard]] kj::Promise<void>
+serve_subscription(frontend::client_context& client, subscribe_call request,
+                   wire::Receiver::Client receiver,
+                   std::function<wire::SubscribeOutcome::Builder()> outcome);
 
 } // namespace waybill::rpc

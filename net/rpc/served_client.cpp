@@ -2,7 +2,11 @@
 #include "net/rpc/served_client.hpp"
 
 #include "net/rpc/budgeted_input.hpp"
+#include "net/rpc/heedful_stream.hpp"
+#include "net/rpc/protocol.hpp"
 #include "net/rpc/services.hpp"
+
+#include <capnp/rpc-twoparty.h>
 
 namespace waybill::rpc {
 
@@ -24,17 +28,23 @@ capnp::ReaderOptions options_of_answers() {
   return result;
 }
 
+class rpc_protocol final : public frontend::protocol {
+public:
+  kj::Own<frontend::connection> accept(frontend::accepted_socket socket) override {
+    return kj::heap<served_client>(std::move(socket));
+  }
+};
+
 } // namespace
 
 struct served_client::rpc_parts {
-  rpc_parts(kj::AsyncIoStream& socket, const std::shared_ptr<connection>& link,
-            const net_limits& limits)
-      : input{budgeted_input(socket, link->at().timer(), link->options().memory->calls)},
-        line{socket, link->at().timer(), capnp::rpc::twoparty::Side::SERVER},
+  rpc_parts(served_client& of, const net_limits& limits)
+      : input{budgeted_input(of.stream_, of.on().timer(), of.on().node().memory().calls)},
+        line{of.stream_, of.on().timer(), capnp::rpc::twoparty::Side::SERVER},
         stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
-               limits.batch_bytes_max + slack_bytes, [c = link.get()] { return c->is_known(); }},
+               limits.batch_bytes_max + slack_bytes, [&of] { return of.is_established(); }},
         network{stream, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
-        rpc{capnp::makeRpcServer(network, make_depot(link))} {
+        rpc{capnp::makeRpcServer(network, make_depot(of.self_))} {
     line.read_from(*input);
     line.serve(network);
     rpc.setFlowLimit(limits.connection_bytes_max / sizeof(capnp::word));
@@ -46,19 +56,45 @@ struct served_client::rpc_parts {
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc;
 };
 
-served_client::served_client(gate& at, std::shared_ptr<outbox> out,
-                             kj::Own<kj::AsyncIoStream> socket)
-    : served_line{at, kj::mv(socket)}, out_{std::move(out)} {}
+served_client::served_client(frontend::accepted_socket socket) : connection{std::move(socket)} {}
 
 served_client::~served_client() {
-  if (link_)
-    link_->end();
+  *self_ = nullptr;
+  log_out();
+  if (admin_)
+    admin_->close();
 }
 
-kj::Promise<void> served_client::serve_calls() {
-  link_ = std::make_shared<connection>(gate_, out_, line_);
-  rpc_ = std::make_unique<rpc_parts>(line_, link_, gate_.options().limits);
+kj::Promise<void> served_client::serve_protocol() {
+  rpc_ = std::make_unique<rpc_parts>(*this, on().node().bounds().net);
   return rpc_->network.onDisconnect();
+}
+
+void served_client::open_session(std::string user, const secret& given, std::string client_name,
+                                 frontend::callback<result<void>> then) {
+  admin_ = std::make_shared<frontend::admin_client>(on());
+  const auto finish = [this, then = std::move(then)](const result<void>& outcome) {
+    if (outcome) {
+      set_established();
+    } else {
+      log_out();
+      admin_.reset();
+    }
+    then(outcome);
+  };
+  log_in(std::move(user), given,
+         {.protocol = "native", .name = std::move(client_name), .admin = admin_},
+         [this, finish](const result<void>& admitted) {
+           if (admitted)
+             admin_->connect(finish);
+           else
+             finish(admitted);
+         });
+}
+
+frontend::protocol_entry make_protocol(std::vector<frontend::listener> listeners) {
+  return {[](frontend::loop&) { return std::unique_ptr<frontend::protocol>{new rpc_protocol}; },
+          std::move(listeners)};
 }
 
 } // namespace waybill::rpc

@@ -1,12 +1,13 @@
-// The contract's capabilities as a client holds them. Each call is checked for its bounds, handed
-// to an actor, and answered when the actor answers.
+// The RPC protocol's capabilities as a client holds them. Each call is read, passed to the
+// frontend, and answered when that answers.
 #pragma once
 
-#include "net/rpc/connection.hpp"
+#include "net/rpc/served_client.hpp"
+#include "net/waybill.capnp.h"
 
 namespace waybill::rpc {
 
 /// A connection's first capability.
-[[nodiscard]] wire::Depot::Client make_depot(std::shared_ptr<connection> over);
+[[nodiscard]] wire::Depot::Client make_depot(served_client::handle over);
 
 } // namespace waybill::rpc

@@ -1,7 +1,8 @@
-// The calls of a session that are about users. On the loop; `over` outlives their promises.
+// The calls of a session that are about users. On the loop.
 #pragma once
 
-#include "net/rpc/connection.hpp"
+#include "net/frontend/client_context.hpp"
+#include "net/waybill.capnp.h"
 
 namespace waybill::rpc {
 
@@ -12,8 +13,11 @@ using change_user_context =
 using ban_node_context =
     capnp::CallContext<wire::Session::BanNodeParams, wire::Session::BanNodeResults>;
 
-[[nodiscard]] kj::Promise<void> list_users(connection& over, list_users_context context);
-[[nodiscard]] kj::Promise<void> change_user(connection& over, change_user_context context);
-[[nodiscard]] kj::Promise<void> ban_node(connection& over, ban_node_context context);
+[[nodiscard]] kj::Promise<void> list_users(frontend::client_context& client,
+                                           list_users_context context);
+[[nodiscard]] kj::Promise<void> change_user(frontend::client_context& client,
+                                            change_user_context context);
+[[nodiscard]] kj::Promise<void> ban_node(frontend::client_context& client,
+                                         ban_node_context context);
 
 } // namespace waybill::rpc

@@ -105,4 +105,27 @@ bool retry_can_help(ec code) noexcept {
   }
 }
 
+bool is_surely_not_taken(ec code) noexcept {
+  switch (code) {
+  case ec::overloaded:
+  case ec::disk_full:
+  case ec::partition_offline:
+  case ec::unknown_topic:
+  case ec::unknown_partition:
+  case ec::bad_argument:
+  case ec::message_too_large:
+  case ec::batch_too_large:
+  case ec::malformed_batch:
+  case ec::fenced:
+  case ec::number_reused: // the number holds other bytes
+  case ec::out_of_order:
+  case ec::unknown_producer:
+  case ec::rejected:
+  case ec::extension_failed:
+    return true;
+  default:
+    return false;
+  }
+}
+
 } // namespace waybill

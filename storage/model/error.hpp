@@ -57,6 +57,9 @@ enum class ec : std::uint8_t {
 std::ostream& operator<<(std::ostream& to, ec code); ///< likewise
 /// Whether the same request, sent again later, may succeed.
 [[nodiscard]] bool retry_can_help(ec code) noexcept;
+/// Whether this answer to one send of a batch says that this send has put nothing into the log. An
+/// earlier send of the same batch may have.
+[[nodiscard]] bool is_surely_not_taken(ec code) noexcept;
 
 /// Programs read `code`; people read `detail`: one sentence of what is wrong, where, what to do.
 struct failure { // NOLINT(clang-analyzer-core.uninitialized.Assign): it misreads a union

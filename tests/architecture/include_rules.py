@@ -53,22 +53,20 @@ PARTS = {
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "actors/": RULES | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "config/": NOUNS,
-    "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/"},
+    "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/", "net/frontend/protocol.hpp"},
     "net/admin/": MODEL | {"net/client/administration.hpp", "net/client/ask.hpp", "net/client/client.hpp",
                            "net/client/own_books.hpp", "actors/rules/", "config/"},
     "net/api/": JOBS | STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/frontend/", "net/http/exchange.hpp",
                                       "actors/", "config/"},
-    "net/frontend/views": MODEL | {"net/frontend/", "actors/messages.hpp"},
-    "net/amqp/": STORE | SCHEMA | {"net/rpc/", "tls/", "actors/context.hpp", "actors/limit_gauge.hpp",
-                                   "actors/coordination/cluster_records.hpp",
-                                   "actors/coordination/known_topics.hpp", "actors/rules/"},
+    "net/frontend/protocol.hpp": MODEL,
+    "net/frontend/": MODEL | {"net/client/administration.hpp", "net/listening.hpp", "net/wake_signal.hpp",
+                              "net/watch_for_silence.hpp", "tls/", "actors/", "config/"},
+    "net/amqp/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/coordination/cluster_records.hpp",
+                          "actors/coordination/known_topics.hpp", "actors/rules/"},
     "net/client/": MODEL | SCHEMA | BOTH_ENDS | {"net/wire_codec.hpp", "tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
-    "net/http/": NOUNS | {"net/listening.hpp", "net/rpc/outbox.hpp", "tls/", "config/"},
-    "net/rpc/": NOUNS | SCHEMA | BOTH_ENDS | {"net/listening.hpp", "tls/", "actors/messages.hpp",
-                                              "actors/access/", "actors/rules/access/", "actors/rules/amqp/names.hpp",
-                                              "actors/figures/edge_counters.hpp",
-                                              "actors/figures/connection_registry.hpp", "config/"},
+    "net/http/": NOUNS | {"net/listening.hpp", "net/frontend/loop_queue.hpp", "tls/", "config/"},
+    "net/rpc/": MODEL | SCHEMA | BOTH_ENDS | {"net/frontend/", "net/wire_codec.hpp"},
     "net/model/": NOUNS,
     "net/wire_": MODEL | SCHEMA,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
@@ -84,7 +82,7 @@ PARTS = {
 
 # Library: the headers that it is known by, and who may include them.
 LIBRARIES = {
-    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(rpc|http|amqp|api)/|tests/"),
+    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(frontend|api)/|tests/"),
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|tls/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
@@ -94,6 +92,13 @@ LIBRARIES = {
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
     "zstd": (r"zstd.*\.h$", r"storage/.*\.cpp$|tests/"),
 }
+
+# The folders of each protocol. None includes another's, whatever PARTS allows.
+PROTOCOLS = [("net/rpc/",), ("net/amqp/",), ("net/api/", "net/http/")]
+# Below net/, only the frontend talks to actors.
+BESIDE_FRONTEND = re.compile(r"net/(?!frontend/|api/)")
+ACTOR_HEADERS = re.compile(r"actors/(messages|context)\b")
+ACTOR_WORDS = re.compile(r"\b(caf|atom)::")
 
 # Who must not reach a library, over however many headers of ours.
 NEVER_REACH = {
@@ -222,6 +227,18 @@ def rules_breaches(source):
                 yield line, f"a rule {what}: `{text.strip()}`"
 
 
+def protocol_breaches(source):
+    own = next((folders for folders in PROTOCOLS if source.path.startswith(folders)), None)
+    for line, path in source.ours:
+        if own and any(path.startswith(other) for other in PROTOCOLS if other != own):
+            yield line, f"no protocol includes another: move what it needs of {path} to net/frontend"
+    if not BESIDE_FRONTEND.match(source.path):
+        return
+    lines = [line for line, path in source.ours if ACTOR_HEADERS.match(path)]
+    for line in lines + [line for line, text in source.code if ACTOR_WORDS.search(text)]:
+        yield line, "below net/, only the frontend talks to actors: call net/frontend"
+
+
 def reach_breaches(sources, start):
     """Follows the headers of ours from `start`, and tells the way to a library it must not reach."""
     part = part_of(start.path)
@@ -247,6 +264,7 @@ def breaches(root):
     found = set()
     for source in sources.values():
         each = list(direct_breaches(source)) + list(reach_breaches(sources, source))
+        each += list(protocol_breaches(source))
         if source.path.startswith(("actors/rules/", "net/ends/relay_rules", "net/ends/relay_ports")):
             each += list(rules_breaches(source))
         found |= {(source.path, line, words) for line, words in each}

@@ -12,7 +12,7 @@ CLEAN = {
     "actors/messages.hpp": '#include "actors/rules/a.hpp"\n#include <caf/all.hpp>\n',
     "actors/rules/a.hpp": '#include "storage/store.hpp"\n#include <chrono>\n',
     "config/limits.hpp": '#include "storage/model/types.hpp"\n',
-    "net/rpc/server.cpp": '#include "actors/messages.hpp"\n#include <kj/async.h>\n',
+    "net/frontend/server.cpp": '#include "actors/messages.hpp"\n#include <kj/async.h>\n',
     "storage/store.hpp": '#include "storage/model/types.hpp"\n',
     "storage/store.cpp": '#include "storage/store.hpp"\n#include <leveldb/db.h>\n',
     "storage/model/types.hpp": "#include <string>\n",
@@ -54,6 +54,16 @@ class IncludeRules(unittest.TestCase):
             with mock.patch.dict(PARTS, {lower: {higher}}):
                 found = breaches_with(**{f"{lower}b.cpp": f'#include "{higher}"\n'})
             self.assertIn(f"{lower}b.cpp:1: {lower} may not include {higher}", found)
+
+    def test_no_line_of_the_table_lets_a_protocol_include_another(self):
+        with mock.patch.dict(PARTS, {"net/amqp/": {"net/rpc/"}}):
+            found = breaches_with(net__amqp__a_dot_cpp='#include "net/rpc/services.hpp"\n')
+        self.assert_one(found, "net/amqp/a.cpp:1: no protocol includes another")
+
+    def test_below_net_only_the_frontend_talks_to_actors(self):
+        for text in ('#include "actors/messages.hpp"\n', "void f() { caf::anon_send(to); }\n"):
+            with mock.patch.dict(PARTS, {"net/rpc/": {"actors/"}}):
+                self.assert_one(breaches_with(net__rpc__a_dot_cpp=text), "only the frontend talks to actors")
 
     def test_actors_keep_to_the_store_and_the_limits(self):
         self.assert_one(breaches_with(actors__a_dot_cpp='#include "config/options.hpp"\n'),

@@ -25,6 +25,9 @@ result<void> hosted_node::try_start() {
   if (std::ranges::none_of(how_.flags,
                            [](const auto& each) { return each.starts_with("--http.listen="); }))
     arguments.emplace_back("--http.listen="); // the usual port may be that of the machine's node
+  if (std::ranges::none_of(how_.flags,
+                           [](const auto& each) { return each.starts_with("--net.loops="); }))
+    arguments.push_back("--net.loops=" + std::to_string(from_environment("WAYBILLD_NET_LOOPS", 0)));
   arguments.insert(arguments.end(), how_.flags.begin(), how_.flags.end());
   if (auto read = config->read(arguments); !read)
     return read.error();

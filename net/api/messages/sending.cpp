@@ -10,16 +10,6 @@ namespace {
 
 constexpr milliseconds try_again_first{2}, try_again_max{200};
 
-/// As docs/errors.md lists them, for the answer to one send.
-bool is_surely_not_taken(ec code) {
-  constexpr std::array refusals{
-      ec::overloaded,        ec::disk_full,        ec::partition_offline, ec::unknown_topic,
-      ec::unknown_partition, ec::bad_argument,     ec::message_too_large, ec::batch_too_large,
-      ec::malformed_batch,   ec::fenced,           ec::out_of_order,      ec::unknown_producer,
-      ec::rejected,          ec::extension_failed, ec::number_reused};
-  return std::ranges::find(refusals, code) != refusals.end();
-}
-
 bool is_change_of_leader(ec code) {
   return code == ec::not_leader || code == ec::partition_offline || code == ec::stopping;
 }

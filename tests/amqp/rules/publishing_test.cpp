@@ -1,7 +1,7 @@
 // Confirms, and a lane against the broker's own rules for producers while answers get lost.
 #include "actors/rules/amqp/confirm_window.hpp"
-#include "actors/rules/amqp/publish_lane.hpp"
 #include "actors/rules/delivery/producers.hpp"
+#include "actors/rules/delivery/publish_lane.hpp"
 
 #include <catch2/catch.hpp>
 

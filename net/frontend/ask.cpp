@@ -1,0 +1,143 @@
+// Administrative calls: their limits, grants and quotas, and their lines in the access log.
+#include "net/frontend/client_context.hpp"
+
+#include "net/frontend/needs.hpp"
+
+namespace waybill::frontend {
+
+namespace {
+
+constexpr std::size_t asked_letters_max = 1'000;
+constexpr std::size_t asked_replicas_max = 100; ///< of a partition
+constexpr std::size_t adopted_topics_max = 1'000;
+constexpr milliseconds alarms_wait_max{60'000};
+
+std::uint64_t partitions_managed(const client_answer& listed, std::span<const grant> grants) {
+  std::uint64_t count = 0;
+  for (const auto& each : std::get<std::vector<topic_details>>(listed))
+    if (allows(grants, {need::kind::manage, each.name}))
+      count += each.partitions.size();
+  return count;
+}
+
+/// Counts the partitions of a topic for its user while that topic is being created.
+class pending_partitions {
+public:
+  pending_partitions(user_accounts& accounts, std::string user, std::uint32_t count)
+      : accounts_{accounts}, user_{std::move(user)}, count_{count},
+        total_{accounts.add_pending_partitions(user_, count_)} {}
+  ~pending_partitions() { accounts_.add_pending_partitions(user_, -count_); }
+  pending_partitions(const pending_partitions&) = delete;
+  pending_partitions& operator=(const pending_partitions&) = delete;
+
+  /// With those of the user's other creations.
+  [[nodiscard]] std::uint64_t total() const { return total_; }
+
+private:
+  user_accounts& accounts_;
+  const std::string user_;
+  const std::int64_t count_;
+  const std::uint64_t total_;
+};
+
+} // namespace
+
+/// Fills in what no client may choose. @returns why the call is refused
+std::optional<failure> client_context::prepare(admin_call& request) const {
+  if (const auto* const redrive = std::get_if<redrive_call>(&request);
+      redrive && redrive->offsets.size() > asked_letters_max)
+    return too_many("dead letters", asked_letters_max);
+  if (const auto* const move = std::get_if<move_partition_call>(&request);
+      move && move->wish.nodes.size() > asked_replicas_max)
+    return too_many("nodes", asked_replicas_max);
+  if (const auto* const adopt = std::get_if<adopt_call>(&request);
+      adopt && std::max(adopt->wish.topics.size(), adopt->wish.names.size()) > adopted_topics_max)
+    return too_many("topics", adopted_topics_max);
+  if (auto* const listing = std::get_if<list_alarms_call>(&request))
+    listing->patience = std::min(listing->patience, alarms_wait_max);
+  if (auto* const told = std::get_if<tell_alarms_call>(&request)) {
+    if (grants_in(*users().table()).empty())
+      return failure{ec::not_allowed,
+                     "only a user with a grant may raise alarms: give the user one"};
+    told->what.user = has_name() ? who().user : std::string{};
+  }
+  return std::nullopt;
+}
+
+void client_context::ask(admin_call request, callback<client_answer> then) {
+  if (auto why = prepare(request))
+    return defer([then = std::move(then), why = *std::move(why)] { then(why); });
+  auto terms = terms_of(request);
+  callback<const failure&> refused = [this, then, logged = terms.logged](const failure& why) {
+    if (!logged.empty())
+      begin_line(logged)->answered(&why);
+    then(why);
+  };
+  if_granted(
+      std::move(terms.needs),
+      [this, request = std::move(request), then = std::move(then)]() mutable {
+        ask_granted(std::move(request), std::move(then));
+      },
+      std::move(refused));
+}
+
+void client_context::ask_granted(admin_call request, callback<client_answer> then) {
+  if (const auto* const browse = std::get_if<browse_call>(&request);
+      browse && std::exchange(browsed_, browse->topic) != browse->topic)
+    log_use("browse " + browse->topic);
+  const auto terms = terms_of(request);
+  const auto* const redrive = std::get_if<redrive_call>(&request);
+  const bool purges = redrive && redrive->what == letters_action::purge;
+  ask_within_quota(
+      std::move(request), [weak = weak_from_this(), figures = node().context->figures, purges,
+                           topic = terms.needs.empty() ? std::string{} : terms.needs.front().topic,
+                           line = terms.logged.empty() ? nullptr : begin_line(terms.logged),
+                           then = std::move(then)](client_answer&& answer) {
+        if (line)
+          line->answered(failure_in(answer));
+        // Not counted by the leader, where the removal of a forwarded dead letter looks the same.
+        if (const auto* const done = std::get_if<redrive_result>(&answer); done && purges)
+          figures->edges.count_dropped(drop_reason::dead_letters_purged, done->removed.size());
+        const auto self = weak.lock();
+        if (!self || self->is_closed_)
+          return;
+        const auto table = self->users().table();
+        leave_out_unseen(answer, self->grants_in(*table), topic);
+        then(std::move(answer));
+      });
+}
+
+/// A topic has no owner, so a user's limit counts the topics that the user manages.
+void client_context::ask_within_quota(admin_call request, session::reply then) {
+  const auto* const creating = std::get_if<create_topic_call>(&request);
+  const auto table = creating ? users().table() : nullptr;
+  const auto* const record = table ? record_in(*table) : nullptr;
+  const auto most = record ? limit_of(*record, user_limit::partitions, node().bounds().users) : 0;
+  auto* const admin = options_.admin.get(); // it drops its callbacks when it ends
+  if (most == 0)
+    return admin->ask(std::move(request), std::move(then));
+  const auto coming =
+      std::make_shared<pending_partitions>(node().accounts, who().user, creating->wish.partitions);
+  admin->ask(list_topics_call{}, [admin, table, record, most, coming, request = std::move(request),
+                                  then = std::move(then)](client_answer&& listed) {
+    if (failure_in(listed))
+      return then(std::move(listed));
+    const auto count = partitions_managed(listed, record->grants) + coming->total();
+    if (count <= most)
+      return admin->ask(request,
+                        [coming, then](client_answer&& answer) { then(std::move(answer)); });
+    then(failure{ec::limit_reached, "the topics of " + record->name + " would have " +
+                                        std::to_string(count) + " partitions, and the limit is " +
+                                        std::to_string(most) +
+                                        " (users.partitions-max, or `waybill user set " +
+                                        record->name + " --limit partitions=N`)"});
+  });
+}
+
+void client_context::describe_amqp(callback<result<amqp_info>> then) {
+  authorize({{need::kind::oversee}}, [this, then = std::move(then)](const result<void>& granted) {
+    then(granted ? result<amqp_info>{node().describe_amqp()} : granted.error());
+  });
+}
+
+} // namespace waybill::frontend

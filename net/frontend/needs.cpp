@@ -1,0 +1,147 @@
+// The terms of each administrative call, and the filter for its answer.
+#include "net/frontend/needs.hpp"
+
+namespace waybill::frontend {
+
+namespace {
+
+struct terms_by_call {
+  using enum need::kind;
+
+  static call_terms managing(const std::string& topic, const char* verb,
+                             const std::string& rest = {}) {
+    return {{{manage, topic}}, verb + (" " + topic) + (rest.empty() ? "" : " " + rest)};
+  }
+  static call_terms unless(bool only_looks, call_terms terms) {
+    return only_looks ? call_terms{std::move(terms.needs)} : terms;
+  }
+  static std::string in_partition(std::uint32_t number) {
+    return " (partition " + std::to_string(number) + ")";
+  }
+
+  call_terms operator()(const list_topics_call&) const { return {}; }
+  call_terms operator()(const describe_topic_call& c) const { return {{{know, c.name}}}; }
+  call_terms operator()(const find_leaders_call& c) const { return {{{know, c.topic}}}; }
+  call_terms operator()(const list_groups_call& c) const { return {{{know, c.topic}}}; }
+  call_terms operator()(const explain_group_call& c) const {
+    return {{{see_group, c.topic, c.group}}};
+  }
+  call_terms operator()(const list_letters_call& c) const {
+    return {{{see_group, c.topic, c.group}}};
+  }
+  call_terms operator()(const browse_call& c) const { return {{{read, c.topic}}}; }
+  call_terms operator()(const audit_call& c) const { return {{{look, c.topic}}}; }
+  /// Every audit asks this, so a caller without the grant gets an empty list and no refusal.
+  call_terms operator()(const audit_edges_call&) const { return {}; }
+  call_terms operator()(const verify_call& c) const { return {{{look, c.topic}}}; }
+  call_terms operator()(const trace_call& c) const { return {{{look, c.topic}}}; }
+  call_terms operator()(const find_messages_call& c) const { return {{{look, c.topic}}}; }
+  call_terms operator()(const list_alarms_call&) const { return {{{oversee}}}; }
+  call_terms operator()(const tell_alarms_call&) const { return {}; }
+  call_terms operator()(const node_stats_call&) const { return {{{oversee}}}; }
+  call_terms operator()(const list_nodes_call& c) const {
+    return c.only_addresses ? call_terms{} : call_terms{{{oversee}}};
+  }
+
+  call_terms operator()(const create_topic_call& c) const {
+    return managing(c.name, "topic create");
+  }
+  call_terms operator()(const set_topic_call& c) const { return managing(c.name, "topic set"); }
+  call_terms operator()(const delete_topic_call& c) const {
+    return managing(c.name, "topic delete");
+  }
+  call_terms operator()(const purge_topic_call& c) const {
+    return unless(c.wish.only_look,
+                  managing(c.topic, "topic purge", c.wish.group + in_partition(c.partition)));
+  }
+  call_terms operator()(const count_group_call& c) const {
+    return {{{see_group, c.topic, c.wish.group}}};
+  }
+  call_terms operator()(const close_partition_call& c) const {
+    return managing(c.topic, "topic close", "if empty" + in_partition(c.partition));
+  }
+  call_terms operator()(const set_group_call& c) const {
+    return managing(c.topic, "group set", c.group);
+  }
+  call_terms operator()(const delete_group_call& c) const {
+    return managing(c.topic, "group delete", c.group);
+  }
+  call_terms operator()(const seek_group_call& c) const {
+    return unless(c.target.only_look,
+                  managing(c.topic, "group seek", c.group + in_partition(c.partition)));
+  }
+  call_terms operator()(const saw_dropped_call& c) const {
+    return managing(c.topic, "group seen", c.group);
+  }
+
+  call_terms operator()(const redrive_call& c) const {
+    const auto which = c.group + ", " + std::to_string(c.offsets.size()) + " dead letters" +
+                       in_partition(c.partition);
+    if (c.what == letters_action::transfer) {
+      auto terms = managing(c.topic, "dlq redrive", which + " to " + c.to.topic);
+      terms.needs.push_back({publish, c.to.topic});
+      return terms;
+    }
+    const auto* verb = c.what == letters_action::purge     ? "dlq purge "
+                       : c.what == letters_action::release ? "dlq release "
+                                                           : "dlq redrive ";
+    return {{{consume, c.topic, c.group}}, verb + c.topic + " " + which};
+  }
+
+  call_terms operator()(const move_partition_call& c) const {
+    return {{need{}}, "partition move " + c.wish.topic + in_partition(c.wish.partition)};
+  }
+  call_terms operator()(const force_leader_call& c) const {
+    return {{need{}},
+            "partition force-leader " + c.topic + in_partition(c.partition) + " on " + c.node};
+  }
+  call_terms operator()(const backup_call& c) const {
+    if (c.what == backup_call::kind::list)
+      return {{{oversee}}};
+    return unless(!c.note.forget, {{{backup}}, "backup forget " + c.note.name});
+  }
+  call_terms operator()(const finalize_call& c) const {
+    return unless(c.dry_run, {{need{}}, "cluster finalize"});
+  }
+  call_terms operator()(const adopt_call& c) const {
+    if (!c.wish.only_tells)
+      return {{need{}}, "cluster adopt"};
+    call_terms looking; // an audit asks this, for copies that nobody serves
+    for (const auto& topic : c.wish.topics)
+      looking.needs.push_back({look, topic});
+    return looking.needs.empty() ? call_terms{{{oversee}}} : looking;
+  }
+};
+
+} // namespace
+
+call_terms terms_of(const admin_call& what) { return std::visit(terms_by_call{}, what); }
+
+void leave_out_unseen(client_answer& answer, std::span<const grant> grants,
+                      const std::string& topic) {
+  const auto hides = [grants](const std::string& of, const std::string& group) {
+    return !allows(grants, {need::kind::see_group, of, group});
+  };
+  if (auto* groups = std::get_if<std::vector<group_details>>(&answer))
+    std::erase_if(*groups, [&](const group_details& each) { return hides(topic, each.name); });
+  if (auto* page = std::get_if<browsed_ptr>(&answer); page && !(*page)->groups.empty()) {
+    auto seen = std::make_shared<browsed_messages>(**page);
+    std::erase_if(seen->groups, [&](const standing& each) { return hides(topic, each.group); });
+    *page = std::move(seen);
+  }
+  if (auto* edges = std::get_if<std::vector<node_edges>>(&answer);
+      edges && !allows(grants, {need::kind::oversee}))
+    edges->clear();
+  auto* topics = std::get_if<std::vector<topic_details>>(&answer);
+  if (!topics)
+    return;
+  std::erase_if(*topics, [grants](const topic_details& each) {
+    return !allows(grants, {need::kind::know, each.name});
+  });
+  for (auto& each : *topics)
+    for (auto& partition : each.partitions)
+      std::erase_if(partition.groups,
+                    [&](const group_view& g) { return hides(each.name, g.group); });
+}
+
+} // namespace waybill::frontend

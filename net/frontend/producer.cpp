@@ -1,0 +1,90 @@
+// A batch's way to its session: the memory bound, the user's quota, and the edge counts.
+#include "net/frontend/producer.hpp"
+
+#include "actors/access/reserved_producers.hpp"
+#include "config/lent_thread.hpp"
+#include "net/frontend/client_context.hpp"
+#include "storage/model/compression.hpp"
+
+namespace waybill::frontend {
+
+namespace {
+
+/// A batch until its answer.
+struct batch_in_flight {
+  callback<result<publish_outcome>> then;
+  memory_reservation memory;
+  /// None: the batch is compressed, so only its session has counted its messages.
+  std::optional<std::uint32_t> messages;
+  milliseconds answer_at{}; ///< not earlier, for the quota
+};
+
+} // namespace
+
+producer::producer(std::shared_ptr<client_context> client, open_producer_call request,
+                   producer_options options, callback<result<producer_info>> then)
+    : client_session{std::move(client), {need::kind::publish, request.topic}, options.timeout},
+      is_memory_reserved_{options.is_memory_reserved} {
+  auto refusal = check_name_lengths({request.topic.size(), request.name.size()});
+  if (!refusal && !options.has_node_name)
+    refusal = reserved_producer(request.name);
+  open(
+      std::move(refusal),
+      [client = client_.get(), request = std::move(request), options](session& to) mutable {
+        request.user = options.has_node_name || client->administers() ? "" : client->who().user;
+        to.open(std::move(request));
+      },
+      [then = std::move(then)](client_answer&& answer) {
+        auto* const opened = std::get_if<opened_producer>(&answer);
+        if (!opened)
+          return then(std::get<failure>(answer));
+        then(producer_info{std::move(opened->partitions), opened->topic});
+      });
+}
+
+producer::~producer() { session_->abandon(); }
+
+void producer::publish(numbered_batch batch, callback<result<publish_outcome>> then) {
+  const auto bytes = batch.bytes.view();
+  const auto sent = std::make_shared<batch_in_flight>(batch_in_flight{
+      std::move(then), memory_reservation{client_->publishes()}, messages_in_batch(bytes)});
+  session::reply answered = [this, sent](client_answer&& answer) {
+    sent->memory.resize(0);
+    auto* const outcome = std::get_if<publish_outcome>(&answer);
+    if (outcome && outcome->why.code == ec::none && client_->counted_as())
+      client_->node().context->figures->edges.count(
+          *client_->counted_as(),
+          {.confirmed = sent->messages.value_or(std::max(outcome->messages, 1U)),
+           .stored = outcome->messages});
+    auto told = outcome ? result<publish_outcome>{std::move(*outcome)} : std::get<failure>(answer);
+    auto& on = client_->on();
+    if (sent->answer_at <= on.now())
+      return sent->then(std::move(told));
+    on.after(sent->answer_at - on.now(),
+             [this, alive = std::weak_ptr{is_alive_}, sent, told = std::move(told)] {
+               if (!alive.expired() && !client_->is_closed())
+                 sent->then(told);
+             });
+  };
+  // Refused instead of left unread, so that the connection's acks get by.
+  if (is_open() && !is_memory_reserved_ && !sent->memory.try_resize(bytes.size()))
+    return session_->fail({ec::overloaded,
+                           "the messages waiting in this node's memory have reached what "
+                           "memory.bytes-max allows; try again later"},
+                          std::move(answered));
+  if (const auto wait = client_->charge_published(is_open() ? bytes.size() : 0); wait.count() > 0)
+    sent->answer_at = client_->on().now() + wait;
+  std::optional<lent_thread> here;
+  if (!is_compressed(bytes)) // else it may unpack to megabytes
+    here.emplace(bytes.size());
+  session_->publish(batch.partition, batch.number, batch.previous, std::move(batch.bytes),
+                    std::move(answered));
+}
+
+void producer::close(std::function<void()> then) {
+  release();
+  session_->close({ec::unknown_producer, "this producer was closed: open it again"},
+                  [then = std::move(then)](client_answer&&) { then(); });
+}
+
+} // namespace waybill::frontend

@@ -1,0 +1,134 @@
+// The frontend's end of one session actor: its pending calls, and the port through which the actor
+// answers. Protocols use `producer`, `subscription` and `admin_client` instead. On the loop.
+#pragma once
+
+#include "net/frontend/loop.hpp"
+
+namespace waybill::frontend {
+
+/// A call without an answer after `duration` fails with `timed_out`.
+struct call_timeout {
+  milliseconds duration = milliseconds::max(); ///< checked five times a second
+  const char* detail = "a partition did not respond in time: check that enough of its replicas are "
+                       "in sync, and try again";
+  [[nodiscard]] bool is_set() const { return duration != milliseconds::max(); }
+};
+
+/// Null: the answer is no failure.
+[[nodiscard]] inline const failure* failure_in(const client_answer& answer) {
+  return std::get_if<failure>(&answer);
+}
+
+class session final : public std::enable_shared_from_this<session> {
+public:
+  using reply = std::function<void(client_answer&&)>;
+
+  /// Hears what an open session says beside its answers, as in `client_port`.
+  class listener {
+  public:
+    virtual void delivered(chunks /*what*/) {}
+    virtual void settled(std::uint32_t /*partition*/, const std::vector<offset_range>& /*ranges*/) {
+    }
+    virtual void leases_ended(std::uint32_t /*partition*/) {}
+    /// Before the pending calls fail.
+    virtual void ended(const failure& why) = 0;
+
+  protected:
+    ~listener() = default;
+  };
+
+  /// Use `std::make_shared`. `owner` calls `abandon` or `detach` before it ends.
+  session(loop& on, call_timeout timeout, listener& owner)
+      : loop_{on}, timeout_{timeout}, owner_{&owner} {}
+
+  [[nodiscard]] bool is_open() const { return static_cast<bool>(actor_); }
+  /// Why the session is over; null: it is open, or being opened.
+  [[nodiscard]] const failure* ended() const { return ended_ ? &*ended_ : nullptr; }
+
+  // ---- Opening: `begin`, and then one of the others
+  void begin(reply then);
+  void refuse(const failure& why);
+  void open_admin();
+  void open(open_producer_call request);
+  void open(subscribe_call request);
+
+  // ---- Calls. `then` gets one answer, later; it may be empty. Without an open session that answer
+  // is a failure.
+  void ask(admin_call request, reply then);
+  void publish(std::uint32_t partition, batch_number number, batch_number previous,
+               shared_bytes batch, reply then);
+  void settle(std::uint32_t partition, settle_request request, reply then);
+  void set_credit(std::uint32_t messages, std::uint64_t bytes, reply then);
+  void pause(reply then);
+  void take(reply then);
+  /// Answers a call that is not worth sending.
+  void fail(const failure& why, reply then);
+
+  // ---- The end. `why` is the answer to later calls.
+  /// Pending calls are answered first. `then` is answered even if the session is over already.
+  void close(const failure& why, reply then);
+  /// Tells the actor that its client has vanished. Pending calls may still be answered.
+  void vanish(const failure& why);
+  /// As `vanish`, but nothing is answered or heard any more.
+  void abandon();
+  /// As `vanish`, but only the owner hears nothing: the loop keeps the pending calls.
+  void detach();
+
+  /// Fails calls that are late. @returns false: no further tick is needed
+  [[nodiscard]] bool tick();
+
+private:
+  class port;
+  struct pending_call {
+    reply then;
+    milliseconds deadline;
+  };
+  [[nodiscard]] const port_ptr& own_port();
+  [[nodiscard]] call_id expect(reply then);
+  /// @returns false: the call has been failed instead
+  [[nodiscard]] bool may_send(call_id call);
+  /// Empty: the opening is over, or has just been refused.
+  [[nodiscard]] session_supervisor_actor supervisor_for_opening();
+  void need_ticks();
+  void answer(call_id call, client_answer what);
+  void end(const failure& why);
+
+  loop& loop_;
+  const call_timeout timeout_;
+  listener* const owner_; ///< is called only while the session is open
+  port_ptr port_;
+  caf::actor actor_;
+  caf::actor_addr supervisor_; ///< while it owes the answer to the opening
+  std::optional<failure> ended_;
+  std::map<call_id, pending_call> calls_;
+  call_id last_call_;
+  bool is_watched_ = false;
+  std::shared_ptr<session> detached_; ///< this, while its calls outlive its owner
+};
+
+/// Administrative calls over a session that is opened when needed, and again after it has failed.
+/// It checks no grants: that is `client_context::ask`. On the loop.
+class admin_client final : private session::listener {
+public:
+  explicit admin_client(loop& on, call_timeout timeout = {}) : loop_{on}, timeout_{timeout} {}
+  ~admin_client() { close(); }
+  admin_client(const admin_client&) = delete;
+  admin_client& operator=(const admin_client&) = delete;
+
+  /// Opens the session ahead of the first call. @errors `stopping`
+  void connect(callback<result<void>> then);
+  void ask(admin_call request, session::reply then);
+  /// Pending calls are never answered.
+  void close();
+
+private:
+  void ended(const failure& /*why*/) override {}
+  void open();
+
+  loop& loop_;
+  const call_timeout timeout_;
+  std::shared_ptr<session> session_;
+  std::vector<callback<result<void>>> connecting_;
+};
+
+} // namespace waybill::frontend
