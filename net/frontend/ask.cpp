@@ -20,6 +20,14 @@ std::uint64_t partitions_managed(const client_answer& listed, std::span<const gr
   return count;
 }
 
+/// What a backup's read counts against `deliver-bytes`; 0 for any other answer.
+std::uint64_t shipped_bytes(const client_answer& answer) {
+  if (const auto* const log = std::get_if<log_slice>(&answer))
+    return log->entries.size();
+  const auto* const state = std::get_if<state_slice>(&answer);
+  return state ? state->checkpoint.size() + state->letters.size() : 0;
+}
+
 /// Counts the partitions of a topic for its user while that topic is being created.
 class pending_partitions {
 public:
@@ -85,6 +93,10 @@ void client_context::ask_granted(admin_call request, callback<client_answer> the
   if (const auto* const browse = std::get_if<browse_call>(&request);
       browse && std::exchange(browsed_, browse->topic) != browse->topic)
     log_use("browse " + browse->topic);
+  if (const auto* const backup = std::get_if<backup_call>(&request);
+      backup && backup->what == backup_call::kind::read_catalog &&
+      !std::exchange(has_backed_up_, true))
+    log_use("backup");
   const auto terms = terms_of(request);
   const auto* const redrive = std::get_if<redrive_call>(&request);
   const bool purges = redrive && redrive->what == letters_action::purge;
@@ -103,8 +115,22 @@ void client_context::ask_granted(admin_call request, callback<client_answer> the
           return;
         const auto table = self->users().table();
         leave_out_unseen(answer, self->grants_in(*table), topic);
-        then(std::move(answer));
+        self->answer_within_rate(std::move(answer), then);
       });
+}
+
+void client_context::answer_within_rate(client_answer&& answer,
+                                        const callback<client_answer>& then) {
+  const auto bytes = shipped_bytes(answer);
+  if (bytes > 0)
+    charge_delivered(bytes);
+  if (bytes == 0 || delivery_wait().count() == 0)
+    return then(std::move(answer));
+  loop_.after(delivery_wait(),
+              [weak = weak_from_this(), answer = std::move(answer), then]() mutable {
+                if (const auto self = weak.lock(); self && !self->is_closed_)
+                  then(std::move(answer));
+              });
 }
 
 /// A topic has no owner, so a user's limit counts the topics that the user manages.

@@ -192,6 +192,8 @@ private:
   void defer(std::function<void()> then);
   [[nodiscard]] std::optional<failure> prepare(admin_call& request) const;
   void ask_granted(admin_call request, callback<client_answer> then);
+  /// Delays what a backup has read until `deliver-bytes` allows it.
+  void answer_within_rate(client_answer&& answer, const callback<client_answer>& then);
   void ask_within_quota(admin_call request, session::reply then);
   void apply_change(const user_request& request, callback<result<user_details>> then);
 
@@ -208,6 +210,7 @@ private:
   std::shared_ptr<append_queue> appends_; ///< null until the first `append`
   std::function<void()> login_revoked_;
   std::string browsed_; ///< the topic of the last browse: its pages share a line in the access log
+  bool has_backed_up_ = false; ///< a backup gets one line in the access log for each connection
   bool is_closed_ = false, is_counted_ = false;
 };
 

@@ -13,6 +13,7 @@ import signal
 import stat
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -147,7 +148,7 @@ def a_gap_is_listed(s: Scene) -> None:
     s.back_up(s.archive)
     settled = publish(s.cli, "jobs", 2_000, s.work / "settled", size=1_000)
     s.cli.call("consume", "jobs", "--group", "workers", "--max", "2000")
-    waiting = publish(s.cli, "jobs", 400, s.work / "waiting", size=1_000)
+    waiting = publish(s.cli, "jobs", 1_000, s.work / "waiting", size=1_000)
     until("the node has deleted messages", lambda: s.cli.audit()[1]["jobs", 0]["dropped"] > 0)
     s.back_up(s.archive)
     must("deleted messages count as settled", "settled" in verdicts(s.cli, s.archive, settled))
@@ -191,8 +192,11 @@ def needs_its_grant(s: Scene) -> None:
         return s.cli.try_call("--secret-file", secret, "backup", "run", s.work / user, "--name", user)
     status, said = run_as("reader", "--consume", "*/*", "--manage", "*")
     must("other grants do not suffice", status == 1 and "user set reader --backup" in said, said)
-    status, said = run_as("archiver", "--backup")
+    began = time.monotonic()
+    status, said = run_as("archiver", "--backup", "--limit", "deliver-bytes=500KB")
     must("the grant suffices", status == 0, said)
+    size = sum(each.stat().st_size for each in (s.work / "archiver").rglob("*.wb"))
+    must("the quota slows it", size > 900_000 and time.monotonic() - began > size / 500_000 - 1.2, size)
     must_hold(s.cli, s.work / "archiver", s.work / "waiting")
     must("users are in the backup", "security/users/archiver" in str(read_again(s.work / "archiver")))
 
