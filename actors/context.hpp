@@ -8,7 +8,6 @@
 #include "actors/partition_bell.hpp"
 #include "actors/rules/alarms/near_limit.hpp"
 #include "actors/rules/cluster_version.hpp"
-#include "actors/rules/replication/spread.hpp"
 #include "config/limits.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/plain_batches.hpp"
@@ -18,6 +17,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -58,8 +58,9 @@ struct node_context {
   std::atomic<std::size_t> handing_over{0};
   /// Whether the coordinator has a session for this process; kept by the partition supervisor.
   std::atomic<bool> coordinator_up{true};
+  using rack_map = std::map<std::string, std::string>; ///< by node
   /// Of all nodes that this process has seen, also those that are down now; kept likewise.
-  std::atomic<std::shared_ptr<const racks_by_node>> racks{std::make_shared<const racks_by_node>()};
+  std::atomic<std::shared_ptr<const rack_map>> racks{std::make_shared<const rack_map>()};
   const std::shared_ptr<store> data;
   entry_cache cache;
   plain_batches plain{8u << 20}; ///< the batches that delivery pumps have taken apart

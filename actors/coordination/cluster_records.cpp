@@ -1,6 +1,9 @@
 // The keys and the JSON of the coordinator's records.
 #include "actors/coordination/cluster_records.hpp"
 
+#include "actors/rules/replication/can_stop.hpp"
+#include "actors/rules/replication/upgrade.hpp"
+
 #include <nlohmann/json.hpp>
 
 namespace waybill {
@@ -194,6 +197,10 @@ result<partition_record> parse_partition_record(std::string_view text) {
     r.forced = epoch{from.value("forced", std::uint64_t{0})};
     return r;
   });
+}
+
+node_versions versions_of(const node_record& r) {
+  return {r.protocol, r.protocol_max, r.format, r.bootstrapping};
 }
 
 } // namespace waybill

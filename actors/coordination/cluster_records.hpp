@@ -3,9 +3,8 @@
 // Source: docs/internals/replication.md.
 #pragma once
 
-#include "actors/rules/replication/can_stop.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "actors/rules/replication/partition_record.hpp"
-#include "actors/rules/replication/upgrade.hpp"
 #include "storage/model/error.hpp"
 #include "storage/model/records.hpp"
 #include "storage/model/shipping.hpp"
@@ -17,6 +16,10 @@
 #include <vector>
 
 namespace waybill {
+
+// Only declared, because this header is installed and theirs are not.
+struct node_versions;
+struct stop_reservation;
 
 /// Key: `topics/NAME`.
 struct topic_record {
@@ -46,9 +49,7 @@ struct node_record {
   friend bool operator==(const node_record&, const node_record&) = default;
 };
 
-[[nodiscard]] inline node_versions versions_of(const node_record& r) {
-  return {r.protocol, r.protocol_max, r.format, r.bootstrapping};
-}
+[[nodiscard]] node_versions versions_of(const node_record& r);
 
 /// Key: `cluster/version`. A cluster without this record has the oldest version.
 struct version_record {

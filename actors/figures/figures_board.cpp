@@ -1,7 +1,10 @@
 // Keeps the figures of leaders, alarms, peers and the disk, and copies them out for readers.
 #include "actors/figures/figures_board.hpp"
 
+#include "actors/figures/connection_registry.hpp"
+#include "actors/figures/edge_counters.hpp"
 #include "actors/rules/books/ledger.hpp"
+#include "storage/model/memory_pool.hpp"
 
 namespace waybill {
 
@@ -16,6 +19,10 @@ wall_time now() {
 }
 
 } // namespace
+
+figures_board::figures_board()
+    : memory{std::make_shared<node_memory>()}, edges{std::make_shared<edge_counters>()},
+      clients{std::make_shared<connection_registry>()} {}
 
 void figures_board::confirmed(std::string_view topic, std::uint32_t partition, message_offset first,
                               microseconds took) {

@@ -6,12 +6,9 @@
 // would look like a restarted node, and spoil the rates made of it.
 #pragma once
 
-#include "actors/figures/connection_registry.hpp"
-#include "actors/figures/edge_counters.hpp"
 #include "actors/figures/partition_figures.hpp"
 #include "actors/rules/alarms/alarms.hpp"
 #include "storage/model/error.hpp"
-#include "storage/model/memory_pool.hpp"
 #include "storage/model/shipping.hpp"
 #include "storage/store.hpp"
 
@@ -25,6 +22,11 @@
 #include <vector>
 
 namespace waybill {
+
+// Only declared, because this header is installed and theirs are not.
+class connection_registry;
+class edge_counters;
+struct node_memory;
 
 /// The storage writer's figures, reported once a second.
 struct disk_figures {
@@ -104,6 +106,8 @@ private:
 /// Any thread; no call waits for another actor.
 class figures_board {
 public:
+  figures_board();
+
   const wall_time started =
       std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
 
@@ -122,9 +126,9 @@ public:
   std::atomic<std::int64_t> page_took{0}; ///< the last writing of the metrics, in microseconds
   std::array<std::atomic<std::uint64_t>, verdict_names.size()> audits{};
   std::array<std::atomic<std::uint64_t>, 256> refused{}; ///< requests of producers, by `ec`
-  const std::shared_ptr<node_memory> memory = std::make_shared<node_memory>();
-  edge_counters edges;
-  const std::shared_ptr<connection_registry> clients = std::make_shared<connection_registry>();
+  const std::shared_ptr<node_memory> memory;
+  const std::shared_ptr<edge_counters> edges;
+  const std::shared_ptr<connection_registry> clients;
 
   /// A batch was confirmed to its producer, `took` after it came. `first`: its first message.
   void confirmed(std::string_view topic, std::uint32_t partition, message_offset first,

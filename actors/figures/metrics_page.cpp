@@ -1,7 +1,9 @@
 // Writes each metric of a node, with its name and help text.
 #include "actors/figures/metrics_page.hpp"
 
+#include "actors/figures/edge_counters.hpp"
 #include "actors/figures/topic_sums.hpp"
+#include "storage/model/memory_pool.hpp"
 
 #include <algorithm>
 
@@ -265,7 +267,7 @@ private:
   }
 
   void edges() {
-    const auto now = board_.edges.read();
+    const auto now = board_.edges->read();
     std::vector<labelled<gateway_counts>> rows;
     rows.reserve(now.gateways.size());
     for (std::size_t i = 0; i < now.gateways.size(); ++i)

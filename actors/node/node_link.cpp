@@ -3,6 +3,7 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/node/link_supervisor.hpp"
+#include "actors/rules/replication/upgrade.hpp"
 
 #include <algorithm>
 #include <utility>

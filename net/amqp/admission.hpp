@@ -7,6 +7,7 @@
 #pragma once
 
 #include "net/amqp/bridge.hpp"
+#include "storage/model/memory_pool.hpp"
 
 #include <deque>
 #include <list>

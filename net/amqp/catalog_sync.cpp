@@ -3,6 +3,7 @@
 
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/coordination/known_topics.hpp"
+#include "actors/rules/replication/upgrade.hpp"
 
 #include <algorithm>
 #include <deque>

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/access/passes.hpp"
+#include "actors/figures/connection_registry.hpp"
 #include "net/api/node_parts.hpp"
 #include "net/client/client.hpp"
 

@@ -1,6 +1,7 @@
 // Opens a producer for each lane, sends its batches, and opens it anew after any failure.
 #include "net/frontend/appender.hpp"
 
+#include "actors/figures/edge_counters.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
 
@@ -194,8 +195,8 @@ void appender::tick() {
 
 void appender::report_counts(edge_protocol protocol) {
   if (counts_ != reported_)
-    loop_.node().context->figures->edges.advance(protocol, std::exchange(reported_, counts_),
-                                                 counts_);
+    loop_.node().context->figures->edges->advance(protocol, std::exchange(reported_, counts_),
+                                                  counts_);
 }
 
 } // namespace waybill::frontend

@@ -5,6 +5,7 @@
 
 #include "actors/rules/delivery/publish_lane.hpp"
 #include "net/frontend/session.hpp"
+#include "storage/model/memory_pool.hpp"
 
 namespace waybill::frontend {
 

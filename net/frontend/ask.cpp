@@ -1,6 +1,7 @@
 // Administrative calls: their limits, grants and quotas, and their lines in the access log.
 #include "net/frontend/client_context.hpp"
 
+#include "actors/figures/edge_counters.hpp"
 #include "net/frontend/needs.hpp"
 
 namespace waybill::frontend {
@@ -109,7 +110,7 @@ void client_context::ask_granted(admin_call request, callback<client_answer> the
           line->answered(failure_in(answer));
         // Not counted by the leader, where the removal of a forwarded dead letter looks the same.
         if (const auto* const done = std::get_if<redrive_result>(&answer); done && purges)
-          figures->edges.count_dropped(drop_reason::dead_letters_purged, done->removed.size());
+          figures->edges->count_dropped(drop_reason::dead_letters_purged, done->removed.size());
         const auto self = weak.lock();
         if (!self || self->is_closed_)
           return;

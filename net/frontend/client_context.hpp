@@ -5,6 +5,7 @@
 // costs no check. A missing grant is confirmed with the coordinator before it causes a refusal.
 #pragma once
 
+#include "actors/figures/connection_registry.hpp"
 #include "net/frontend/producer.hpp"
 #include "net/frontend/protocol.hpp"
 #include "net/frontend/subscription.hpp"

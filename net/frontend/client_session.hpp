@@ -2,6 +2,7 @@
 // limit, needs a grant, and ends with that grant. On the loop.
 #pragma once
 
+#include "actors/figures/client_info.hpp"
 #include "net/frontend/session.hpp"
 
 namespace waybill::frontend {

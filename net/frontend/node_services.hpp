@@ -6,6 +6,7 @@
 #include "actors/limit_gauge.hpp"
 #include "net/client/administration.hpp"
 #include "net/frontend/user_accounts.hpp"
+#include "storage/model/memory_pool.hpp"
 #include "tls/client_origin.hpp"
 #include "tls/keys.hpp"
 

@@ -2,6 +2,7 @@
 #include "net/frontend/producer.hpp"
 
 #include "actors/access/reserved_producers.hpp"
+#include "actors/figures/edge_counters.hpp"
 #include "config/lent_thread.hpp"
 #include "net/frontend/client_context.hpp"
 #include "storage/model/compression.hpp"
@@ -52,7 +53,7 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
     sent->memory.resize(0);
     auto* const outcome = std::get_if<publish_outcome>(&answer);
     if (outcome && outcome->why.code == ec::none && client_->counted_as())
-      client_->node().context->figures->edges.count(
+      client_->node().context->figures->edges->count(
           *client_->counted_as(),
           {.confirmed = sent->messages.value_or(std::max(outcome->messages, 1U)),
            .stored = outcome->messages});

@@ -8,6 +8,12 @@ add_test(NAME include_rules_self_test
 waybill_label(include_rules LABELS architecture)
 waybill_label(include_rules_self_test LABELS architecture)
 
+# What is installed must keep working, so the list of installed headers does not grow unnoticed.
+waybill_program_test(installed_headers LABELS architecture
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/installed_headers.py --cmake ${CMAKE_COMMAND})
+waybill_program_test(installed_headers_self_test LABELS architecture
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/installed_headers_test.py)
+
 # Long functions, long files and like numbers side by side: the exceptions may only shrink.
 add_test(NAME ratchet
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/ratchet.py

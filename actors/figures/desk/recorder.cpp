@@ -2,6 +2,8 @@
 #include "actors/figures/desk/recorder.hpp"
 
 #include "actors/figures/client_lists.hpp"
+#include "actors/figures/connection_registry.hpp"
+#include "actors/figures/edge_counters.hpp"
 #include "actors/process_figures.hpp"
 
 #include <filesystem>
@@ -132,7 +134,7 @@ void figures_recorder::tell_changes(const summary_cursor& known, answer_to<summa
 }
 
 edge_counts figures_recorder::check_edges() {
-  const auto now = scope_.node->figures->edges.read();
+  const auto now = scope_.node->figures->edges->read();
   for (std::size_t i = 0; i < now.gateways.size(); ++i) {
     const auto missing = now.gateways[i].missing();
     if (missing <= missing_[i])

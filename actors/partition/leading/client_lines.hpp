@@ -3,6 +3,7 @@
 
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/serving/publish_desk.hpp"
+#include "storage/model/memory_pool.hpp"
 
 #include <map>
 #include <optional>

@@ -2,6 +2,7 @@
 // Only the leader counts, so the sum over all nodes has each drop once.
 #pragma once
 
+#include "actors/figures/edge_counters.hpp"
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/replication/leader.hpp"
 
@@ -10,7 +11,7 @@ namespace waybill {
 class drop_counter final : public partition_observer {
 public:
   drop_counter(const leader_scope& scope, const leader& lead)
-      : counters_{scope.node->figures->edges}, leader_{lead} {}
+      : counters_{*scope.node->figures->edges}, leader_{lead} {}
 
   /// A partition without groups is purged by the same record that retention writes.
   void purge_requested(const purge_wish& request);

@@ -2,6 +2,7 @@
 #include "actors/partition/leading/replica_alarms.hpp"
 
 #include "actors/rules/alarms/alarms.hpp"
+#include "actors/rules/replication/spread.hpp"
 
 namespace waybill {
 

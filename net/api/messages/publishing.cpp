@@ -1,6 +1,7 @@
 // Who sends a request, where its messages go, and its receipts.
 #include "actors/access/reserved_producers.hpp"
 #include "actors/access/secrets.hpp"
+#include "actors/figures/edge_counters.hpp"
 #include "net/api/messages/operations.hpp"
 #include "net/api/messages/outgoing.hpp"
 #include "net/api/messages/sending.hpp"
@@ -124,7 +125,7 @@ void count_confirms(const call& c, std::span<const request_part> parts, std::uin
   std::uint64_t stored = 0;
   for (const auto& each : parts)
     stored += each.confirmed ? each.confirmed->messages : 0;
-  c.node().node->figures->edges.count(edge_protocol::http, {confirmed, stored});
+  c.node().node->figures->edges->count(edge_protocol::http, {confirmed, stored});
 }
 
 struct prepared_request {
