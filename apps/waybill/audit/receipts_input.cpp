@@ -1,7 +1,7 @@
 // Turns the lines of a file into the texts of receipts.
 #include "apps/waybill/audit/receipts_input.hpp"
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/publish/line_reader.hpp"
 #include "net/admin/verifying.hpp"
@@ -16,7 +16,7 @@ namespace waybill::cli {
 void read_receipts(const std::string& path, const std::function<void(std::string_view)>& take,
                    const std::function<void()>& on_idle,
                    const std::function<void(double)>& on_progress) {
-  const cluster::descriptor opened{path == "-" ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  const descriptor opened{path == "-" ? -1 : ::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   const int fd = path == "-" ? STDIN_FILENO : opened.get();
   if (fd < 0)
     throw client_error{{ec::not_found, "`" + path + "` cannot be opened: " +

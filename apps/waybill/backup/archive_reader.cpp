@@ -234,7 +234,7 @@ result<void> base_reader::open(std::uint64_t number) {
   if (file_ && file_number_ == number)
     return {};
   // O_NONBLOCK: a named pipe in the file's place must not block the reader.
-  cluster::descriptor file{
+  descriptor file{
       ::open((folder_ / archive_file_name(number)).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
   struct stat about {};
   if (!file || ::fstat(file.get(), &about) != 0)

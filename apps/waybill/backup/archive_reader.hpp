@@ -4,7 +4,7 @@
 
 #include "actors/rules/backup/catalog.hpp"
 #include "actors/rules/backup/restoration.hpp"
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -67,7 +67,7 @@ private:
   std::filesystem::path folder_;
   base_index index_;
   wall_time until_ = wall_time::max();
-  cluster::descriptor file_;
+  descriptor file_;
   std::uint64_t file_number_ = 0, file_bytes_ = 0; ///< of `file_`
 };
 

@@ -29,7 +29,7 @@ failure unwritable(const fs::path& path, int error = errno) {
 }
 
 result<void> sync_folder(const fs::path& folder) {
-  const cluster::descriptor opened{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
+  const descriptor opened{::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
   if (!opened || ::fsync(opened.get()) != 0)
     return unwritable(folder);
   return {};
@@ -42,12 +42,12 @@ result<void> make_private_folder(const fs::path& folder) {
   return sync_folder(folder / "..");
 }
 
-cluster::descriptor create_private_file(const fs::path& path) {
-  return cluster::descriptor{
+descriptor create_private_file(const fs::path& path) {
+  return descriptor{
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600)};
 }
 
-bool write_all(const cluster::descriptor& file, std::string_view bytes) {
+bool write_all(const descriptor& file, std::string_view bytes) {
   while (!bytes.empty()) {
     const auto taken = ::write(file.get(), bytes.data(), bytes.size());
     if (taken < 0 && errno != EINTR)
@@ -59,12 +59,12 @@ bool write_all(const cluster::descriptor& file, std::string_view bytes) {
 
 } // namespace
 
-result<cluster::descriptor> lock_archive(const fs::path& archive) {
+result<descriptor> lock_archive(const fs::path& archive) {
   if (std::error_code error; !fs::is_directory(archive, error))
     if (auto made = make_private_folder(archive); !made)
       return made.error();
   const auto path = archive / "LOCK";
-  cluster::descriptor lock{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
+  descriptor lock{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
   if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) {
     std::error_code error; // the next removal reports it
     fs::remove_all(archive / removed_base_name, error);

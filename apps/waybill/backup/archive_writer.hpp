@@ -4,7 +4,7 @@
 
 #include "actors/rules/backup/base_index.hpp"
 #include "actors/rules/backup/shipping.hpp"
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 
 #include <filesystem>
 #include <functional>
@@ -13,7 +13,7 @@ namespace waybill::cli {
 
 /// Creates the directory if it is missing, and locks it until the descriptor is closed.
 /// @errors `directory_held`: another process writes there; `storage_failed`, `disk_full`
-[[nodiscard]] result<cluster::descriptor> lock_archive(const std::filesystem::path& archive);
+[[nodiscard]] result<descriptor> lock_archive(const std::filesystem::path& archive);
 /// Replaces a marker of the base, which `read_marker` reads. @errors as the writer's
 [[nodiscard]] result<void> write_marker(const std::filesystem::path& base, const char* marker,
                                         std::uint64_t number);
@@ -66,7 +66,7 @@ private:
 
   std::filesystem::path folder_;
   file_contents contents_; ///< of the file that is being written
-  cluster::descriptor file_;
+  descriptor file_;
   std::uint64_t written_ = 0, flushed_ = 0; ///< bytes of `file_`
 };
 

@@ -301,7 +301,7 @@ private:
   const backup_clock::time_point started_ = backup_clock::now();
   client cluster_;
   cluster_source source_;
-  cluster::descriptor lock_; ///< outlives the copier, whose end removes its unfinished file
+  descriptor lock_; ///< outlives the copier, whose end removes its unfinished file
   std::optional<base_copier> copier_;
   wall_time base_started_{};
   wall_time copied_{};  ///< when the base's last complete round began

@@ -2,7 +2,7 @@
 // started it is gone.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "storage/model/error.hpp"
 
 #include <filesystem>

@@ -3,7 +3,7 @@
 // process.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/json.hpp"
 #include "storage/model/error.hpp"

@@ -1,8 +1,8 @@
 // The directory of a cluster: its lock, and the plan that is remembered there between runs.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/cluster/plan.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "storage/model/error.hpp"
 
 #include <optional>

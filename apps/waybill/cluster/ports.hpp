@@ -1,8 +1,8 @@
 // Ports for a cluster, that no other cluster takes while it starts.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/cluster/plan.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "storage/model/error.hpp"
 
 namespace waybill::cli::cluster {

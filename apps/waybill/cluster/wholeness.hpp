@@ -1,7 +1,7 @@
 // Whether the nodes of a cluster serve, all of them, and together.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "storage/model/error.hpp"
 
 #include <condition_variable>

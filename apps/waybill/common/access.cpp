@@ -1,8 +1,8 @@
 // Finds the servers and the credentials of a command, and keeps the login file.
 #include "apps/waybill/common/access.hpp"
 
-#include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "net/client/credentials.hpp"
 #include "net/client/node_directory.hpp"
@@ -60,7 +60,7 @@ bool is_this_machine(const std::string& servers) {
   addrinfo* found = nullptr;
   if (all.size() != 1 || ::getaddrinfo(all.front().host.c_str(), nullptr, nullptr, &found) != 0)
     return false;
-  const cluster::descriptor probe{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const descriptor probe{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   const bool is_own = probe && ::bind(probe.get(), found->ai_addr, found->ai_addrlen) == 0;
   ::freeaddrinfo(found);
   return is_own;

@@ -1,7 +1,7 @@
 // Probes loopback ports and /proc for a node on this machine.
 #include "apps/waybill/common/presence.hpp"
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -45,8 +45,7 @@ bool means_nobody(int error) {
 /// Whether the system says that nobody listens there. Loopback answers at once, unless the
 /// listener's queue is full.
 bool refuses(const addrinfo& at) {
-  const cluster::descriptor probe{
-      ::socket(at.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  const descriptor probe{::socket(at.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
   if (probe && ::connect(probe.get(), at.ai_addr, at.ai_addrlen) == 0)
     return false;
   if (!probe || errno != EINPROGRESS)

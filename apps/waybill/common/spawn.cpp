@@ -73,7 +73,7 @@ spawn_result spawn(spawn_options options) {
     [[maybe_unused]] const auto written = ::write(errors.write.get(), &error, sizeof error);
     ::_exit(127);
   }
-  errors.write = cluster::descriptor{};
+  errors.write = descriptor{};
   while (::read(errors.read.get(), &error, sizeof error) < 0 && errno == EINTR) {
   }
   if (error == 0)
@@ -89,15 +89,13 @@ int reap(pid_t child) noexcept {
   return status;
 }
 
-cluster::descriptor exit_descriptor(pid_t child) noexcept {
-  return cluster::descriptor{::pidfd_open(child, 0)};
-}
+descriptor exit_descriptor(pid_t child) noexcept { return descriptor{::pidfd_open(child, 0)}; }
 
 pipe_ends open_pipe() noexcept {
   std::array<int, 2> ends{-1, -1};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0)
     return {};
-  return {cluster::descriptor{ends[0]}, cluster::descriptor{ends[1]}};
+  return {descriptor{ends[0]}, descriptor{ends[1]}};
 }
 
 } // namespace waybill::cli

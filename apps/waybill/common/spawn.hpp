@@ -1,7 +1,7 @@
 // Starts and reaps child processes. Any thread.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 
 #include <array>
 #include <optional>
@@ -37,10 +37,10 @@ struct spawn_result {
 int reap(pid_t child) noexcept;
 
 /// Readable once the child has ended. Empty, with `errno` set, if the system refuses.
-[[nodiscard]] cluster::descriptor exit_descriptor(pid_t child) noexcept;
+[[nodiscard]] descriptor exit_descriptor(pid_t child) noexcept;
 
 struct pipe_ends {
-  cluster::descriptor read, write;
+  descriptor read, write;
 };
 /// Children do not inherit it. Empty, with `errno` set, if the system refuses.
 [[nodiscard]] pipe_ends open_pipe() noexcept;

@@ -21,7 +21,7 @@ constexpr const char* diverged_folder = "diverged";
 constexpr std::size_t saved_piece_bytes = 4u << 20;
 
 void sync_path(const fs::path& path) {
-  const cluster::descriptor opened{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+  const descriptor opened{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!opened || ::fsync(opened.get()) != 0)
     require(failure{ec::storage_failed, "`" + path.string() + "` cannot be synced: " +
                                             std::generic_category().message(errno)});

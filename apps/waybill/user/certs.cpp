@@ -1,6 +1,6 @@
 // `waybill certs`: a CA for a cluster's nodes, their certificates, and renewals.
-#include "apps/waybill/cluster/descriptor.hpp"
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/user/certs_folder.hpp"
@@ -109,18 +109,18 @@ status renew_certificates(context& c, const certs_settings& s) {
 
 // ---- Another CA
 
-cluster::descriptor dial_node(const std::string& host, std::uint16_t port) {
+descriptor dial_node(const std::string& host, std::uint16_t port) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found) != 0)
-    return cluster::descriptor{-1};
-  cluster::descriptor line{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+    return descriptor{-1};
+  descriptor line{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   const timeval patience{node_answers_within.count() / 1'000, 0};
   ::setsockopt(line.get(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
   const bool is_connected = ::connect(line.get(), found->ai_addr, found->ai_addrlen) == 0;
   ::freeaddrinfo(found);
-  return is_connected ? std::move(line) : cluster::descriptor{-1};
+  return is_connected ? std::move(line) : descriptor{-1};
 }
 
 /// Why the node is not ready for the next step; empty: it is.

@@ -1,7 +1,7 @@
 // Process 1 as a reaper of orphans.
 #include "apps/waybill/work/init_process.hpp"
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 
 #include <csignal>
 #include <fcntl.h>
@@ -45,7 +45,7 @@ void fork_if_init_process() {
     serve_as_init(child, awaited);
   // A signal to the whole group must arrive once. With a terminal the child stays in the
   // foreground.
-  if (child == 0 && !cluster::descriptor{::open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NONBLOCK)})
+  if (child == 0 && !descriptor{::open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NONBLOCK)})
     ::setpgid(0, 0);
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }

@@ -1,7 +1,7 @@
 // Starts a user's command in a shell, feeds it, and waits for it.
 #include "apps/waybill/work/shell_command.hpp"
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/spawn.hpp"
 #include "apps/waybill/common/text.hpp"
@@ -24,8 +24,6 @@ extern char** environ; // NOLINT: the name is POSIX's
 namespace waybill::cli {
 
 namespace {
-
-using cluster::descriptor;
 
 std::string words_of(int error) { return std::strerror(error); }
 

@@ -40,13 +40,13 @@ pid_t spawn_shell(const std::string& script, const std::array<int, 3>& standard,
 }
 
 /// Appends what is there now, and closes a pipe that has ended.
-void read_ready(cluster::descriptor& from, std::string& to) {
+void read_ready(descriptor& from, std::string& to) {
   std::array<char, 64 * 1024> bytes; // as much as a pipe holds
   const auto count = from ? ::read(from.get(), bytes.data(), bytes.size()) : 0;
   if (count > 0)
     to.append(bytes.data(), static_cast<std::size_t>(count));
   else if (count == 0 || (errno != EAGAIN && errno != EINTR))
-    from = cluster::descriptor{};
+    from = descriptor{};
 }
 
 int milliseconds_until(worker_clock::time_point then) {

@@ -3,7 +3,7 @@
 // this process is gone, however that came.
 #pragma once
 
-#include "apps/waybill/cluster/descriptor.hpp"
+#include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/work/last_line.hpp"
 #include "apps/waybill/work/shell_command.hpp"
 
@@ -43,7 +43,7 @@ public:
   /// False: the worker has ended, or has written more than was asked for.
   [[nodiscard]] bool is_in_step();
   /// Closes the worker's input, which tells it to end.
-  void close_input() { input_ = cluster::descriptor{}; }
+  void close_input() { input_ = descriptor{}; }
   /// Waits for the worker's end, until `parting` after `since` at the most.
   void finish(std::chrono::steady_clock::time_point since);
 
@@ -59,9 +59,9 @@ private:
   shell_command what_;
   error_reader errors_;
   pid_t guard_ = -1, worker_ = -1;
-  cluster::descriptor lifeline_; ///< the guard waits for its end
-  cluster::descriptor handle_;   ///< readable when the worker has ended
-  cluster::descriptor input_, output_, error_output_;
+  descriptor lifeline_; ///< the guard waits for its end
+  descriptor handle_;   ///< readable when the worker has ended
+  descriptor input_, output_, error_output_;
   std::string heard_; ///< of the output, not handed on yet
   last_line said_;
 };

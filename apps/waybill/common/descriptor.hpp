@@ -4,7 +4,7 @@
 #include <unistd.h>
 #include <utility>
 
-namespace waybill::cli::cluster {
+namespace waybill::cli {
 
 class descriptor {
 public:
@@ -26,4 +26,4 @@ private:
   int fd_ = -1;
 };
 
-} // namespace waybill::cli::cluster
+} // namespace waybill::cli
