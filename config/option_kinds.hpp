@@ -30,6 +30,21 @@ option choice(std::string_view key, std::string_view says,
   return made;
 }
 
+/// 0 leaves the number to the node.
+template <class Place>
+option thread_count(std::string_view key, std::string_view says, std::uint64_t most, Place place) {
+  option made{key, {}, "a whole number from 0 to " + std::to_string(most), says, {}, {}, {}, {}};
+  made.read = [place](const node_settings& from) { return setting_value{place(from)}; };
+  made.write = [place, most](node_settings& to, const setting_value& value) {
+    const auto count = std::get<std::uint64_t>(value);
+    if (count > most)
+      return false;
+    place(to) = count;
+    return true;
+  };
+  return made;
+}
+
 template <class Place>
 option toggle(std::string_view key, std::string_view says, Place place) {
   option made{key, {}, "true or false", says, {}, {}, {}, {}};

@@ -233,27 +233,6 @@ void add_coordinator(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.coordinator.secret_file; }, is_path));
 }
 
-option net_loops() {
-  option made{"net.loops",
-              "loops",
-              "a whole number from 0 to 64",
-              "The number of event loops, each with a thread, over which client connections are "
-              "spread; 0: one for every four cores, at least 1 and at most 8.",
-              {},
-              {},
-              {},
-              {}};
-  made.read = [](const node_settings& from) { return setting_value{from.net.loops}; };
-  made.write = [](node_settings& to, const setting_value& value) {
-    const auto given = std::get<std::uint64_t>(value);
-    if (given > 64)
-      return false;
-    to.net.loops = given;
-    return true;
-  };
-  return made;
-}
-
 void add_net(std::vector<option>& to) {
   to.push_back(listen(
       "net.listen", "Address for client connections.",
@@ -287,7 +266,11 @@ void add_net(std::vector<option>& to) {
       "Where a process can log in as its system user without a secret: on any local connection "
       "(machine), or only on net.socket (socket).",
       {"machine", "socket"}, [](auto& in) -> auto& { return in.net.local_logins; }));
-  to.push_back(net_loops());
+  to.push_back(thread_count(
+      "net.loops",
+      "Number of event loops, each with a thread, over which client connections are spread; 0 is "
+      "one per four CPU cores, from 1 to 8.",
+      64, [](auto& in) -> auto& { return in.net.loops; }));
 }
 
 void add_tls(std::vector<option>& to) {
@@ -309,26 +292,6 @@ void add_tls(std::vector<option>& to) {
       "never do.",
       milliseconds{0}, std::chrono::days{90},
       [](auto& in) -> auto& { return in.tls.expired_nodes_for; }));
-}
-
-option max_threads() {
-  option made{"scheduler.max-threads",
-              {},
-              "a whole number from 0 to 1024",
-              "Number of threads that run actors; 0 is one per CPU core, and at least two.",
-              {},
-              {},
-              {},
-              {}};
-  made.read = [](const node_settings& from) { return setting_value{from.scheduler.max_threads}; };
-  made.write = [](node_settings& to, const setting_value& value) {
-    const auto count = std::get<std::uint64_t>(value);
-    if (count > 1'024)
-      return false;
-    to.scheduler.max_threads = count;
-    return true;
-  };
-  return made;
 }
 
 void add_http(std::vector<option>& to) {
@@ -448,7 +411,10 @@ std::vector<option> make_options() {
   all.push_back(choice(
       "scheduler.policy", "How runnable actors are distributed over threads.",
       {"handover", "sharing", "stealing"}, [](auto& in) -> auto& { return in.scheduler.policy; }));
-  all.push_back(max_threads());
+  all.push_back(thread_count(
+      "scheduler.max-threads",
+      "Number of threads that run actors; 0 is one per CPU core, and at least two.", 1'024,
+      [](auto& in) -> auto& { return in.scheduler.max_threads; }));
   return all;
 }
 
