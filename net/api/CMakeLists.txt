@@ -2,7 +2,7 @@
 add_library(waybill_api STATIC)
 target_link_libraries(waybill_api
   PUBLIC waybill_http
-  PRIVATE waybill_openapi waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
+  PRIVATE waybill_frontend waybill_openapi waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
 
 # waybill_api_sources(UNIT file…)
 function(waybill_api_sources unit)

@@ -44,6 +44,13 @@ any_request erased(Request request) {
   return {&Request::call, std::move(value)};
 }
 
+template <class Request>
+std::shared_ptr<void> erased_answer(typename Request::answer answer) {
+  auto value = Request::call.new_answer();
+  *static_cast<typename Request::answer*>(value.get()) = std::move(answer);
+  return value;
+}
+
 /// Points to a value of the request's answer type.
 using any_answer = result<std::shared_ptr<void>>;
 using answer_handler = std::function<void(any_answer)>;

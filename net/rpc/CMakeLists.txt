@@ -1,7 +1,6 @@
 # The RPC protocol of net/waybill.capnp, on the frontend.
-add_library(waybill_rpc STATIC convert.cpp convert_story.cpp convert_cluster.cpp convert_groups.cpp convert_edges.cpp heedful_stream.cpp
-            opened_services.cpp served_client.cpp services.cpp user_calls.cpp
-            budgeted_input.cpp)
+add_library(waybill_rpc STATIC budgeted_input.cpp convert.cpp heedful_stream.cpp opened_services.cpp served_client.cpp
+  services.cpp)
 target_link_libraries(waybill_rpc PUBLIC waybill_wire waybill_frontend)
 # g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_rpc PRIVATE -Wno-maybe-uninitialized)

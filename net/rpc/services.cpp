@@ -1,10 +1,10 @@
 // The capabilities `Depot` and `Session`: login, opening, and the administrative calls.
 #include "net/rpc/services.hpp"
 
+#include "net/frontend/admin_requests.hpp"
 #include "net/rpc/convert.hpp"
 #include "net/rpc/opened_services.hpp"
 #include "net/rpc/pending_reply.hpp"
-#include "net/rpc/user_calls.hpp"
 
 #include <kj/debug.h>
 
@@ -12,42 +12,22 @@ namespace waybill::rpc {
 
 namespace {
 
-/// The frontend refuses far shorter lists, so no more of one is copied.
-constexpr std::size_t list_items_read_max = 10'000;
-
-milliseconds duration_of(std::uint64_t ms) {
-  return milliseconds{static_cast<std::int64_t>(std::min<std::uint64_t>(ms, UINT32_MAX))};
-}
-
-capnp::Data::Reader bytes_for_wire(const std::string& from) {
-  return {reinterpret_cast<const kj::byte*>(from.data()), from.size()};
-}
-
-void write_amqp(wire::AmqpOutcome::Builder to, const result<amqp_info>& from) {
-  if (!from)
-    return write(to.initError(), from.error());
-  auto ok = to.initOk();
-  auto exchanges = ok.initExchanges(static_cast<kj::uint>(from->exchanges.size()));
-  for (kj::uint at = 0; const auto& each : from->exchanges) {
-    auto one = exchanges[at++];
-    one.setName(bytes_for_wire(each.name));
-    one.setType(each.type);
-    one.setBindings(each.bindings);
-    one.setUnroutable(each.unroutable);
-  }
-  auto queues = ok.initQueues(static_cast<kj::uint>(from->queues.size()));
-  for (kj::uint at = 0; const auto& each : from->queues) {
-    auto one = queues[at++];
-    one.setName(bytes_for_wire(each.name));
-    one.setTopic(each.topic);
-    one.setBindings(each.bindings);
-    one.setExclusive(each.exclusive);
-    one.setAutoDelete(each.auto_delete);
-    one.setArguments(each.arguments);
-  }
+/// Null: `Session` has no such administrative call.
+const model::call_info* call_numbered(std::uint16_t method) {
+  // Never destroyed: a loop may still run while the program exits.
+  static const auto* const by_number = [] {
+    const auto session = capnp::Schema::from<wire::Session>();
+    auto* const all = new std::vector<const model::call_info*>(session.getMethods().size());
+    for (const auto* const each : frontend::served_calls())
+      all->at(session.getMethodByName(each->method).getOrdinal()) = each;
+    return all;
+  }();
+  return method < by_number->size() ? (*by_number)[method] : nullptr;
 }
 
 // ---- Session ------------------------------------------------------------------------------------
+
+using any_context = capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer>;
 
 class session_service final : public wire::Session::Server {
 public:
@@ -87,237 +67,32 @@ public:
                               [context]() mutable { return context.getResults().initOutcome(); });
   }
 
-  kj::Promise<void> findLeaders(FindLeadersContext context) override {
-    return ask(context, find_leaders_call{read(context.getParams().getTopic())});
-  }
-  kj::Promise<void> createTopic(CreateTopicContext context) override {
-    const auto params = context.getParams();
-    return ask(context, create_topic_call{read(params.getName()),
-                                          {.partitions = params.getPartitions(),
-                                           .replicas = params.getReplicas(),
-                                           .min_in_sync = params.getMinInSync(),
-                                           .confirms = params.getLocal() ? durability::local
-                                                                         : durability::replicated,
-                                           .allow_single_replica = params.getAllowSingleReplica(),
-                                           .retention = read(params.getRetention())}});
-  }
-  kj::Promise<void> setTopic(SetTopicContext context) override {
-    const auto params = context.getParams();
-    return ask(context, set_topic_call{read(params.getName()),
-                                       {.retention = read(params.getRetention()),
-                                        .replicas = params.getReplicas(),
-                                        .allow_single_replica = params.getAllowSingleReplica()}});
-  }
-  kj::Promise<void> deleteTopic(DeleteTopicContext context) override {
-    return ask(context, delete_topic_call{read(context.getParams().getName())});
-  }
-  kj::Promise<void> listTopics(ListTopicsContext context) override {
-    return ask(context, list_topics_call{});
-  }
-  kj::Promise<void> describeTopic(DescribeTopicContext context) override {
-    return ask(context, describe_topic_call{read(context.getParams().getName())});
-  }
-  kj::Promise<void> listGroups(ListGroupsContext context) override {
-    return ask(context, list_groups_call{read(context.getParams().getTopic())});
-  }
-  kj::Promise<void> setGroup(SetGroupContext context) override {
-    const auto params = context.getParams();
-    return ask(context, set_group_call{read(params.getTopic()), read(params.getGroup()),
-                                       read(params.getPolicy())});
-  }
-  kj::Promise<void> deleteGroup(DeleteGroupContext context) override {
-    const auto params = context.getParams();
-    return ask(context, delete_group_call{read(params.getTopic()), read(params.getGroup())});
-  }
-  kj::Promise<void> seekGroup(SeekGroupContext context) override {
-    const auto params = context.getParams();
-    return ask(context, seek_group_call{read(params.getTopic()), read(params.getGroup()),
-                                        params.getPartition(),
-                                        read(params.getTarget(), params.getForGood())});
-  }
-  kj::Promise<void> explainGroup(ExplainGroupContext context) override {
-    const auto params = context.getParams();
-    return ask(context, explain_group_call{read(params.getTopic()), read(params.getGroup())});
-  }
-  kj::Promise<void> purgeTopic(PurgeTopicContext context) override {
-    const auto params = context.getParams();
-    return ask(context, purge_topic_call{read(params.getTopic()),
-                                         params.getPartition(),
-                                         {read(params.getGroup()),
-                                          message_offset{params.getBefore()}, params.getDryRun()}});
-  }
-  kj::Promise<void> closeIfEmpty(CloseIfEmptyContext context) override {
-    const auto params = context.getParams();
-    return ask(context, close_partition_call{read(params.getTopic()), params.getPartition()});
-  }
-  kj::Promise<void> describeAmqp(DescribeAmqpContext context) override {
-    pending_reply reply;
-    client_->describe_amqp(reply.with([context](const result<amqp_info>& info) mutable {
-      write_amqp(context.getResults().initOutcome(), info);
-    }));
-    return reply.promise();
-  }
-  kj::Promise<void> sawDropped(SawDroppedContext context) override {
-    const auto params = context.getParams();
-    return ask(context, saw_dropped_call{read(params.getTopic()), read(params.getGroup())});
-  }
-  kj::Promise<void> listDeadLetters(ListDeadLettersContext context) override {
-    const auto params = context.getParams();
-    const auto partition = params.getPartition();
-    const bool with_bodies = params.getWithBodies();
-    const list_letters_call request{read(params.getTopic()), read(params.getGroup()), partition,
-                                    message_offset{params.getFrom()}, params.getMost()};
-    std::vector<need> for_bodies;
-    if (with_bodies)
-      for_bodies.push_back({need::kind::consume, request.topic, request.group});
-    pending_reply reply;
-    const frontend::callback<client_answer> then =
-        reply.with([context, partition, with_bodies](const client_answer& answer) mutable {
-          write(context.getResults().initOutcome(), answer, partition, with_bodies);
-        });
-    client_->authorize(std::move(for_bodies),
-                       [client = client_.get(), request, then](const result<void>& granted) {
-                         if (granted)
-                           client->ask(request, then);
-                         else
-                           then(granted.error());
-                       });
-    return reply.promise();
-  }
-  kj::Promise<void> redriveDeadLetters(RedriveDeadLettersContext context) override {
-    return redrive(context, letters_action::redrive);
-  }
-  kj::Promise<void> purgeDeadLetters(PurgeDeadLettersContext context) override {
-    return redrive(context, letters_action::purge);
-  }
-  kj::Promise<void> transferDeadLetters(TransferDeadLettersContext context) override {
-    const auto params = context.getParams();
-    transfer_wish to{read(params.getToTopic()), {}};
-    // A huge number is clamped, and refused as an unknown partition.
-    if (params.getToPartition() >= 0)
-      to.partition = static_cast<std::uint32_t>(std::min<std::int64_t>(
-          params.getToPartition(), std::numeric_limits<std::int32_t>::max()));
-    return redrive(context, letters_action::transfer, std::move(to));
-  }
-  kj::Promise<void> releaseDeadLetters(ReleaseDeadLettersContext context) override {
-    return redrive(context, letters_action::release);
-  }
-  kj::Promise<void> audit(AuditContext context) override {
-    const auto params = context.getParams();
-    return ask(context, audit_call{read(params.getTopic()), params.getPartition(),
-                                   read(params.getNode()), params.getNumber()});
-  }
-  kj::Promise<void> auditEdges(AuditEdgesContext context) override {
-    return ask(context, audit_edges_call{});
-  }
-  kj::Promise<void> verify(VerifyContext context) override {
-    const auto params = context.getParams();
-    return ask(context, verify_call{read(params.getTopic()), params.getPartition(),
-                                    message_offset{params.getOffset()}, read(params.getEntry())});
-  }
-  kj::Promise<void> traceMessage(TraceMessageContext context) override {
-    const auto params = context.getParams();
-    return ask(context, trace_call{read(params.getTopic()), params.getPartition(),
-                                   message_offset{params.getOffset()}});
-  }
-  kj::Promise<void> findMessages(FindMessagesContext context) override {
-    const auto params = context.getParams();
-    const auto key = params.getKey().asChars();
-    return ask(context, find_messages_call{read(params.getTopic()),
-                                           {key.begin(), key.size()},
-                                           params.getPartition(),
-                                           params.getMost(),
-                                           log_index{params.getBefore()}});
-  }
-  kj::Promise<void> browseMessages(BrowseMessagesContext context) override {
-    const auto params = context.getParams();
-    return ask(context,
-               browse_call{read(params.getTopic()), params.getPartition(), read(params.getWhat())});
-  }
-  kj::Promise<void> alarms(AlarmsContext context) override {
-    const auto params = context.getParams();
-    return ask(context, list_alarms_call{wall_time{milliseconds{params.getStarted()}},
-                                         params.getAfter(), duration_of(params.getWaitMs())});
-  }
-  kj::Promise<void> tellAlarms(TellAlarmsContext context) override {
-    const auto params = context.getParams();
-    told_alarms what{{}, read(params.getSource()), {}, duration_of(params.getStaysMs())};
-    for (const auto each : params.getAlarms())
-      if (what.alarms.size() <= told_at_once_max) // one too many is enough for the refusal
-        what.alarms.push_back({read(each.getName()), read(each.getDetail()), each.getRaised()});
-    return ask(context, tell_alarms_call{std::move(what)});
-  }
-  kj::Promise<void> listNodes(ListNodesContext context) override {
-    return ask(context, list_nodes_call{});
-  }
-  kj::Promise<void> findNodes(FindNodesContext context) override {
-    return ask(context, list_nodes_call{.only_addresses = true});
-  }
-  kj::Promise<void> finalizeCluster(FinalizeClusterContext context) override {
-    return ask(context, finalize_call{context.getParams().getDryRun()});
-  }
-  kj::Promise<void> movePartition(MovePartitionContext context) override {
-    const auto params = context.getParams();
-    move_wish wish{read(params.getTopic()), params.getPartition(), {}};
-    for (const auto each : params.getNodes())
-      if (wish.nodes.size() < list_items_read_max)
-        wish.nodes.push_back(read(each));
-    return ask(context, move_partition_call{std::move(wish)});
-  }
-  kj::Promise<void> forceLeader(ForceLeaderContext context) override {
-    const auto params = context.getParams();
-    return ask(context, force_leader_call{read(params.getTopic()), params.getPartition(),
-                                          read(params.getNode())});
-  }
-  kj::Promise<void> adoptCopies(AdoptCopiesContext context) override {
-    const auto params = context.getParams();
-    adopt_wish wish{.only_tells = params.getDryRun(),
-                    .replicas = params.getReplicas(),
-                    .shown = params.getShown()};
-    for (const auto each : params.getTopics())
-      if (wish.topics.size() < list_items_read_max)
-        wish.topics.push_back(read(each));
-    for (const auto each : params.getNames())
-      if (wish.names.size() < list_items_read_max)
-        wish.names.emplace(read(each.getTopic()), read(each.getName()));
-    return ask(context, adopt_call{std::move(wish)});
-  }
-  kj::Promise<void> listUsers(ListUsersContext context) override {
-    return list_users(*client_, context);
-  }
-  kj::Promise<void> changeUser(ChangeUserContext context) override {
-    return change_user(*client_, context);
-  }
-  kj::Promise<void> banNode(BanNodeContext context) override { return ban_node(*client_, context); }
   kj::Promise<void> ping(PingContext) override { return kj::READY_NOW; }
-  kj::Promise<void> nodeStats(NodeStatsContext context) override {
-    return ask(context, node_stats_call{context.getParams().getResetMemoryPeak()});
-  }
   kj::Promise<void> close(CloseContext) override { return kj::READY_NOW; }
 
-private:
-  template <class Context>
-  kj::Promise<void> ask(Context& context, admin_call what) {
-    pending_reply reply;
-    client_->ask(std::move(what), reply.with([context](const client_answer& answer) mutable {
-      write(context.getResults().initOutcome(), answer);
-    }));
-    return reply.promise();
+  /// All other methods are answered by their tables.
+  DispatchCallResult dispatchCall(std::uint64_t interface, std::uint16_t method,
+                                  any_context context) override {
+    const auto* const call =
+        interface == capnp::typeId<wire::Session>() ? call_numbered(method) : nullptr;
+    if (!call)
+      return wire::Session::Server::dispatchCall(interface, method, context);
+    return {ask(*call, context), false};
   }
 
-  template <class Context>
-  kj::Promise<void> redrive(Context& context, letters_action action, transfer_wish to = {}) {
-    const auto params = context.getParams();
-    redrive_call what{read(params.getTopic()),
-                      read(params.getGroup()),
-                      params.getPartition(),
-                      {},
-                      action,
-                      std::move(to)};
-    for (const auto each : params.getOffsets())
-      if (what.offsets.size() < list_items_read_max)
-        what.offsets.push_back(message_offset{each});
-    return ask(context, std::move(what));
+private:
+  kj::Promise<void> ask(const model::call_info& call, any_context context) {
+    pending_reply reply;
+    const model::answer_handler then =
+        reply.with([&call, context](const model::any_answer& answer) mutable {
+          wire::write_answer(context.getResults(), call, answer);
+        });
+    if (const auto request =
+            wire::read_request(call, context.getParams().getAs<capnp::AnyStruct>()))
+      frontend::ask(*client_, *request, then);
+    else
+      then(request.error());
+    return reply.promise();
   }
 
   const frontend::client_context::pointer client_;
