@@ -147,11 +147,12 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
 task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker) {
   wish.id = catalog::draw_id();
   wish.topic = topic_of(wish.name);
-  const auto until = bridge_.deadline();
-  while (bridge_.on().now() < until) {
+  for (const auto until = bridge_.deadline();;) {
     auto queue = records_.view().find_queue(wish.name);
     if (queue && queue->stage == queue_stage::ready)
       co_return queue;
+    if (bridge_.on().now() >= until)
+      break;
     if (queue) {
       const auto finished = co_await finish(queue, maker);
       if (!finished)
