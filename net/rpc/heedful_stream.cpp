@@ -1,9 +1,14 @@
 // Counts a peer's calls and answers, and pauses reading when the peer is too far ahead.
 #include "net/rpc/heedful_stream.hpp"
 
+#include "net/waybill.capnp.h"
+
 #include <capnp/any.h>
 #include <capnp/message.h>
 #include <kj/debug.h>
+
+#include <algorithm>
+#include <array>
 
 namespace waybill::rpc {
 
@@ -24,7 +29,21 @@ void require_finish([[maybe_unused]] message_line::segments message) {
 #endif
 }
 
+/// Not the calls that open a producer or a subscription: a client may have thousands waiting.
+bool is_administrative(capnp::rpc::Call::Reader call) {
+  constexpr std::array<std::uint16_t, 3> opening{0, 1, 39}; // ordinals in waybill.capnp
+  return call.getInterfaceId() == capnp::typeId<wire::Session>() &&
+         std::ranges::find(opening, call.getMethodId()) == opening.end();
+}
+
 } // namespace
+
+/// A stranger's call is answered before the next is read, because a client may send large calls
+/// right after its login.
+bool heedful_stream::must_wait() const {
+  return (has_answers() && ahead_ >= ahead_max) ||
+         unanswered_.size() >= (is_known_ ? unanswered_max : 1);
+}
 
 bool heedful_stream::is_stranger() {
   is_known_ = is_known_ || has_logged_in_();
@@ -57,8 +76,8 @@ void heedful_stream::count(capnp::MessageReader& message) {
   const auto what = message.getRoot<capnp::rpc::Message>();
   switch (what.which()) {
   case capnp::rpc::Message::CALL:
-    if (is_stranger())
-      asked_ = what.getCall().getQuestionId();
+    if (is_stranger() || is_administrative(what.getCall()))
+      unanswered_.insert(what.getCall().getQuestionId());
     open_call(what.getCall().getQuestionId());
     break;
   case capnp::rpc::Message::BOOTSTRAP:
@@ -97,14 +116,13 @@ kj::Promise<void> heedful_stream::writeMessages(
   return watch(inner_.writeMessages(messages));
 }
 
-/// Notes whether this message is the answer that a stranger waits for.
 void heedful_stream::look_for_answer(kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>> message) {
-  if (!asked_)
+  if (unanswered_.empty())
     return;
   capnp::SegmentArrayMessageReader reader{message};
   const auto what = reader.getRoot<capnp::rpc::Message>();
-  if (what.isReturn() && what.getReturn().getAnswerId() == *asked_)
-    asked_.reset();
+  if (what.isReturn())
+    unanswered_.erase(what.getReturn().getAnswerId());
 }
 
 kj::Promise<void> heedful_stream::watch(kj::Promise<void> written) {

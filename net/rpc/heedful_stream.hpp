@@ -11,7 +11,6 @@
 #include <kj/async-io.h>
 
 #include <functional>
-#include <optional>
 #include <unordered_set>
 
 namespace waybill::rpc {
@@ -42,13 +41,16 @@ public:
 private:
   /// Messages that are still read while answers wait for the peer.
   static constexpr std::size_t ahead_max = 200;
+  /// Administrative calls that are not answered yet. Each may have a long answer, which the loop
+  /// builds and keeps whether or not the peer reads it.
+  static constexpr std::size_t unanswered_max = 200;
   /// The limit of a stranger's message: a login with the longest names has some 1,000 bytes.
   static constexpr std::uint64_t stranger_bytes_max = 16u << 10;
   static constexpr std::size_t stranger_calls_max = 16;
 
   /// Cap'n Proto 1 starts to write queued answers only when its loop has nothing else to do.
   [[nodiscard]] bool has_answers() const { return writing_ || inner_.has_queued(); }
-  [[nodiscard]] bool must_wait() const { return (has_answers() && ahead_ >= ahead_max) || asked_; }
+  [[nodiscard]] bool must_wait() const;
   [[nodiscard]] bool is_stranger();
   void count(capnp::MessageReader& message);
   void open_call(std::uint32_t question);
@@ -61,9 +63,8 @@ private:
   std::uint64_t bytes_max_;
   std::function<bool()> has_logged_in_;
   bool is_known_ = false; ///< the peer has logged in once
-  /// A stranger's unanswered call. Reading waits for the answer, because a client may send large
-  /// calls right after its login.
-  std::optional<std::uint32_t> asked_;
+  /// A stranger's calls, and administrative ones.
+  std::unordered_set<std::uint32_t> unanswered_;
   std::unordered_set<std::uint32_t> calls_;    ///< the questions that the peer has not finished
   bool writing_ = false;                       ///< the RPC system writes one message at a time
   std::size_t ahead_ = 0;                      ///< read since the peer last had all its answers

@@ -432,7 +432,7 @@ TEST_CASE("a flood of calls whose answers nobody reads is not taken in without a
     }
     std::printf("  %llu questions were taken\n", static_cast<unsigned long long>(taken));
     CHECK(taken > 100);
-    CHECK(memory.growth() < 384 * mib);
+    CHECK(memory.growth() < 96 * mib);
     house.expect_peace();
   }
   house.finish();
