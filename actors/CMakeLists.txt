@@ -106,7 +106,7 @@ target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures wayb
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
-  access/access_log.cpp access/login_desk.cpp access/passes.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
+  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)
 
 waybill_units(waybill_rules

@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/access/access_log.hpp"
-#include "actors/access/passes.hpp"
 #include "actors/access/secrets.hpp"
 #include "actors/access/traffic.hpp"
 #include "actors/access/user_store.hpp"
@@ -42,7 +41,6 @@ public:
   /// Call now and then: raises or clears the alarm `logins-refused`, and enforces `wait_max`.
   void look();
   void stop();
-  [[nodiscard]] waybill::passes& passes() { return passes_; }
   [[nodiscard]] traffic_of_users& traffic() { return traffic_; }
 
 private:
@@ -84,7 +82,6 @@ private:
   check_queue<password_attempt> waiting_{waiting_logins_max};
   bool is_check_scheduled_ = false; ///< one at a time, so that new passwords are hashed in between
 
-  waybill::passes passes_;
   traffic_of_users traffic_;
   job_queue passwords_{32};
 };

@@ -1,6 +1,8 @@
 // Merges the summaries of nodes, and holds them against the lists of topics and nodes.
 #include "actors/figures/cluster_picture.hpp"
 
+#include "actors/figures/summary_table.hpp"
+
 #include <algorithm>
 
 namespace waybill {
@@ -93,7 +95,8 @@ cluster_picture summary_table::draw(const topic_list& topics, const node_list& n
 }
 
 pictured_topic summary_table::draw(const topic_ptr& topic, const moment& asked) {
-  pictured_topic made{topic};
+  pictured_topic made{std::make_shared<const topic_label>(topic_label{
+      topic->name, topic->id, topic->created, topic->retention, topic->confirms, topic->replicas})};
   for (std::uint32_t number = 0; number < topic->partitions.size(); ++number) {
     const auto& [report, late] = made.partitions.emplace_back(draw(*topic, number, asked));
     made.in += report->in;
@@ -144,7 +147,7 @@ pictured_partition summary_table::draw(const topic_view& topic, std::uint32_t nu
 void summary_table::add_nodes(cluster_picture& to, const node_list& nodes, const moment& asked) {
   std::map<std::string, pictured_node> all;
   for (const auto& each : nodes)
-    all[each.name].node = each;
+    all[each.name].node = {each.name, each.record, each.reachable};
   for (const auto& topic : to.topics)
     for (const auto& each : topic.partitions) {
       const auto& view = each.report->view;

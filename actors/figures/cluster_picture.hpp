@@ -1,10 +1,8 @@
-// The figures of all nodes at one moment, and the table that they are gathered in. The list of
-// topics says what exists and who leads it; a report only adds figures. Pure: the caller passes the
-// time. Source: docs/console.md.
+// The metrics of all nodes at one moment, as plain values. Source: docs/console.md.
 #pragma once
 
+#include "actors/coordination/cluster_records.hpp"
 #include "actors/figures/summary.hpp"
-#include "actors/messages.hpp"
 
 namespace waybill {
 
@@ -36,8 +34,18 @@ struct pictured_group {
   void add(const partition_report& report, const group_view& part);
 };
 
+/// A `topic_view` without its partitions and their actors.
+struct topic_label {
+  std::string name;
+  topic_id id;
+  wall_time created{};
+  retention_settings retention;
+  durability confirms = durability::replicated;
+  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+};
+
 struct pictured_topic {
-  topic_ptr topic;
+  std::shared_ptr<const topic_label> topic; ///< never null
   std::vector<pictured_partition> partitions{};
   std::vector<pictured_group> groups{}; ///< by name
   double in = 0;                        ///< messages a second
@@ -54,8 +62,15 @@ struct node_news {
       std::make_shared<const std::vector<alarm_copy>>();
 };
 
+/// A `node_view` without its actor.
+struct node_status {
+  std::string name;
+  node_record record;
+  bool reachable = false;
+};
+
 struct pictured_node {
-  node_view node;
+  node_status node;
   std::uint64_t leaders = 0, replicas = 0;
   /// Empty if it has never answered.
   std::shared_ptr<const node_news> news = std::make_shared<const node_news>();
@@ -71,48 +86,9 @@ struct cluster_picture {
   /// Null: there is none.
   [[nodiscard]] const pictured_topic* find(std::string_view topic) const;
 };
+using picture_ptr = std::shared_ptr<const cluster_picture>;
 
-class summary_table {
-public:
-  /// What `node` is to be asked.
-  [[nodiscard]] summary_cursor cursor_of(const std::string& node) const;
-  /// The answer to `cursor_of`. A report replaces that of an earlier epoch, whoever gave it.
-  void take(const std::string& node, const node_summary& told, const moment& now);
-  /// The coordinator's record of a partition without a leader.
-  void take(partition_id partition, const partition_record& record, const moment& now);
-  /// The node has been silent since then, unless that is known of an earlier time.
-  void miss(const std::string& node, wall_time since);
-
-  /// Also forgets the reports of topics that are gone.
-  /// @param asked a node that has not told everything since then is stale
-  [[nodiscard]] cluster_picture draw(const topic_list& topics, const node_list& nodes,
-                                     const moment& asked);
-
-private:
-  struct source {
-    summary_cursor cursor;
-    std::shared_ptr<const node_news> news;
-    std::optional<moment> heard; ///< when it had last told everything
-    wall_time silent_since{};
-    milliseconds anew_from{}; ///< it is not asked for everything again before
-    [[nodiscard]] bool is_current(const moment& asked) const {
-      return heard && heard->steady >= asked.steady;
-    }
-  };
-  struct entry {
-    std::string node;
-    report_ptr report;
-    wall_time as_of{};
-    std::optional<partition_record> record{};
-    milliseconds listed{}; ///< when it came, or was last in a list of topics
-  };
-  [[nodiscard]] pictured_topic draw(const topic_ptr& topic, const moment& asked);
-  [[nodiscard]] pictured_partition draw(const topic_view& topic, std::uint32_t number,
-                                        const moment& asked);
-  void add_nodes(cluster_picture& to, const node_list& nodes, const moment& asked);
-
-  std::map<std::string, source> sources_;
-  std::map<partition_id, entry> entries_;
-};
+/// By node; null: it has not answered in time.
+using group_parts = std::map<std::string, std::shared_ptr<const group_part>>;
 
 } // namespace waybill

@@ -4,14 +4,8 @@
 #pragma once
 
 #include "actors/context.hpp"
+#include "actors/figures/cluster_picture.hpp"
 
-namespace waybill {
-
-using picture_ptr = std::shared_ptr<const struct cluster_picture>;
-/// By node; null: it has not answered in time.
-using group_parts = std::map<std::string, group_part_ptr>;
-
-} // namespace waybill
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(waybill::picture_ptr)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(waybill::group_parts)
 

@@ -13,6 +13,7 @@
 #include "config/memory_plan.hpp"
 #include "net/amqp/gateway.hpp"
 #include "net/frontend/custom_protocol.hpp"
+#include "net/frontend/request_dispatcher.hpp"
 #include "net/rpc/protocol.hpp"
 #include "storage/store.hpp"
 #include "tls/keys.hpp"
@@ -203,17 +204,16 @@ struct node::impl {
   [[nodiscard]] api::node_parts parts_for_api() const {
     const auto& settings = config.values();
     const auto access = closed->access();
-    const auto& host = settings.net.listen.host;
-    return {*system,
-            context,
-            *access.users,
-            *access.logins,
-            *access.log,
-            to_string(listen_address{host == "*" ? "127.0.0.1" : host, server->port("net.listen")}),
-            access.takes_plain,
-            settings.http.access != "all",
-            settings.http.bodies,
-            [log = options.log](const std::string& line) { log(log_level::info, line); }};
+    return {.requests = std::make_shared<frontend::request_dispatcher>(*server, "http"),
+            .bounds = context->bounds,
+            .metrics = *figures,
+            .users = *access.users,
+            .logins = *access.logins,
+            .name = context->node,
+            .is_clustered = context->cluster.is_clustered,
+            .takes_plain = access.takes_plain,
+            .only_looks = settings.http.access != "all",
+            .shows_bodies = settings.http.bodies};
   }
 
   /// For callers that have no other way to notice that the node has ended.

@@ -22,15 +22,16 @@ std::future<model::any_answer> start_call(const blocking_api::sender& start,
   return answer;
 }
 
-/// None: no answer came in time.
-std::optional<model::any_answer> await_call(std::future<model::any_answer>& answer,
-                                            call_deadline until) {
+/// @errors `timed_out`, `stopping`: there is no answer, so a repeat cannot help
+result<model::any_answer> await_call(std::future<model::any_answer>& answer, call_deadline until,
+                                     milliseconds timeout) {
   if (answer.wait_until(until) != std::future_status::ready)
-    return std::nullopt;
+    return failure{ec::timed_out, "no answer within " + to_string(timeout) +
+                                      ": the node may still carry out the request"};
   try {
     return answer.get();
   } catch (const std::future_error&) {
-    return model::any_answer{failure{ec::stopping, "the node is stopping; use another node"}};
+    return failure{ec::stopping, "the node is stopping; use another node"};
   }
 }
 
@@ -40,12 +41,10 @@ model::call_outcome blocking_api::send(const model::any_request& request) {
   const auto until = std::chrono::steady_clock::now() + timeout_;
   for (bool is_repeat = false;; is_repeat = true) {
     auto pending = start_call(start_, request);
-    auto answer = await_call(pending, until);
+    auto answer = await_call(pending, until, timeout_);
     if (!answer)
-      return {failure{ec::timed_out, "no answer within " + to_string(timeout_) +
-                                         ": the node may still carry out the request"},
-              is_repeat};
-    if (*answer || !retry_can_help(answer->error().code) || answer->error().code == ec::stopping)
+      return {answer.error(), is_repeat};
+    if (*answer || !retry_can_help(answer->error().code))
       return {*std::move(answer), is_repeat};
     const auto& why = answer->error();
     if (std::chrono::steady_clock::now() + 2 * repeat_interval >= until)
@@ -65,7 +64,7 @@ blocking_api::send_all(const std::vector<model::any_request>& requests) {
     pending.push_back(start_call(start_, each));
   std::vector<std::shared_ptr<void>> answers(requests.size());
   for (std::size_t i = 0; i < answers.size(); ++i)
-    if (const auto answer = await_call(pending[i], until); answer && *answer)
+    if (const auto answer = await_call(pending[i], until, timeout_); answer && *answer)
       answers[i] = **answer;
   return answers;
 }

@@ -2,7 +2,7 @@
 add_library(waybill_api STATIC)
 target_link_libraries(waybill_api
   PUBLIC waybill_http
-  PRIVATE waybill_frontend waybill_openapi waybill_admin waybill_client waybill_access waybill_actors waybill_tls)
+  PRIVATE waybill_openapi waybill_admin waybill_client waybill_access waybill_frontend waybill_tls)
 
 # waybill_api_sources(UNIT file…)
 function(waybill_api_sources unit)
@@ -11,14 +11,14 @@ function(waybill_api_sources unit)
   set_source_files_properties(${ARGN} TARGET_DIRECTORY waybill_api PROPERTIES UNITY_GROUP ${unit})
 endfunction()
 
-waybill_api_sources(core call.cpp callers.cpp credentials.cpp description.cpp encodings.cpp export.cpp live.cpp
-                    problem.cpp service.cpp session.cpp)
+waybill_api_sources(core call.cpp credentials.cpp description.cpp encodings.cpp export.cpp live.cpp
+                    principal.cpp problem.cpp service.cpp session.cpp)
 waybill_api_sources(pages pages.cpp)
 add_subdirectory(commands)
 add_subdirectory(messages)
 add_subdirectory(openapi)
 add_subdirectory(overview)
-waybill_units(waybill_api PRECOMPILED caf COLD pages "^pages" HOT core "^[^/]+$" HOT messages "^messages/")
+waybill_units(waybill_api COLD pages "^pages" HOT core "^[^/]+$" HOT messages "^messages/")
 
 include(embed)
 include(${PROJECT_SOURCE_DIR}/apps/console/pages.cmake)

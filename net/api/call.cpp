@@ -57,7 +57,7 @@ json parse_body(std::string_view bytes) {
   }
 }
 
-call::call(const node_parts& node, const http::request& what, routed where, caller_ptr by)
+call::call(const node_parts& node, const http::request& what, routed where, principal_ptr by)
     : given_arguments{where.to->arguments, json::object()}, node_{node}, request_{what},
       where_{std::move(where)}, by_{std::move(by)} {
   for (const auto& [name, value] : where_.values)

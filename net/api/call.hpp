@@ -3,9 +3,9 @@
 #pragma once
 
 #include "net/admin/given_arguments.hpp"
-#include "net/api/callers.hpp"
 #include "net/api/description.hpp"
 #include "net/api/encodings.hpp"
+#include "net/api/principal.hpp"
 #include "net/http/exchange.hpp"
 
 namespace waybill::api {
@@ -15,13 +15,13 @@ public:
   /// @param by null for an operation that is open
   /// @throws problem, client_error: an argument is not known or comes twice, or the body is of the
   /// wrong kind
-  call(const node_parts& node, const http::request& what, routed where, caller_ptr by);
+  call(const node_parts& node, const http::request& what, routed where, principal_ptr by);
 
   [[nodiscard]] const node_parts& node() const { return node_; }
   [[nodiscard]] const http::request& request() const { return request_; }
   /// May be kept beyond the call.
-  [[nodiscard]] const caller_ptr& by() const { return by_; }
-  [[nodiscard]] client& depot() const { return by_->depot(); }
+  [[nodiscard]] const principal_ptr& by() const { return by_; }
+  [[nodiscard]] admin_api& depot() const { return by_->administration(); }
 
   /// The number of items on a page.
   [[nodiscard]] std::size_t limit() const { return count("limit"); }
@@ -37,7 +37,7 @@ private:
   const node_parts& node_;
   const http::request& request_;
   const routed where_;
-  const caller_ptr by_;
+  const principal_ptr by_;
   parameters query_;
 };
 

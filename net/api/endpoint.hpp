@@ -7,13 +7,12 @@
 
 namespace waybill::api {
 
-/// Each lane has threads of its own, so that one kind of work starves no other.
+/// For endpoints that block. Each lane has threads of its own, so that one kind of work starves no
+/// other.
 enum class lane : std::uint8_t {
-  board,      ///< answers from memory at once; only these can be watched at /v1/live
-  asking,     ///< waits for actors or other nodes
-  walking,    ///< reads a log
-  publishing, ///< waits for a commit: publishes and settles
-  waiting     ///< waits for messages: `http.waiting-max`
+  board,  ///< answers from memory at once; only these can be watched at /v1/live
+  asking, ///< waits for actors or other nodes
+  walking ///< reads a log
 };
 
 /// What an operation other than `GET` does; `http.access = look` refuses a change.
@@ -31,8 +30,12 @@ struct reply {
   std::optional<std::string> bytes;
   std::string_view type = "application/json";
   std::vector<std::pair<std::string, std::string>> headers;
-  milliseconds delay{0}; ///< the answer waits so long, without a thread
 };
+
+/// Ends a call that holds no thread. Any thread, once.
+/// @param bytes about as many as `format` writes: a large answer is formatted by a worker
+/// @param format may throw as `endpoint::serve`, and must not refer to the call or the node
+using responder = std::function<void(std::uint64_t bytes, std::function<reply()> format)>;
 
 struct endpoint {
   std::string operation; ///< its `operationId`
@@ -41,6 +44,11 @@ struct endpoint {
   /// @throws problem, client_error
   std::function<reply(call&)> serve;
   api::effect effect = effect::changes;
+  /// Instead of `serve`, for an endpoint that waits without a thread. It blocks only in `require`,
+  /// for `grant` on the topic and group of its path. The request outlives the responder.
+  /// @throws as `serve`, and then does not respond
+  std::function<void(call&, responder)> start{};
+  need::kind grant = need::kind::administer;
 };
 
 /// Endpoints that belong together. Their functions own what they share, and that ends after the

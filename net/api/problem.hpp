@@ -26,6 +26,14 @@ private:
   json more_;
 };
 
+/// @throws problem
+template <class T>
+[[nodiscard]] T value_of(result<T> outcome) {
+  if (!outcome)
+    throw problem{outcome.error()};
+  return *std::move(outcome);
+}
+
 /// `bad_argument`, with this sentence.
 [[nodiscard]] problem bad_argument(const std::string& why);
 /// The problem that the exception being handled stands for. Call within a `catch`.

@@ -5,9 +5,9 @@
 #include "net/api/export.hpp"
 #include "net/api/live.hpp"
 #include "net/api/pages.hpp"
+#include "net/frontend/request_dispatcher.hpp"
 #include "storage/job_queue.hpp"
 
-#include <condition_variable>
 #include <shared_mutex>
 
 namespace waybill::api {
@@ -22,14 +22,48 @@ job_queue call_pool(job_queue_options options) {
 }
 
 constexpr std::string_view live_operation = "watch";
-constexpr std::chrono::seconds tidy_every{10};
+/// More than this is parsed and formatted by a worker, so that the server's loop stays responsive.
+constexpr std::uint64_t inline_bytes_max = 64u << 10;
 
+using frontend::client_login;
 using request_ptr = std::shared_ptr<const http::request>;
 
 problem no_room() {
-  return problem{{ec::overloaded, "too many requests of this kind are waiting on this node (for "
-                                  "messages: http.waiting-max); try again"}};
+  return problem{
+      {ec::overloaded, "too many requests of this kind are waiting on this node; try again"}};
 }
+
+http::answer answer_of(const std::function<reply()>& make) {
+  try {
+    auto made = make();
+    return {made.status, shared_bytes{made.bytes ? *std::move(made.bytes) : json_line(made.object)},
+            made.type, std::move(made.headers)};
+  } catch (const std::exception&) {
+    return current_problem().answer();
+  }
+}
+
+/// Adds what every answer of a route has.
+struct route_answerer {
+  http::answerer then;
+  const std::string& route;
+  bool offers_basic = false;
+
+  [[nodiscard]] http::answer complete(http::answer made) const {
+    made.route = route;
+    if (made.status == 401 && offers_basic) // some clients send a password only when asked
+      made.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Waybill", charset="UTF-8")");
+    return made;
+  }
+
+  void operator()(http::answer made) const {
+    if (made.deferred)
+      made.deferred = [self = *this, make = std::move(made.deferred)] {
+        return self.complete(make());
+      };
+    then(complete(std::move(made)));
+  }
+};
 
 /// A `GET` that the node makes of itself, for the same caller.
 http::request request_for(std::string_view link) {
@@ -66,7 +100,7 @@ void check_line(const node_parts& node, const http::request& what) {
                    "this node requires TLS for connections from other machines: use https://"}};
   if (what.body_state == http::body_is::too_large)
     throw problem{{ec::batch_too_large, "a request body can have at most " +
-                                            std::to_string(node.node->bounds.net.batch_bytes_max) +
+                                            std::to_string(node.bounds.net.batch_bytes_max) +
                                             " bytes (net.batch-bytes-max): send it in parts"}};
   if (what.body_state == http::body_is::without_room)
     throw problem{{ec::overloaded, "the messages waiting in this node's memory have reached what "
@@ -91,6 +125,8 @@ struct service::door {
 
   /// @returns false: the service has stopped, or the lane is full
   bool add(lane where, std::function<void(impl&)> job);
+  /// On this thread. @returns false: the service has stopped
+  bool run(const std::function<void(impl&)>& job);
 };
 
 struct service::impl {
@@ -102,20 +138,10 @@ struct service::impl {
 
   const node_parts node;
   const std::shared_ptr<door> way;
-  callers known{node};
   std::vector<area> areas;
   std::map<std::string, endpoint, std::less<>> endpoints;
-  std::jthread tidier{[this](const std::stop_token& stop) {
-    std::mutex alone;
-    std::condition_variable_any never;
-    for (std::unique_lock lock{alone};
-         !never.wait_for(lock, stop, tidy_every, [&stop] { return stop.stop_requested(); });)
-      known.tidy();
-  }};
   /// In the order of `lane`. They end first.
-  std::array<job_queue, 5> lanes{call_pool({16, 2'000}), call_pool({64, 256}), call_pool({8, 64}),
-                                 call_pool({256, 1'000}),
-                                 call_pool({node.node->bounds.http.waiting_max, 0})};
+  std::array<job_queue, 3> lanes{call_pool({16, 2'000}), call_pool({64, 256}), call_pool({8, 64})};
 
   [[nodiscard]] const endpoint& endpoint_of(const operation& which) const {
     const auto found = endpoints.find(which.id);
@@ -131,52 +157,102 @@ struct service::impl {
   /// On the loop. @throws problem
   void admit(const request_ptr& what, const routed& where, const http::answerer& then) const {
     check_line(node, *what);
-    const auto go_on = [way = way, what, where, then,
-                        queue = lane_of(*where.to)](std::optional<pass> as) {
-      if (!way->add(queue, [then, what, where, as](impl& i) { then(i.run(*what, where, as)); }))
+    const auto go_on = [way = way, what, where, then](const std::optional<client_login>& as) {
+      if (!way->run([&](impl& i) { i.dispatch(what, where, as, then); }))
         then(no_room().answer());
     };
     if (where.to->is_open)
       return go_on(std::nullopt);
     node.logins.log_in(login_of(*what), [what, then, go_on](const login_outcome& outcome) {
       if (const auto* who = std::get_if<identity>(&outcome))
-        go_on(pass{*who, what->from.address, what->from.has_tls});
+        go_on(client_login{*who, what->from.address, what->from.has_tls});
       else
         then(refusal_of(std::get<login_refused>(outcome)));
     });
   }
 
-  http::answer run(const http::request& what, const routed& where, const std::optional<pass>& as) {
+  void enqueue(lane where, const http::answerer& then, std::function<void()> job) {
+    if (!lanes.at(static_cast<std::size_t>(where)).add(std::move(job)))
+      then(no_room().answer());
+  }
+
+  /// After the login. Does not block.
+  void dispatch(const request_ptr& what, const routed& where, const std::optional<client_login>& as,
+                const http::answerer& then) {
     try {
-      call c{node, what, where, as ? known.find(*as) : nullptr};
+      if (where.to->id == live_operation || !endpoint_of(*where.to).start)
+        return enqueue(lane_of(*where.to), then,
+                       [this, what, where, as, then] { then(run(*what, where, as)); });
+      const auto& code = endpoint_of(*where.to);
+      const auto c = std::make_shared<call>(node, *what, where, principal_of(*as));
+      check_access(*where.to, code);
+      const auto start = [&code, c, then, respond = responder_to(what, then)] {
+        try {
+          code.start(*c, respond);
+        } catch (const std::exception&) {
+          then(current_problem().answer());
+        }
+      };
+      if (!allows(c->by()->grants(),
+                  {code.grant, c->text("topic").value_or(""), c->text("group").value_or("")}))
+        enqueue(lane::asking, then, start);
+      else if (what->body.size() > inline_bytes_max)
+        enqueue(lane::board, then, start);
+      else
+        start();
+    } catch (const std::exception&) {
+      then(current_problem().answer());
+    }
+  }
+
+  /// It holds the request, whose body counts against the node's memory.
+  [[nodiscard]] responder responder_to(const request_ptr& what, const http::answerer& then) const {
+    return [way = way, what, then](std::uint64_t bytes, std::function<reply()> format) {
+      const auto make = [kept = std::make_shared<std::function<reply()>>(std::move(format))] {
+        return answer_of(*kept);
+      };
+      if (bytes <= inline_bytes_max ||
+          !way->add(lane::board, [then, make](impl&) { then(make()); }))
+        then({.body = {}, .deferred = make});
+    };
+  }
+
+  [[nodiscard]] principal_ptr principal_of(const client_login& as) const {
+    return std::make_shared<principal>(node, as);
+  }
+
+  void check_access(const operation& which, const endpoint& code) const {
+    if (node.only_looks && which.method != "GET" && code.effect == effect::changes)
+      throw problem{{ec::not_allowed, "this node allows no changes over HTTP (http.access = "
+                                      "read-only): use the command line"}};
+  }
+
+  http::answer run(const http::request& what, const routed& where,
+                   const std::optional<client_login>& as) {
+    try {
+      call c{node, what, where, as ? principal_of(*as) : nullptr};
       if (where.to->id == live_operation)
         return watch(c, *as);
       const auto& code = endpoint_of(*where.to);
-      if (node.only_looks && where.to->method != "GET" && code.effect == effect::changes)
-        throw problem{{ec::not_allowed, "this node allows no changes over HTTP (http.access = "
-                                        "read-only): use the command line"}};
+      check_access(*where.to, code);
       if (const auto format = where.to->columns.empty() ? list_format::page : format_of(c);
           format != list_format::page)
         return whole_list(c, *where.to, format, *as);
-      auto told = code.serve(c);
-      return {
-          told.status, shared_bytes{told.bytes ? *std::move(told.bytes) : json_line(told.object)},
-          told.type,   std::move(told.headers),
-          {},          told.delay};
+      return answer_of([&] { return code.serve(c); });
     } catch (const std::exception&) {
       return current_problem().answer();
     }
   }
 
   /// @param only the lane that the link must have
-  json read(const std::string& link, const pass& as, std::optional<lane> only = {}) {
+  json read(const std::string& link, const client_login& as, std::optional<lane> only = {}) {
     const auto what = request_for(link);
     const auto found = route_of(what);
     const auto* where = std::get_if<routed>(&found);
     if (!where || where->to->id == live_operation || (only && lane_of(*where->to) != only))
       throw bad_argument(http::shown(what.path) +
                          " cannot be watched: request it when it is needed");
-    call c{node, what, *where, known.find(as)};
+    call c{node, what, *where, principal_of(as)};
     return endpoint_of(*where->to).serve(c).object;
   }
 
@@ -200,7 +276,7 @@ struct service::impl {
 
   /// The first page is read at once, so that its error is the answer's.
   http::answer whole_list(const call& c, const operation& which, list_format format,
-                          const pass& as) {
+                          const client_login& as) {
     using enum list_writer::cells;
     const auto writer = std::make_shared<list_writer>(
         format, which.columns, c.flag("exact").value_or(false) ? exact : guarded);
@@ -222,7 +298,7 @@ struct service::impl {
             })};
   }
 
-  http::answer watch(const call& c, const pass& as) {
+  http::answer watch(const call& c, const client_login& as) {
     using enum live_news::carrier;
     const auto* given = c.field("watch"); // `live_news` refuses too many, as `limit_reached`
     const auto watched =
@@ -235,7 +311,8 @@ struct service::impl {
       read(live_news::link_of(each), as, lane::board);
     const auto listed = c.by()->list_as(c.request().is_websocket() ? "WebSocket" : "event stream");
     const auto more = feed_of(lane::board, [news, as, listed](impl& i) {
-      (void)i.known.find(as); // a login that holds no more ends the news
+      if (const auto why = login_error(i.node, as.who))
+        throw problem{401, *why};
       return news->next([&](const std::string& link) { return i.read(link, as, lane::board); },
                         std::chrono::steady_clock::now());
     });
@@ -250,6 +327,13 @@ bool service::door::add(lane where, std::function<void(impl&)> job) {
          open->lanes.at(static_cast<std::size_t>(where)).add([i = open, job = std::move(job)] {
            job(*i);
          });
+}
+
+bool service::door::run(const std::function<void(impl&)>& job) {
+  const std::shared_lock lock{guard};
+  if (open)
+    job(*open);
+  return open != nullptr;
 }
 
 std::optional<http::answer> answer_at_door(const http::request& what) {
@@ -284,13 +368,7 @@ void service::serve(std::shared_ptr<const http::request> what, http::answerer th
     const auto* where = std::get_if<routed>(&found);
     if (!where)
       return then(wrong_method(std::get<std::string>(found)));
-    then = [then, &route = where->to->path,
-            offers_basic = !is_from_browser(*what)](http::answer told) {
-      told.route = route;
-      if (told.status == 401 && offers_basic) // some clients send a password only when asked
-        told.headers.emplace_back("WWW-Authenticate", R"(Basic realm="Waybill", charset="UTF-8")");
-      then(std::move(told));
-    };
+    then = route_answerer{std::move(then), where->to->path, !is_from_browser(*what)};
     impl_->admit(what, *where, then);
   } catch (const std::exception&) {
     then(current_problem().answer());
@@ -303,6 +381,7 @@ void service::stop() {
     if (!std::exchange(door_->open, nullptr))
       return;
   }
+  impl_->node.requests->stop();
   for (const auto& each : impl_->areas)
     each.stop();
 }

@@ -1,5 +1,5 @@
 // The HTTP API of a node: checks where a request comes from, logs its caller in, and runs its
-// endpoint on a thread of its lane. Source: docs/http.md.
+// endpoint. Source: docs/http.md.
 #pragma once
 
 #include "net/api/node_parts.hpp"
@@ -16,7 +16,7 @@ namespace waybill::api {
 class service {
 public:
   explicit service(node_parts node);
-  /// Waits for the calls under way. They end soon once the node's RPC server has ended.
+  /// Waits for the calls under way. They end soon once the node's frontend has ended.
   ~service();
   service(const service&) = delete;
   service& operator=(const service&) = delete;

@@ -25,8 +25,8 @@ reply describe_session(call& c) {
   for (const auto& each : c.by()->grants())
     grants.push_back(to_string(each));
   return json_of(session_answer{c.by()->who().user, to_string(c.by()->who().by), std::move(grants),
-                                node.node->node, node.node->cluster.is_clustered,
-                                node.only_looks ? "look" : "all", node.shows_bodies});
+                                node.name, node.is_clustered, node.only_looks ? "look" : "all",
+                                node.shows_bodies});
 }
 
 /// A password is exchanged for a token, as by `waybill login`. So every node takes the cookie.

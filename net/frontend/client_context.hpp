@@ -6,8 +6,10 @@
 #pragma once
 
 #include "actors/figures/connection_registry.hpp"
+#include "net/frontend/client_login.hpp"
 #include "net/frontend/producer.hpp"
 #include "net/frontend/protocol.hpp"
+#include "net/frontend/requests.hpp"
 #include "net/frontend/subscription.hpp"
 
 namespace waybill::frontend {
@@ -34,20 +36,6 @@ struct client_options {
   std::optional<edge_protocol> counted_as = edge_protocol::native;
   /// For `ask`; null: the loop's. Its owner closes it.
   std::shared_ptr<admin_client> admin{};
-};
-
-/// The outcome of a login, and where it came from.
-struct client_login {
-  identity who;
-  std::string address; ///< in digits; empty: a Unix socket
-  bool has_tls = false;
-};
-
-/// A lease that `settle_kind::lend` has detached from its subscription.
-struct detached_lease {
-  std::uint32_t partition = 0;
-  message_offset offset;
-  consumer_id borrower;
 };
 
 struct user_details {

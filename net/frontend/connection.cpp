@@ -122,10 +122,6 @@ failure connection::refuse_plain() const {
                            "the operator for net.tls = allowed"};
 }
 
-bool connection::is_pass(const secret& given) const {
-  return loop_.node().access.logins->passes().find(given).has_value();
-}
-
 visitor_origin connection::origin_for(const secret& given) const {
   const auto& peer = stream_.origin();
   visitor_origin from{.address = peer.address, .is_here = peer.is_local};
@@ -156,12 +152,6 @@ void connection::log_in(std::string user, const secret& given, client_options op
     if (!alive.expired())
       then(outcome);
   };
-  if (const auto shown = logins.passes().find(given)) {
-    options.protocol = "http";
-    options.name = "API requests";
-    return loop_.later(std::bind_front(
-        if_connected, enter({shown->who, shown->address, shown->has_tls}, std::move(options))));
-  }
   if (!given.empty() && !is_token(given))
     spare_until(milliseconds::max());
   logins.log_in({std::move(user), given, origin_for(given)},

@@ -51,8 +51,6 @@ public:
   [[nodiscard]] failure refuse_plain() const;
   /// Logs why the client was refused, where the protocol has no room for words.
   void log_refusal(const std::string& reason) const;
-  /// True if the node's own HTTP server has issued this secret, and so has judged the connection.
-  [[nodiscard]] bool is_pass(const secret& given) const;
 
   /// One at a time. `then` is dropped if the connection ends first. @pre `client` is null
   void log_in(std::string user, const secret& given, client_options options,

@@ -6,8 +6,6 @@ namespace waybill::frontend {
 
 namespace {
 
-constexpr milliseconds leader_timeout{10'000};
-
 struct lease_settlement {
   std::string topic, group;
   std::vector<detached_lease> leases;
@@ -45,7 +43,7 @@ void ask_leaders(caf::event_based_actor& self, const settlement_ptr& work,
       continue;
     }
     ++work->unanswered;
-    self.request(partition.leader, leader_timeout, atom::settle_v, work->group, std::move(request))
+    self.request(partition.leader, request_timeout, atom::settle_v, work->group, std::move(request))
         .then(
             [work, at](const settle_outcome& outcome) {
               work->outcomes[at] = outcome;
@@ -65,7 +63,7 @@ void lease_settler(caf::event_based_actor* self, const settlement_ptr& work) {
       find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
   if (!partitions)
     return work->then(failure{ec::stopping, "the node is starting or stopping; try again"});
-  self->request(partitions, leader_timeout, atom::resolve_v, work->topic)
+  self->request(partitions, request_timeout, atom::resolve_v, work->topic)
       .then([self, work](const topic_ptr& topic) { ask_leaders(*self, work, *topic); },
             [work](const caf::error& why) { work->then(to_failure(why)); });
 }

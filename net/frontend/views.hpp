@@ -2,12 +2,11 @@
 #pragma once
 
 #include "actors/messages.hpp"
-#include "net/model/calls.hpp"
+#include "net/frontend/metric_views.hpp"
 
 namespace waybill::frontend {
 
 [[nodiscard]] retention_change to_model(const retention_settings& from);
-[[nodiscard]] partition_info to_model(const partition_view& from);
 [[nodiscard]] topic_info to_model(const topic_details& from);
 [[nodiscard]] model::leader_list to_model(const topic_ptr& from);
 [[nodiscard]] purged to_model(const purge_result& from);
@@ -21,7 +20,6 @@ namespace waybill::frontend {
                                                const model::list_dead_letters_request& request);
 [[nodiscard]] model::moved_dead_letters to_model(const redrive_result& from);
 
-[[nodiscard]] partition_books to_model(const audited_partition& from);
 [[nodiscard]] model::audit_state to_model(const audit_answer& from);
 [[nodiscard]] model::edge_report to_model(const node_edges& from);
 [[nodiscard]] verification to_model(const verify_result& from);
@@ -33,7 +31,6 @@ namespace waybill::frontend {
 [[nodiscard]] node_stats to_model(const figures_ptr& from);
 [[nodiscard]] forced_info to_model(const forced_leader& from);
 [[nodiscard]] adoption_info to_model(const adoption_ptr& from);
-[[nodiscard]] alarm_info to_model(const alarm_report& from);
 [[nodiscard]] alarm_list to_model(const alarms_answer& from);
 
 inline model::none to_model(done /*from*/) { return {}; }

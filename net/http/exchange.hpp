@@ -87,6 +87,9 @@ struct answer {
   std::shared_ptr<const feed> more{}; ///< instead of `body`; accepts a WebSocket, if one is asked
   std::chrono::milliseconds delay{0}; ///< the answer waits so long
   std::string route = "other";        ///< for the metrics, out of a fixed list; see `others`
+  /// Makes the answer in place of this one, on the server's loop. So a thread that has other work
+  /// need not format it.
+  std::function<answer()> deferred{};
 };
 /// To be called once. Any thread.
 using answerer = std::function<void(answer)>;

@@ -245,6 +245,8 @@ kj::Promise<answer> served_peer::dispatch() {
   const auto asked = std::chrono::steady_clock::now();
   auto answered = has_route ? ask(*found, what) : ask_others(std::move(what));
   return answered.then([&options, asked](answer&& told) {
+    if (const auto make = std::move(told.deferred))
+      told = make();
     options.took(std::chrono::duration_cast<std::chrono::microseconds>(
         std::chrono::steady_clock::now() - asked));
     return kj::mv(told);

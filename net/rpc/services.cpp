@@ -110,7 +110,7 @@ public:
       return KJ_EXCEPTION(DISCONNECTED, "the connection was closed");
     const auto params = context.getParams();
     const secret given{{params.getSecret().begin(), params.getSecret().size()}};
-    if (!over->is_private_enough() && !over->is_pass(given)) {
+    if (!over->is_private_enough()) {
       auto outcome = context.getResults().initOutcome();
       write(outcome.initError(), over->refuse_plain());
       outcome.setTlsOnly(true);

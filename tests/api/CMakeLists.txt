@@ -3,7 +3,7 @@ file(GLOB tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py
 foreach(test IN LISTS tests)
   string(REPLACE _test.py "" subject ${test})
   set(labels api)
-  if(NOT subject MATCHES "cluster|compatibility|scale")
+  if(NOT subject MATCHES "all_protocols|cluster|compatibility|scale|waiting")
     list(APPEND labels sanitize)
   endif()
   waybill_program_test(api_${subject}

@@ -122,7 +122,7 @@ def users_have_their_grants(s: Served) -> None:
     shop.refused(401, "not_allowed", "PUT", "/v1/topics/shop.more")
 
 
-def a_login_is_one_connection(s: Served) -> None:
+def requests_are_no_connections(s: Served) -> None:
     one = s.api.with_token(s.waybill.call("user", "add", "one", "--look", "*", "--limit", "connections=1", "--token").strip())
     one.get("/v1/topics/orders")
     s.waybill.call("user", "set", "one", "--publish", "orders")
@@ -201,7 +201,7 @@ def main(binaries: pathlib.Path) -> None:
     with contextlib.ExitStack() as open_until_the_end, a_node(binaries) as s:
         s.waybill.call("topic", "create", "orders")
         for case in (a_foreign_page_gets_nothing, a_wrong_request_says_what_is_wrong, a_large_body_is_judged_before_it_is_sent,
-                     news_come_as_events, news_come_over_a_websocket, users_have_their_grants, a_login_is_one_connection,
+                     news_come_as_events, news_come_over_a_websocket, users_have_their_grants, requests_are_no_connections,
                      a_browser_logs_in_and_out, the_manual_is_followed, metrics_count_by_pattern):
             case(s)
             say(case.__name__.replace("_", " "))

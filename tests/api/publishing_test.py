@@ -155,6 +155,19 @@ def a_refusing_partition_is_told(served: Served) -> None:
          told["receipts"][0].startswith("half/0/1@") and (told["receipts"][1], told["outcome"]) == (None, "not-taken"), told)
 
 
+def a_replaced_topic_gets_the_next_message(served: Served) -> None:
+    """Requests in quick succession share a lookup of their topic, and a producer."""
+    topic = "/v1/topics/replaced"
+    for partitions in (1, 1, 2, 2, 1):
+        served.api.call("PUT", topic, None, {"partitions": partitions})
+        receipts = [send(served.api, "replaced", "x", partition=partitions - 1)["receipts"][0] for _ in range(2)]
+        must("the messages are the new topic's first",
+             [each.partition("@")[0] for each in receipts] == [f"replaced/{partitions - 1}/{at}" for at in range(2)], receipts)
+        served.api.call("DELETE", topic, {"confirm": "replaced"})
+    told = served.api.refused(404, "unknown_topic", "POST", link("replaced"), None, "x")
+    must("a deleted topic takes nothing", told["outcome"] == "not-taken", told)
+
+
 def users_are_kept_apart(served: Served) -> None:
     served.waybill.call("topic", "create", "shared", "--partitions", "2")
     ann, bob = (served.api.with_token(served.waybill.objects("user", "add", name, "--publish", "shared", "--token")[0]["token"])
@@ -179,7 +192,7 @@ def main() -> None:
     with a_node(parse_bin(__doc__), "--delivery.timed-max=2") as served:
         for story in (the_manual_works, bodies_arrive_as_they_were_sent, bad_requests_take_nothing,
                       repeats_get_the_first_receipts, a_trace_context_is_passed_on, blank_lines_are_noted,
-                      a_refusing_partition_is_told, users_are_kept_apart):
+                      a_refusing_partition_is_told, a_replaced_topic_gets_the_next_message, users_are_kept_apart):
             story(served)
             say(story.__name__.replace("_", " "))
         must("the books balance", served.waybill.audit()[0] == 0)

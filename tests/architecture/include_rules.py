@@ -82,7 +82,7 @@ PARTS = {
 
 # Library: the headers that it is known by, and who may include them.
 LIBRARIES = {
-    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/(frontend|api)/|tests/"),
+    "CAF": (r"caf/", r"actors/(?!rules/)|apps/|config/|examples/|net/frontend/|tests/"),
     "Cap'n Proto": (r"(kj|capnp)/|.*\.capnp\.h$",
                     r"net/|tls/|storage/.*\.cpp$|storage/model/flat_message\.hpp$|tests/"),
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
@@ -96,7 +96,7 @@ LIBRARIES = {
 # The folders of each protocol. None includes another's, whatever PARTS allows.
 PROTOCOLS = [("net/rpc/",), ("net/amqp/",), ("net/api/", "net/http/")]
 # Below net/, only the frontend talks to actors.
-BESIDE_FRONTEND = re.compile(r"net/(?!frontend/|api/)")
+BESIDE_FRONTEND = re.compile(r"net/(?!frontend/)")
 ACTOR_HEADERS = re.compile(r"actors/(messages|context)\b")
 ACTOR_WORDS = re.compile(r"\b(caf|atom)::")
 
@@ -104,8 +104,10 @@ ACTOR_WORDS = re.compile(r"\b(caf|atom)::")
 NEVER_REACH = {
     "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"],
     "net/admin/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
+    "net/api/": ["CAF", "LevelDB", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
     "net/ends/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
+    "net/http/": ["CAF", "LevelDB", "ZooKeeper"],
     "net/model/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "storage/model/": ["CAF", "LevelDB", "ZooKeeper"],
     "storage/": ["CAF", "ZooKeeper"],

@@ -2,8 +2,8 @@
 // picture. A node that has let a round pass is asked on, but not waited for until it has answered.
 #pragma once
 
-#include "actors/figures/cluster_picture.hpp"
 #include "actors/figures/desk/desk_scope.hpp"
+#include "actors/figures/summary_table.hpp"
 
 #include <set>
 

@@ -353,6 +353,11 @@ std::optional<failure> leader::refusal() const {
   return failure{ec::not_leader, "this leader of " + subject() + " has stopped; repeat"};
 }
 
+bool is_leader_refusal(const failure& why) {
+  return (why.code == ec::stopping && why.detail.starts_with("the node of ")) ||
+         (why.code == ec::not_leader && why.detail.starts_with("this leader of "));
+}
+
 void leader::stop(const moment& now) {
   time_.set(now);
   if (!is_serving())

@@ -22,7 +22,7 @@ std::shared_ptr<job> named_job(const jobs& work, const call& c) {
     if (each->id() == id)
       return each;
   throw problem{{ec::not_found,
-                 "node " + c.node().node->node + " has no job `" + http::shown(id) +
+                 "node " + c.node().name + " has no job `" + http::shown(id) +
                      "` of yours: only the node that runs a job knows it, until that node stops"}};
 }
 
@@ -145,11 +145,11 @@ reply jobs::start(const call& c, job_title title, work what) {
   forget_oldest();
   // Numbers follow the clock, so that an id from before a restart names no other job.
   last_number_ = std::max(last_number_ + 1, admin::this_moment().time_since_epoch().count());
-  const auto made = std::make_shared<job>(c.node().node->node + "." + std::to_string(last_number_),
+  const auto made = std::make_shared<job>(c.node().name + "." + std::to_string(last_number_),
                                           c.by()->who().user, std::move(title));
   all_.push_front({made, std::jthread{[made, by = c.by(), what = std::move(what)] {
                      try {
-                       made->set_summary(what(*made, by->depot()));
+                       made->set_summary(what(*made, by->administration()));
                        made->end({});
                      } catch (const std::exception&) {
                        made->end(current_problem().object());

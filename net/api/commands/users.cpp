@@ -23,7 +23,7 @@ reply show_user(call& c) {
   std::vector<admin::node_visit> visits;
   visits.reserve(who.visits.size());
   for (const auto& each : who.visits)
-    visits.push_back({c.node().node->node, each});
+    visits.push_back({c.node().name, each});
   return admin::user_json(who, visits);
 }
 

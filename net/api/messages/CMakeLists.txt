@@ -1,2 +1,1 @@
-waybill_api_sources(messages endpoints.cpp outgoing.cpp publishing.cpp sending.cpp session_line.cpp settling.cpp
-                    taking.cpp usage.cpp)
+waybill_api_sources(messages endpoints.cpp outgoing.cpp publishing.cpp settling.cpp taking.cpp)

@@ -1,35 +1,36 @@
-// The operations on messages (openapi/messages.json). Each blocks, on any thread, and throws
-// `problem`. Source: docs/http.md.
+// The operations on messages. Each is an `endpoint::start`: it parses a request, passes it to the
+// frontend, and formats the outcome. Source: docs/http.md.
 #pragma once
 
 #include "net/api/endpoint.hpp"
-#include "net/api/messages/usage.hpp"
+#include "net/frontend/request_dispatcher.hpp"
 
 #include <atomic>
 
 namespace waybill::api {
 
-/// What all requests share.
-struct message_desk {
-  api::usage usage;
-  std::atomic<bool> is_stopping{false};
-  std::atomic<std::uint32_t> turn{0}; ///< of partitions, for messages that may go to any
+/// Bounds the requests of one kind that are in progress. Any thread.
+class request_limit {
+public:
+  /// @param key the setting that has `most`; a constant
+  request_limit(std::uint64_t most, const char* key) : most_{most}, key_{key} {}
+  /// Counts a request until the result is called. @throws problem `overloaded`
+  [[nodiscard]] responder admit(responder respond);
+
+private:
+  const std::uint64_t most_;
+  const char* const key_;
+  std::atomic<std::uint64_t> count_{0};
 };
 
-[[nodiscard]] reply publish_messages(message_desk& desk, const call& c);
-[[nodiscard]] reply take_messages(message_desk& desk, const call& c);
+void publish_messages(request_limit& limit, const call& c, responder respond);
+void take_messages(request_limit& limit, const call& c, responder respond);
 /// @param kind `ack`, `nack`, `extend` or `give_back`
-[[nodiscard]] reply settle_leases(message_desk& desk, const call& c, settle_kind kind);
+void settle_leases(request_limit& limit, const call& c, settle_kind kind, responder respond);
 
-/// What a client holds of a delivery. The borrower is a random number that the partition's leader
-/// knows for this one answer of `take`.
-struct lease_name {
-  std::uint32_t partition = 0;
-  message_offset offset;
-  consumer_id borrower;
-};
-/// `PARTITION.OFFSET.BORROWER`
-[[nodiscard]] std::string lease_text(const lease_name& what);
+/// `PARTITION.OFFSET.BORROWER`. The borrower is a random number that the partition's leader knows
+/// for one answer of `take`.
+[[nodiscard]] std::string lease_text(const frontend::detached_lease& what);
 /// The span of a lease or of a delay. @throws problem: it is beyond `delivery.lease-max`
 [[nodiscard]] std::optional<milliseconds> lease_span(const call& c, std::string_view name);
 

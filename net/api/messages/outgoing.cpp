@@ -66,8 +66,7 @@ bool has_trace_context(const outgoing_message& m) {
 /// Checks each message as it comes: the query's part is copied into every one of them.
 class message_list {
 public:
-  explicit message_list(const call& c)
-      : pattern_{pattern_in(c)}, limits_{c.node().node->bounds.net} {}
+  explicit message_list(const call& c) : pattern_{pattern_in(c)}, limits_{c.node().bounds.net} {}
 
   void add(outgoing_message m) {
     if (all_.size() == limits_.batch_messages_max)

@@ -2,13 +2,18 @@
 #include "actors/access/reserved_producers.hpp"
 #include "actors/access/secrets.hpp"
 #include "actors/figures/edge_counters.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "net/api/messages/operations.hpp"
 #include "net/api/messages/outgoing.hpp"
-#include "net/api/messages/sending.hpp"
 
 namespace waybill::api {
 
 namespace {
+
+using frontend::deduplication;
+using frontend::request_batch;
+
+constexpr std::uint64_t receipt_bytes = 100; ///< about
 
 /// SHA-256, so that nobody can make a key that meets one of another user.
 hash128 scoped_key(const call& c) {
@@ -23,9 +28,9 @@ hash128 scoped_key(const call& c) {
           std::stoull(digits.substr(16, 16), nullptr, 16)};
 }
 
-request_sender sender_of(const call& c, const std::vector<outgoing_message>& all) {
-  using enum request_sender::kind;
-  const auto topic = c.name("topic");
+/// Without its `split`.
+frontend::request_to_publish sender_of(const call& c, const std::vector<outgoing_message>& all) {
+  auto topic = c.name("topic");
   const auto number = c.number("number");
   const bool has_key = c.request().headers.contains("idempotency-key");
   if (number.has_value() != c.text("producer").has_value())
@@ -33,107 +38,53 @@ request_sender sender_of(const call& c, const std::vector<outgoing_message>& all
   if (number && has_key)
     throw bad_argument(
         "a request takes an Idempotency-Key, or a producer and a number, but not both");
-  if (has_key) {
-    const auto digest = request_digest(all);
-    return {keyed, {topic, request_producer_of(scoped_key(c)), digest}, batch_number{digest}};
-  }
+  if (has_key)
+    return {std::move(topic), deduplication::by_key, request_producer_of(scoped_key(c)),
+            batch_number{request_digest(all)}};
   if (!number)
-    return {plain, {topic, std::string{request_producer}}, batch_number{1}};
-  const auto name = c.name("producer");
+    return {std::move(topic), deduplication::none, std::string{request_producer}};
+  auto name = c.name("producer");
   if (const auto why = reserved_producer(name))
     throw problem{*why};
-  return {numbered,
-          {.topic = topic,
-           .name = name,
-           .instance = hash_of(name).low | 1,
-           .named = naming::chosen,
-           .user = allows(c.by()->grants(), need{}) ? "" : c.by()->who().user},
-          batch_number{*number}};
+  return {std::move(topic), deduplication::by_number, std::move(name), batch_number{*number}};
 }
 
-/// The partition of messages that name none and have no key. A repeat finds the same one.
-std::uint32_t home_of(message_desk& desk, const request_sender& from, const topic_view& topic) {
-  const auto count = static_cast<std::uint32_t>(topic.partitions.size());
-  if (from.by != request_sender::kind::plain)
-    return partition_of_key(from.producer.name, count);
-  auto next = desk.turn++ % count;
-  for (std::uint32_t tried = 0; tried < count && !topic.partitions[next].leader; ++tried)
-    next = (next + 1) % count;
-  return next;
-}
+struct parsed_messages {
+  std::string topic;
+  std::vector<outgoing_message> all;
+  trace_context trace;
+  net_limits limits;
+};
 
-/// The part for `home` comes first, even if it has no messages.
-std::vector<request_part> split(const call& c, const std::vector<outgoing_message>& all,
-                                const topic_view& topic, std::uint32_t home,
-                                const trace_context& trace) {
-  const auto count = static_cast<std::uint32_t>(topic.partitions.size());
-  std::vector<request_part> parts{{home}};
+result<std::vector<request_batch>> split(const parsed_messages& messages,
+                                         frontend::request_placement placement) {
+  const auto [count, home] = placement;
+  std::vector<request_batch> batches{{home}};
   std::map<std::uint32_t, std::size_t> found{{home, 0}};
-  for (std::size_t place = 0; place < all.size(); ++place) {
-    const auto& m = all[place];
+  for (std::size_t position = 0; position < messages.all.size(); ++position) {
+    const auto& m = messages.all[position];
     const auto partition =
         m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count));
     if (partition >= count)
-      throw problem{{ec::unknown_partition, "topic \"" + topic.name + "\" has partitions 0 to " +
-                                                std::to_string(count - 1) + ", not " +
-                                                std::to_string(partition)}};
-    const auto [at, is_new] = found.emplace(partition, parts.size());
+      return failure{ec::unknown_partition,
+                     "topic \"" + messages.topic + "\" has partitions 0 to " +
+                         std::to_string(count - 1) + ", not " + std::to_string(partition)};
+    const auto [at, is_new] = found.emplace(partition, batches.size());
     if (is_new)
-      parts.push_back({partition});
-    parts[at->second].places.push_back(place);
+      batches.push_back({partition});
+    batches[at->second].positions.push_back(position);
   }
-  for (auto& each : parts) {
-    if (!each.places.empty())
-      each.batch = shared_bytes{batch_at(all, each.places, trace, c.node().node->bounds.net)};
-    if (each.batch.size() > c.node().node->bounds.net.batch_bytes_max)
-      throw problem{{ec::batch_too_large,
-                     "as a batch the messages have " + std::to_string(each.batch.size()) +
-                         " bytes, more than net.batch-bytes-max allows: send them in parts"}};
+  for (auto& each : batches) {
+    if (!each.positions.empty())
+      each.bytes =
+          shared_bytes{batch_at(messages.all, each.positions, messages.trace, messages.limits)};
+    if (each.bytes.size() > messages.limits.batch_bytes_max)
+      return failure{ec::batch_too_large,
+                     "as a batch the messages have " + std::to_string(each.bytes.size()) +
+                         " bytes, more than net.batch-bytes-max allows: send them in parts"};
   }
-  return parts;
+  return batches;
 }
-
-/// A key is bound to its messages in its home partition, before any other partition gets them. So
-/// other messages under the same key are refused, wherever they would go.
-std::optional<failure> send_request(message_desk& desk, const call& c, const request_sender& from,
-                                    std::span<request_part> parts) {
-  const auto until = from_now(commit_patience);
-  const bool is_claim = parts.front().places.empty();
-  if (from.by != request_sender::kind::keyed)
-    return send_parts(c.node(), from, parts.subspan(is_claim ? 1 : 0), until, desk.is_stopping);
-  auto at_home = from;
-  at_home.producer.take_over = is_claim;
-  if (auto why = send_parts(c.node(), at_home, parts.first(1), until, desk.is_stopping))
-    return why;
-  return send_parts(c.node(), from, parts.subspan(1), until, desk.is_stopping);
-}
-
-/// Null where a message has none.
-json receipts_of(const std::string& topic, std::span<const request_part> parts,
-                 std::size_t messages) {
-  json receipts(messages, nullptr);
-  for (const auto& each : parts)
-    for (std::size_t at = 0; each.confirmed && at < each.places.size(); ++at)
-      receipts[each.places[at]] =
-          to_string(receipt{topic, each.partition, message_offset{each.confirmed->first.value + at},
-                            each.confirmed->entry});
-  return receipts;
-}
-
-/// An answer without an error confirms all messages, and one with an error those with a receipt.
-void count_confirms(const call& c, std::span<const request_part> parts, std::uint64_t confirmed) {
-  std::uint64_t stored = 0;
-  for (const auto& each : parts)
-    stored += each.confirmed ? each.confirmed->messages : 0;
-  c.node().node->figures->edges->count(edge_protocol::http, {confirmed, stored});
-}
-
-struct prepared_request {
-  request_sender from;
-  std::vector<request_part> parts;
-  std::size_t messages = 0;
-  std::string note; ///< for the sender; empty: there is none
-};
 
 /// Editors leave a blank line at the end of a file, and few people mean it as a message.
 std::string note_on(const call& c, const std::vector<outgoing_message>& all) {
@@ -144,53 +95,81 @@ std::string note_on(const call& c, const std::vector<outgoing_message>& all) {
                     : std::to_string(count) + " blank lines were sent as empty messages";
 }
 
-prepared_request prepare(message_desk& desk, const call& c) {
-  try {
-    desk.usage.admit(c, {need::kind::publish, c.name("topic")});
-    const auto all = messages_in(c);
-    auto from = sender_of(c, all);
-    const auto topic = find_topic(c.node(), from.producer.topic);
-    if (!topic)
-      throw problem{topic.error()};
-    from.producer.id = (*topic)->id;
-    // A numbered repeat is known by its batch's bytes, and a retry has another span.
-    const auto trace =
-        from.by == request_sender::kind::numbered ? trace_context{} : trace_context_of(c.request());
-    auto parts = split(c, all, **topic, home_of(desk, from, **topic), trace);
-    return {std::move(from), std::move(parts), all.size(), note_on(c, all)};
-  } catch (const std::exception&) {
-    auto refusal = current_problem();
-    refusal.add({{"outcome", "not-taken"}});
-    throw problem{refusal};
+/// What the answer needs of the request.
+struct publish_summary {
+  std::string topic;
+  std::size_t messages = 0;
+  std::string note; ///< for the sender; empty: there is none
+};
+
+/// An answer without an error confirms all messages, and one with an error those with a receipt.
+edge_counters::answered_request confirms_of(const publish_summary& request,
+                                            const frontend::publish_report& report) {
+  edge_counters::answered_request counts;
+  for (const auto& each : report.batches)
+    if (each.confirmed) {
+      counts.confirmed += each.positions.size();
+      counts.stored += each.confirmed->messages;
+    }
+  if (!report.error)
+    counts.confirmed = request.messages;
+  return counts;
+}
+
+reply format_receipts(const publish_summary& request, const frontend::publish_report& report) {
+  if (report.batches.empty())
+    throw problem{*report.error, {{"outcome", "not-taken"}}};
+  json receipts(request.messages, nullptr);
+  bool is_repeat = true, is_unknown = false;
+  for (const auto& each : report.batches) {
+    for (std::size_t at = 0; each.confirmed && at < each.positions.size(); ++at)
+      receipts[each.positions[at]] = to_string(
+          receipt{request.topic, each.partition, message_offset{each.confirmed->first.value + at},
+                  each.confirmed->entry});
+    is_repeat &= each.positions.empty() ||
+                 (each.confirmed && each.confirmed->repeated && !each.may_be_stored);
+    is_unknown |= !each.confirmed && each.may_be_stored;
   }
+  if (report.error)
+    throw problem{
+        *report.error,
+        {{"outcome", is_unknown ? "unknown" : "not-taken"}, {"receipts", std::move(receipts)}}};
+  reply answer{json{{"receipts", std::move(receipts)}, {"repeated", is_repeat}}};
+  if (!request.note.empty())
+    answer.object["note"] = request.note;
+  return answer;
+}
+
+void start_publishing(request_limit& limit, const call& c, responder respond) {
+  c.by()->require({need::kind::publish, c.name("topic")});
+  auto all = messages_in(c);
+  auto request = sender_of(c, all);
+  publish_summary summary{request.topic, all.size(), note_on(c, all)};
+  // A numbered repeat is known by its batch's bytes, and a retry has another span.
+  auto trace =
+      request.repeats == deduplication::by_number ? trace_context{} : trace_context_of(c.request());
+  request.split = std::bind_front(
+      split, parsed_messages{request.topic, std::move(all), std::move(trace), c.node().bounds.net});
+  c.node().requests->publish(
+      c.by()->login(), std::move(request),
+      [&edges = *c.node().metrics.edges, summary = std::move(summary),
+       respond = limit.admit(std::move(respond))](frontend::publish_report report) {
+        edges.count(edge_protocol::http, confirms_of(summary, report));
+        respond(summary.messages * receipt_bytes,
+                [summary, report = std::move(report)] { return format_receipts(summary, report); });
+      });
 }
 
 } // namespace
 
-reply publish_messages(message_desk& desk, const call& c) {
-  auto [from, parts, messages, note] = prepare(desk, c);
-  const auto why = send_request(desk, c, from, parts);
-  std::uint64_t bytes = 0, with_receipt = 0;
-  bool is_repeat = true, is_unknown = false;
-  for (const auto& each : parts) {
-    bytes += each.confirmed ? each.batch.size() : 0;
-    with_receipt += each.confirmed ? each.places.size() : 0;
-    is_repeat &=
-        each.places.empty() || (each.confirmed && each.confirmed->repeated && !each.may_be_taken);
-    is_unknown |= !each.confirmed && each.may_be_taken;
+void publish_messages(request_limit& limit, const call& c, responder respond) {
+  try {
+    start_publishing(limit, c, std::move(respond));
+  } catch (const std::exception&) {
+    auto refusal = current_problem();
+    refusal.add({{"outcome", "not-taken"}});
+    throw problem{std::move(refusal)};
   }
-  count_confirms(c, parts, why ? with_receipt : messages);
-  const auto wait = charge_published(c, bytes);
-  auto receipts = receipts_of(from.producer.topic, parts, messages);
-  if (why)
-    throw problem{
-        *why,
-        {{"outcome", is_unknown ? "unknown" : "not-taken"}, {"receipts", std::move(receipts)}}};
-  reply told{json{{"receipts", std::move(receipts)}, {"repeated", is_repeat}}};
-  if (!note.empty())
-    told.object["note"] = note;
-  told.delay = wait;
-  return told;
 }
 
 } // namespace waybill::api

@@ -1,9 +1,9 @@
-// Leases go from whatever node to their partitions' leaders, which alone know them.
+// Reads the leases of a request, and reports what has become of each.
 #include "net/api/messages/operations.hpp"
-#include "net/api/messages/session_line.hpp"
 #include "storage/model/text_encoding.hpp"
 
 #include <charconv>
+#include <set>
 
 namespace waybill::api {
 
@@ -11,25 +11,20 @@ namespace {
 
 constexpr std::size_t leases_max = 1'000; ///< of one request
 
-struct named_lease {
-  std::string text;
-  lease_name name;
-};
-
-named_lease read_lease(std::string_view text) {
+frontend::detached_lease read_lease(std::string_view text) {
   const auto words = parts_of(text, '.');
   const auto read = [](std::string_view word, auto& into, int base) {
     const auto [end, error] = std::from_chars(word.begin(), word.end(), into, base);
     return error == std::errc{} && end == word.end();
   };
-  lease_name name;
+  frontend::detached_lease name;
   if (words.size() != 3 || !read(words[0], name.partition, 10) ||
       !read(words[1], name.offset.value, 10) || !read(words[2], name.borrower.value, 16) ||
       name.offset.value == UINT64_MAX || lease_text(name) != text)
     throw bad_argument(
         "`" + http::shown(text) +
         "` is not a lease: send the `lease` field of each received message, one per line");
-  return {std::string{text}, name};
+  return name;
 }
 
 std::vector<std::string> lease_texts(const std::string& body) {
@@ -54,8 +49,8 @@ std::vector<std::string> lease_texts(const std::string& body) {
 }
 
 /// Each once, in their order.
-std::vector<named_lease> leases_in(const call& c) {
-  std::vector<named_lease> all;
+std::vector<frontend::detached_lease> leases_in(const call& c) {
+  std::vector<frontend::detached_lease> all;
   std::set<std::string> seen;
   for (const auto& each : lease_texts(c.request().body)) {
     if (seen.insert(each).second)
@@ -70,65 +65,46 @@ std::vector<named_lease> leases_in(const call& c) {
   return all;
 }
 
-settle_request wish_in(const call& c, settle_kind kind) {
-  settle_request wish;
-  wish.kind = c.flag("bury").value_or(false) ? settle_kind::bury : kind;
-  wish.span = lease_span(c, kind == settle_kind::nack ? "delay" : "lease");
-  wish.reason = c.text("reason").value_or("");
-  if (wish.kind == settle_kind::bury && wish.span)
+settle_request settlement_in(const call& c, settle_kind kind) {
+  settle_request how;
+  how.kind = c.flag("bury").value_or(false) ? settle_kind::bury : kind;
+  how.span = lease_span(c, kind == settle_kind::nack ? "delay" : "lease");
+  how.reason = c.text("reason").value_or("");
+  if (how.kind == settle_kind::bury && how.span)
     throw bad_argument("a message that is dead-lettered is not redelivered: omit `delay`");
-  return wish;
+  return how;
 }
 
-struct settled_leases {
-  json done = json::array(), lost = json::array();
-  std::optional<failure> trouble; ///< why a lease is in neither
-
-  void note(const named_lease& lease, const settle_outcome& outcome) {
-    if (outcome.why.code != ec::none)
-      trouble = outcome.why;
+reply format_settled(const std::vector<frontend::detached_lease>& leases,
+                     const std::vector<settle_outcome>& outcomes) {
+  json lists{{"done", json::array()}, {"lost", json::array()}};
+  std::optional<failure> error; // why a lease is in neither
+  for (std::size_t at = 0; at < leases.size(); ++at)
+    if (const auto& outcome = outcomes.at(at); outcome.why.code != ec::none)
+      error = outcome.why;
     else
-      (outcome.lost.empty() ? done : lost).push_back(lease.text);
-  }
-};
-
-/// All questions are under way at once, so that a leader commits them together.
-settled_leases ask_leaders(const call& c, const topic_view& topic,
-                           const std::vector<named_lease>& leases, settle_request wish) {
-  const auto group = c.name("group");
-  caf::scoped_actor self{c.node().system};
-  const auto ask = [&](const lease_name& name) {
-    wish.consumer = name.borrower;
-    wish.ranges = {just(name.offset)};
-    return self->request(topic.partitions[name.partition].leader, commit_patience, atom::settle_v,
-                         group, wish);
-  };
-  settled_leases all;
-  std::vector<std::pair<const named_lease*, decltype(ask({}))>> asked;
-  for (const auto& each : leases) {
-    if (each.name.partition >= topic.partitions.size())
-      all.lost.push_back(each.text); // of a topic that had this name before
-    else if (const auto& there = topic.partitions[each.name.partition]; !there.leader)
-      all.trouble = there.why;
-    else
-      asked.emplace_back(&each, ask(each.name));
-  }
-  for (auto& each : asked)
-    each.second.receive([&](const settle_outcome& outcome) { all.note(*each.first, outcome); },
-                        [&](const caf::error& why) { all.trouble = to_failure(why); });
-  return all;
+      lists[outcome.lost.empty() ? "done" : "lost"].push_back(lease_text(leases[at]));
+  if (error)
+    throw problem{*error, lists};
+  if (const auto lost = lists["lost"].size(); lost > 0)
+    throw problem{{ec::lease_lost,
+                   std::to_string(lost) + " of " + std::to_string(leases.size()) +
+                       " leases are no longer valid: they expired, were already settled, or their "
+                       "leader has changed. Unacknowledged messages will be redelivered"},
+                  lists};
+  return lists;
 }
 
 } // namespace
 
-std::string lease_text(const lease_name& what) {
+std::string lease_text(const frontend::detached_lease& what) {
   return std::to_string(what.partition) + "." + std::to_string(what.offset.value) + "." +
          to_string(hash128{what.borrower.value, 0}).substr(0, 16);
 }
 
 std::optional<milliseconds> lease_span(const call& c, std::string_view name) {
   const auto span = c.span(name);
-  if (const auto most = c.node().node->bounds.delivery.lease_max; span > most)
+  if (const auto most = c.node().bounds.delivery.lease_max; span > most)
     throw bad_argument("`" + std::string{name} + "` must be at most " +
                        to_string(limit_value{most}) + " (delivery.lease-max): ask for less");
   if (name == "lease" && span == milliseconds{0})
@@ -137,25 +113,19 @@ std::optional<milliseconds> lease_span(const call& c, std::string_view name) {
   return span;
 }
 
-reply settle_leases(message_desk& desk, const call& c, settle_kind kind) {
+void settle_leases(request_limit& limit, const call& c, settle_kind kind, responder respond) {
   const need on{need::kind::consume, c.name("topic"), c.name("group")};
-  desk.usage.admit(c, on);
-  const auto wish = wish_in(c, kind);
+  c.by()->require(on);
+  auto how = settlement_in(c, kind);
   const auto leases = leases_in(c);
-  const auto topic = find_topic(c.node(), on.topic);
-  if (!topic)
-    throw problem{topic.error()};
-  const auto told = ask_leaders(c, **topic, leases, wish);
-  const json lists{{"done", told.done}, {"lost", told.lost}};
-  if (told.trouble)
-    throw problem{*told.trouble, lists};
-  if (!told.lost.empty())
-    throw problem{{ec::lease_lost,
-                   std::to_string(told.lost.size()) + " of " + std::to_string(leases.size()) +
-                       " leases are no longer valid: they expired, were already settled, or their "
-                       "leader has changed. Unacknowledged messages will be redelivered"},
-                  lists};
-  return lists;
+  c.node().requests->settle(
+      c.by()->login(), {on.topic, on.group, leases, std::move(how)},
+      [leases, bytes = c.request().body.size(),
+       respond = limit.admit(std::move(respond))](result<std::vector<settle_outcome>> outcomes) {
+        respond(bytes, [leases, outcomes = std::move(outcomes)] {
+          return format_settled(leases, value_of(outcomes));
+        });
+      });
 }
 
 } // namespace waybill::api

@@ -1,9 +1,10 @@
-// Asks the figures desk, and checks what the request names.
+// Asks the frontend for the metrics, and checks what the request names.
 #include "net/api/overview/glance.hpp"
 
 #include "config/placement.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/overview/rows.hpp"
+#include "net/frontend/request_dispatcher.hpp"
 
 namespace waybill::api {
 
@@ -11,22 +12,6 @@ namespace {
 
 /// So all open consoles together cost two rounds a second.
 constexpr milliseconds picture_age_max{500};
-constexpr milliseconds desk_patience{5'000};
-
-template <class Answer, class... Question>
-Answer ask_figures_desk(const node_parts& node, const Question&... what) {
-  const caf::scoped_actor asker{node.system};
-  Answer found;
-  std::optional<failure> trouble;
-  asker
-      ->request(find_role<figures_desk_actor>(node.system, role::figures_desk), desk_patience,
-                what...)
-      .receive([&found](Answer& told) { found = std::move(told); },
-               [&trouble](const caf::error& why) { trouble = to_failure(why); });
-  if (trouble)
-    throw problem{*trouble};
-  return found;
-}
 
 const pictured_group* group_in(const pictured_topic& topic, const std::string& name) {
   const auto found = std::ranges::find(topic.groups, name, &pictured_group::name);
@@ -36,7 +21,7 @@ const pictured_group* group_in(const pictured_topic& topic, const std::string& n
 } // namespace
 
 glance::glance(const call& c, need::kind what)
-    : node_{c.node()}, grants_{c.by()->grants()}, pattern_{c.text("match").value_or("")} {
+    : node_{c.node()}, pattern_{c.text("match").value_or("")} {
   if (!pattern_.empty() && pattern_.find('*') == std::string::npos)
     pattern_ = "*" + pattern_ + "*";
   if (c.text("topic"))
@@ -45,6 +30,7 @@ glance::glance(const call& c, need::kind what)
     group_ = c.name("group");
   if (only_ || what == need::kind::oversee)
     c.by()->require({what, only_.value_or(""), group_.value_or("")});
+  grants_ = c.by()->grants();
   look(picture_age_max);
   if (what_lacks()) // it may have been made a moment ago
     look(milliseconds{0});
@@ -53,7 +39,7 @@ glance::glance(const call& c, need::kind what)
 }
 
 void glance::look(milliseconds age_max) {
-  picture_ = ask_figures_desk<picture_ptr>(node_, atom::list_v, age_max);
+  picture_ = value_of(node_.requests->cluster_metrics(age_max));
 }
 
 /// A topic whose figures are lacking may have the group.
@@ -94,12 +80,11 @@ const pictured_group& glance::group() const {
 std::vector<group_part> glance::parts(group_wish::kind what) {
   group_wish wish{what, topic().topic->id, *group_};
   if (what == group_wish::kind::reasons)
-    for (const auto& each : topic().topic->partitions)
-      wish.leaders.push_back(each.node);
+    for (const auto& each : topic().partitions)
+      wish.leaders.push_back(each.report->view.leader);
   const auto asked = admin::this_moment();
   std::vector<group_part> all;
-  for (const auto& [node, part] : ask_figures_desk<group_parts>(
-           node_, atom::find_v, std::make_shared<const group_wish>(std::move(wish))))
+  for (const auto& [node, part] : value_of(node_.requests->ask_nodes(std::move(wish))))
     if (part)
       all.push_back(*part);
     else
@@ -110,8 +95,7 @@ std::vector<group_part> glance::parts(group_wish::kind what) {
 group_parts glance::ask_nodes(group_wish request) {
   const auto asked = admin::this_moment();
   group_parts answers;
-  for (const auto& [node, part] : ask_figures_desk<group_parts>(
-           node_, atom::find_v, std::make_shared<const group_wish>(std::move(request))))
+  for (const auto& [node, part] : value_of(node_.requests->ask_nodes(std::move(request))))
     if (!part)
       silent_.emplace(node, asked);
     else if (part->knows_subject)

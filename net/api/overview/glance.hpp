@@ -1,9 +1,8 @@
 // One request's look at the figures of all nodes, through the caller's grants. The grants decide
-// as they do in net/rpc/needs.cpp.
+// as they do in net/frontend/needs.cpp.
 #pragma once
 
 #include "actors/figures/cluster_picture.hpp"
-#include "actors/figures/figures_desk.hpp"
 #include "net/api/endpoint.hpp"
 
 namespace waybill::api {
@@ -46,7 +45,7 @@ private:
   [[nodiscard]] std::optional<failure> what_lacks() const;
 
   const node_parts& node_;
-  const std::vector<grant> grants_;
+  std::vector<grant> grants_;
   std::optional<std::string> only_, group_;
   std::string pattern_; ///< empty: every name
   picture_ptr picture_;

@@ -2,7 +2,7 @@
 #include "net/api/overview/rows.hpp"
 
 #include "actors/rules/replication/can_stop.hpp"
-#include "net/frontend/views.hpp"
+#include "net/frontend/metric_views.hpp"
 
 #include <cmath>
 #include <set>
@@ -132,9 +132,7 @@ last_audit::last_audit(const disputes& standing, const pictured_topic& topic,
 }
 
 json topic_row(const glance& by, const pictured_topic& topic) {
-  const auto& from = *topic.topic;
-  auto info = frontend::to_model(topic_details{
-      from.name, from.id, from.created, from.retention, from.confirms, {}, from.replicas});
+  auto info = frontend::to_model(*topic.topic);
   for (const auto& each : topic.partitions)
     info.partitions.push_back(partition_from(by, topic, each.report->view));
   for (const auto& each : topic.groups)

@@ -1,5 +1,5 @@
 // The summaries of several nodes, merged: who leads, what is old, and who is missing.
-#include "actors/figures/cluster_picture.hpp"
+#include "actors/figures/summary_table.hpp"
 
 #include <catch2/catch.hpp>
 

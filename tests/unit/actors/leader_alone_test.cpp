@@ -1,6 +1,7 @@
 // A leader alone. Its disk, its other replica, the coordinator and the sessions are dummies.
 #include "actors/partition/partition_leader.hpp"
 #include "actors/rules/replication/hosts.hpp"
+#include "actors/rules/replication/leader.hpp"
 #include "actors/rules/serving/ack_rides.hpp"
 #include "tests/unit/actors/alone.hpp"
 
@@ -76,8 +77,10 @@ struct sessions_dummy : dummy {
                     .then([this](milliseconds) { has_joined = true; });
               },
               [this](atom::published, const publish_outcomes& outcomes) {
-                for (const auto& each : outcomes)
+                for (const auto& each : outcomes) {
                   heard.push_back(each.why.code == ec::none ? "receipt" : each.why.detail);
+                  verdicts.push_back(each.why);
+                }
               },
               [this](atom::settled, const settle_outcomes&) { heard.push_back("settled"); },
               [this](atom::deliver, const chunks&) { heard.push_back("delivery"); }};
@@ -87,6 +90,7 @@ struct sessions_dummy : dummy {
   std::optional<producer_epoch> opened;
   bool has_joined = false;
   words heard;
+  std::vector<failure> verdicts; ///< of publishes
 };
 
 /// The leader of epoch 1 has the other replica in sync, and an open producer.
@@ -309,6 +313,18 @@ TEST_CASE("a leader that stops commits the acks that wait") {
   s.send(s.leader, atom::stop_v);
   CHECK(s.asked.at(0) == "append");
   CHECK(s.answers() == 1);
+}
+
+TEST_CASE("a leader that stops refuses new batches in words that show it, and commits the others") {
+  leader_stage s;
+  s.writer.holds = true;
+  s.publish();
+  s.send(s.leader, atom::stop_v);
+  s.publish();
+  REQUIRE(s.sessions.verdicts.size() == 1);
+  CHECK(is_leader_refusal(s.sessions.verdicts[0]));
+  s.release(s.writer);
+  CHECK(s.sessions.heard.back() == "receipt");
 }
 
 TEST_CASE("after many timers an idle leader has one at the most, and two without a coordinator") {

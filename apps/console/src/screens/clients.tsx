@@ -86,10 +86,7 @@ export function Connections() {
           >
             {(page) => <ConnectionTable page={page} />}
           </List>
-          <p class="quiet">
-            Short HTTP requests are not listed. “API requests” stands for the recent administrative requests of one
-            login and address.
-          </p>
+          <p class="quiet">Short HTTP requests are not listed.</p>
         </>
       )}
     </Screen>

@@ -1,0 +1,68 @@
+// Each administrative call is a request of its own to the frontend.
+#include "net/api/principal.hpp"
+
+#include "actors/figures/connection_registry.hpp"
+#include "actors/figures/figures_board.hpp"
+#include "net/admin/blocking_api.hpp"
+#include "net/api/problem.hpp"
+#include "net/frontend/request_dispatcher.hpp"
+#include "tls/certificate.hpp"
+
+namespace waybill::api {
+
+namespace {
+
+failure login_has_ended(const identity& who) {
+  return {ec::not_allowed, "the login of " + who.user + " is no longer valid: log in again"};
+}
+
+} // namespace
+
+std::optional<failure> login_error(const node_parts& node, const identity& who) {
+  if (standing_of(*node.users.table(), node.users.how(), who, tls::time_now()))
+    return std::nullopt;
+  return login_has_ended(who);
+}
+
+principal::principal(const node_parts& node, frontend::client_login login)
+    : node_{node}, login_{std::move(login)} {
+  read_user();
+}
+
+void principal::read_user() {
+  auto users = node_.users.table();
+  const auto* const record = standing_of(*users, node_.users.how(), who(), tls::time_now());
+  if (!record)
+    throw problem{401, login_has_ended(who())};
+  users_ = std::move(users);
+  record_ = record;
+}
+
+void principal::require(const need& what) {
+  if (allows(grants(), what))
+    return;
+  node_.requests->confirm_grant(login_, what);
+  read_user();
+  if (!allows(grants(), what))
+    throw problem{not_granted(who().user, what)};
+}
+
+std::shared_ptr<registered_connection> principal::list_as(std::string client) const {
+  return std::make_shared<registered_connection>(
+      node_.metrics.clients, connection_info{"http", who().user, std::string{to_string(who().by)},
+                                             login_.address, std::move(client), login_.has_tls});
+}
+
+admin_api& principal::administration() {
+  if (!admin_)
+    admin_ = std::make_unique<admin::blocking_api>(
+        [this](model::any_request request, model::answer_handler handler) {
+          if (auto why = login_error(node_, who()))
+            return handler(*std::move(why));
+          node_.requests->ask(login_, std::move(request), std::move(handler));
+        },
+        frontend::request_timeout);
+  return *admin_;
+}
+
+} // namespace waybill::api

@@ -1,0 +1,17 @@
+// A picture's topics and nodes are converted as those of an administrative call.
+#include "net/frontend/metric_views.hpp"
+
+#include "net/frontend/views.hpp"
+
+namespace waybill::frontend {
+
+topic_info to_model(const topic_label& from) {
+  return to_model(topic_details{
+      from.name, from.id, from.created, from.retention, from.confirms, {}, from.replicas});
+}
+
+node_info to_model(const node_status& from) {
+  return to_model(node_view{from.name, from.record, from.reachable});
+}
+
+} // namespace waybill::frontend

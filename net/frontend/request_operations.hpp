@@ -1,0 +1,27 @@
+// The steps of the requests that `request_dispatcher` runs. On the loop.
+#pragma once
+
+#include "net/frontend/client_context.hpp"
+#include "net/frontend/requests.hpp"
+
+namespace waybill::frontend {
+
+struct recent_topic;
+
+/// What the requests on one loop share.
+struct request_scope {
+  loop& on;
+  client_options options;
+  const std::atomic<bool>& is_stopping;
+  std::uint32_t next_partition = 0; ///< for messages that may go to any
+  /// By login and topic. A timer of the loop owns each, and removes it.
+  std::map<std::string, std::weak_ptr<recent_topic>> recent_topics{};
+};
+
+// `scope` outlives the tasks.
+task<publish_report> run_publish(request_scope& scope, client_login login,
+                                 request_to_publish request);
+task<result<take_report>> run_take(request_scope& scope, client_login login,
+                                   request_to_take request);
+
+} // namespace waybill::frontend
