@@ -30,7 +30,8 @@ set(WAYBILL_QUICK_TESTS
   # Simulated histories
   stories_test simulate_command
   # Each protocol on one node, and on a cluster whose leader is killed
-  examples amqp_queues api_publishing api_leases amqp_cluster api_messages_cluster)
+  examples amqp_queues api_publishing api_leases amqp_cluster api_messages_cluster
+  api_all_protocols)
 
 # Most tests wait more than they compute, so ./check runs three for every two processors. The lists
 # below keep that from starving a test that has deadlines.

@@ -1,4 +1,4 @@
-"""As little of an AMQP 0-9-1 client as `amqp-connections` needs: one channel, on a socket that blocks."""
+"""As little of an AMQP 0-9-1 client as benchmarks and tests need: one channel, on a socket that blocks."""
 import socket
 import struct
 
@@ -31,16 +31,17 @@ def method_frame(method: Method, arguments: bytes) -> bytes:
 
 
 class Connection:
-    """Logged in as guest on 127.0.0.1, without heartbeats, with channel 1 open."""
+    """Logged in on 127.0.0.1, without heartbeats, with channel 1 open."""
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, user: str = "guest", secret: str = "guest") -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile("rb")
         self.queue = ""
         self.socket.sendall(b"AMQP\0\0\x09\x01")
         self.expect((10, 10))
-        tune = self.call((10, 11), NO_TABLE + short("PLAIN") + sized(b"\0guest\0guest") + short("en_US"), (10, 30))
+        login = sized(f"\0{user}\0{secret}".encode())
+        tune = self.call((10, 11), NO_TABLE + short("PLAIN") + login + short("en_US"), (10, 30))
         self.socket.sendall(method_frame((10, 31), tune[:6] + bytes(2)))
         self.call((10, 40), short("/") + bytes(2), (10, 41))
         self.call((20, 10), short(""), (20, 11))
