@@ -5,15 +5,20 @@ waybill_test(amqp_rules_test
           fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/topology_sync_test.cpp rules/headers_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS queues pitfalls users cluster recovery memory)
+foreach(subject IN ITEMS queues pitfalls users cluster recovery memory loops)
   set(labels amqp)
-  if(subject MATCHES "queues|pitfalls")
+  if(subject MATCHES "queues|pitfalls|loops")
     list(APPEND labels sanitize)
   endif()
   waybill_program_test(amqp_${subject}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
     PROGRAMS waybilld waybill LABELS ${labels})
 endforeach()
+
+waybill_program_test(amqp_queues_four_loops
+  COMMAND ${CMAKE_COMMAND} -E env WAYBILLD_NET_LOOPS=4
+          ${CMAKE_CURRENT_SOURCE_DIR}/gateway/queues_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS amqp)
 
 # A waybilld whose gateways lose messages, for the audit to find. The shipped one has no such switch.
 set(batch_of_messages
