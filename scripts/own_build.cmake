@@ -1,6 +1,7 @@
 # How Waybill is built by itself: flags, warnings, sanitizers, tools that make it quicker. Another
 # project that has it as a part of its own build reads nothing of this.
 option(WAYBILL_SANITIZE "Build with ASan and UBSan" OFF)
+option(WAYBILL_SANITIZE_THREADS "Build with ThreadSanitizer" OFF)
 option(WAYBILL_WERROR "Treat warnings as errors, as ./check does" OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Backtraces and profiles name functions without debug information. Line tables cost a sixth of the
@@ -50,6 +51,11 @@ if(WAYBILL_SANITIZE)
                          -fno-sanitize-recover=undefined -fno-omit-frame-pointer
                          -Wno-maybe-uninitialized) # instrumented code deceives that warning
   target_link_options(waybill_options INTERFACE -fsanitize=address,undefined)
+endif()
+if(WAYBILL_SANITIZE_THREADS)
+  # It cannot follow the fences in CAF's and KJ's headers, and g++ would say so for each.
+  target_compile_options(waybill_options INTERFACE -fsanitize=thread -Wno-tsan -Wno-maybe-uninitialized)
+  target_link_options(waybill_options INTERFACE -fsanitize=thread)
 endif()
 
 # In a unity build the optimiser sees more at once, and g++ 12 takes more for a mistake that is none:
