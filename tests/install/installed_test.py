@@ -18,6 +18,7 @@ sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "system"))
 import extending_test  # noqa: E402
+import line_protocol_test  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say  # noqa: E402
 
@@ -156,6 +157,7 @@ def the_page_on_extending(prefix, work):
     directory.mkdir()
     (directory / "CMakeLists.txt").write_text(extending_test.blocks("cmake")[0])
     (directory / "own_node.cpp").write_text(extending_test.code())
+    shutil.copy(line_protocol_test.SOURCE, directory)
     words = [f"-DCMAKE_PREFIX_PATH={prefix}"]
     if shutil.which("ccache"):
         words.append("-DCMAKE_CXX_COMPILER_LAUNCHER=ccache")
@@ -165,6 +167,7 @@ def the_page_on_extending(prefix, work):
     runs = work / "extending-runs"
     runs.mkdir()
     extending_test.try_page(directory / "build" / "own_node", work / "programs", runs)
+    line_protocol_test.try_example(directory / "build" / "line_protocol", work / "programs", runs)
     say("docs/extending.md leads from an empty directory to a node of one's own")
 
 

@@ -60,6 +60,10 @@ waybill_program_test(extending
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/extending_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill example_own_node
   LABELS system)
+waybill_program_test(line_protocol
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/line_protocol_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill example_line_protocol
+  LABELS system)
 add_executable(waybill-bulk bulk.cpp) # slow_line's
 target_link_libraries(waybill-bulk PRIVATE waybill_client CLI11::CLI11)
 foreach(subject IN ITEMS command_line administration alarms bench service compressed
