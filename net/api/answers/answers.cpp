@@ -73,12 +73,12 @@ WAYBILL_TABLE(
         WAYBILL_JSON(summary, "summary", "The last line of --json; null if there is none yet")
             .one_of("null LettersMoved AuditSummary PartitionDetails NodeDrained RebalancePlan "
                     "Rebalanced Adoption ClusterFinalized"),
+        WAYBILL_JSON(problem, "problem").or_absent().one_of("Problem"),
         WAYBILL_JSON(results, "results", "The first ten results").one_of("[JobResult]"),
         WAYBILL_JSON(results_kept, "results_kept"),
         WAYBILL_JSON(results_left_out, "results_left_out",
                      "Results dropped for lack of space; results that report a problem have their "
                      "own space"),
-        WAYBILL_JSON(problem, "problem").or_absent().one_of("Problem"),
     });
 
 WAYBILL_TABLE(shown_browsed, "BrowsedMessage", admin::contents_help,

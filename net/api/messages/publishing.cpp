@@ -6,6 +6,8 @@
 #include "net/api/messages/operations.hpp"
 #include "net/api/messages/outgoing.hpp"
 
+#include "net/api/answers/answers.hpp"
+
 namespace waybill::api {
 
 namespace {
@@ -118,8 +120,8 @@ edge_counters::answered_request confirms_of(const publish_summary& request,
 
 reply format_receipts(const publish_summary& request, const frontend::publish_report& report) {
   if (report.batches.empty())
-    throw problem{*report.error, {{"outcome", "not-taken"}}};
-  json receipts(request.messages, nullptr);
+    throw problem{*report.error, json_of(problem_progress{"not-taken"})};
+  std::vector<std::optional<std::string>> receipts(request.messages);
   bool is_repeat = true, is_unknown = false;
   for (const auto& each : report.batches) {
     for (std::size_t at = 0; each.confirmed && at < each.positions.size(); ++at)
@@ -131,13 +133,13 @@ reply format_receipts(const publish_summary& request, const frontend::publish_re
     is_unknown |= !each.confirmed && each.may_be_stored;
   }
   if (report.error)
-    throw problem{
-        *report.error,
-        {{"outcome", is_unknown ? "unknown" : "not-taken"}, {"receipts", std::move(receipts)}}};
-  reply answer{json{{"receipts", std::move(receipts)}, {"repeated", is_repeat}}};
-  if (!request.note.empty())
-    answer.object["note"] = request.note;
-  return answer;
+    throw problem{*report.error, json_of(problem_progress{is_unknown ? "unknown" : "not-taken",
+                                                          std::move(receipts)})};
+  published_messages answer{{}, is_repeat, request.note};
+  answer.receipts.reserve(receipts.size());
+  for (auto& each : receipts)
+    answer.receipts.push_back(std::move(each).value());
+  return json_of(answer);
 }
 
 void start_publishing(request_limit& limit, const call& c, responder respond) {

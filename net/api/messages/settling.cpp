@@ -2,6 +2,8 @@
 #include "net/api/messages/operations.hpp"
 #include "storage/model/text_encoding.hpp"
 
+#include "net/api/answers/answers.hpp"
+
 #include <charconv>
 #include <set>
 
@@ -77,22 +79,22 @@ settle_request settlement_in(const call& c, settle_kind kind) {
 
 reply format_settled(const std::vector<frontend::detached_lease>& leases,
                      const std::vector<settle_outcome>& outcomes) {
-  json lists{{"done", json::array()}, {"lost", json::array()}};
+  settled_leases lists;
   std::optional<failure> error; // why a lease is in neither
   for (std::size_t at = 0; at < leases.size(); ++at)
     if (const auto& outcome = outcomes.at(at); outcome.why.code != ec::none)
       error = outcome.why;
     else
-      lists[outcome.lost.empty() ? "done" : "lost"].push_back(lease_text(leases[at]));
+      (outcome.lost.empty() ? lists.done : lists.lost).push_back(lease_text(leases[at]));
   if (error)
-    throw problem{*error, lists};
-  if (const auto lost = lists["lost"].size(); lost > 0)
+    throw problem{*error, json_of(lists)};
+  if (const auto lost = lists.lost.size(); lost > 0)
     throw problem{{ec::lease_lost,
                    std::to_string(lost) + " of " + std::to_string(leases.size()) +
                        " leases are no longer valid: they expired, were already settled, or their "
                        "leader has changed. Unacknowledged messages will be redelivered"},
-                  lists};
-  return lists;
+                  json_of(lists)};
+  return json_of(lists);
 }
 
 } // namespace

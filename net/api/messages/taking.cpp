@@ -1,7 +1,8 @@
 // A take's arguments, and its messages as JSON.
-#include "net/admin/message_json.hpp"
 #include "net/api/messages/operations.hpp"
 #include "storage/model/records_codec.hpp"
+
+#include "net/api/answers/answers.hpp"
 
 namespace waybill::api {
 
@@ -45,17 +46,15 @@ private:
 };
 
 reply format_messages(const std::string& topic, const frontend::take_report& report) {
-  const auto until = iso_time(report.expires);
   auto messages = json::array();
   batch_reader reader;
   for (const auto& each : report.messages) {
-    auto object = admin::message_json(topic, reader.read(each));
-    object["attempt"] = each.attempt;
-    object["lease"] = lease_text(each.lease);
-    object["until"] = until;
-    messages.push_back(std::move(object));
+    const auto& message = reader.read(each);
+    leased_message leased{admin::view_of(topic, message), lease_text(each.lease), report.expires};
+    leased.message.attempt = each.attempt;
+    messages.push_back(json_of(leased));
   }
-  return json{{"messages", std::move(messages)}};
+  return json_of(taken_messages{{std::move(messages)}});
 }
 
 } // namespace
