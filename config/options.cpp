@@ -396,6 +396,10 @@ std::vector<option> make_options() {
       "upgrade-unfinished is raised.",
       milliseconds{1'000}, std::chrono::hours{8'760},
       [](auto& in) -> auto& { return in.node.upgrade_alarm_after; }));
+  all.push_back(placing(
+      "node.definitions", "a path, or an empty string",
+      "A file as for `waybill apply`; at each start, the node creates what is missing from it.",
+      [](auto& in) -> auto& { return in.node.definitions; }, is_path));
   add_coordinator(all);
   add_net(all);
   for (const auto& limit : limit_keys()) {

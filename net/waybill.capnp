@@ -302,6 +302,12 @@ interface Session {
   # The nodes raise an alarm when that time is older than `lateAfterMs`. `forget` removes the record.
   listBackups @47 () -> (outcome :BackupsOutcome);
 
+  listAmqpDefinitions @48 () -> (outcome :AmqpDefinitionsOutcome);
+  # Everything that was declared on any node before this call, with the predeclared exchanges. `overloaded` while the
+  # node cannot tell.
+  declareAmqp @49 (definitions :AmqpDefinitions) -> (outcome :Done);
+  # Declares the exchanges, then the queues, then the bindings, with the grants and the rules of AMQP's own methods; at
+  # most 1,000 of each. Stops at the first refusal. It may be repeated.
   listUsers @33 () -> (outcome :UsersOutcome);
   # All of them for an administrator; for anybody else that user alone.
   changeUser @34 (change :UserChange) -> (outcome :ChangeUserOutcome);
@@ -580,6 +586,39 @@ struct AmqpOutcome {
     }
     error @2 :Error;
   }
+}
+
+struct AmqpDefinitionsOutcome {
+  union { ok @0 :AmqpDefinitions; error @1 :Error; }
+}
+
+struct AmqpDefinitions {
+  # Names have at most 255 bytes. `arguments` is an AMQP field table without its length.
+  struct Exchange {
+    name @0 :Data;
+    type @1 :Text;
+    durable @2 :Bool;
+    autoDelete @3 :Bool;
+    internal @4 :Bool;
+    arguments @5 :Data;
+  }
+  struct Queue {
+    name @0 :Data;
+    durable @1 :Bool;
+    autoDelete @2 :Bool;
+    exclusive @3 :Bool;           # only in lists
+    arguments @4 :Data;
+  }
+  struct Binding {
+    source @0 :Data;
+    destination @1 :Data;
+    toExchange @2 :Bool;          # else the destination is a queue
+    routingKey @3 :Data;
+    arguments @4 :Data;
+  }
+  exchanges @0 :List(Exchange);
+  queues @1 :List(Queue);
+  bindings @2 :List(Binding);
 }
 
 struct AmqpExchange {

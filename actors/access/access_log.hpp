@@ -3,14 +3,14 @@
 // replicated and chained like any message, so `waybill audit` shows that no line was changed.
 #pragma once
 
+#include "actors/rules/access/users.hpp"
+
 #include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
 
 namespace waybill {
-
-inline constexpr std::string_view access_topic = "waybill.access";
 
 struct access_event {
   std::string user{};      ///< empty: unknown

@@ -7,6 +7,7 @@
 #include "actors/node/node_supervisor.hpp"
 #include "actors/node/version_keeper.hpp"
 #include "apps/node/http_front.hpp"
+#include "apps/node/initial_definitions.hpp"
 #include "apps/node/preflight.hpp"
 #include "apps/node/security.hpp"
 #include "config/advertised.hpp"
@@ -112,6 +113,7 @@ struct node::impl {
   caf::actor watcher; ///< held: an unreachable actor is removed, and then reports nothing
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
   std::unique_ptr<http_front> front; ///< null: nothing is served over HTTP
+  std::optional<initial_definitions> definitions;
   std::unique_ptr<frontend::server> server;
 
   std::mutex guard;
@@ -147,6 +149,8 @@ struct node::impl {
       return found;
     if (auto durable = check_data_directory(config.values()); !durable)
       return durable;
+    if (auto read = definitions.emplace().read(config.values().node.definitions); !read)
+      return read;
     auto secured = security::open(config.values(), [log = options.log](const std::string& line) {
       log(log_level::info, line);
     });
@@ -194,6 +198,8 @@ struct node::impl {
     closed->serve(*system);
     if (const auto listening = listen(); !listening)
       return listening;
+    definitions->start(*server, {std::bind_front(options.log, log_level::info),
+                                 std::bind_front(options.log, log_level::warning)});
     if (front) {
       front->opens(parts_for_api());
       front->serves([this](milliseconds patience) { return well(patience); });
@@ -351,6 +357,8 @@ struct node::impl {
         return;
       failed = why.has_value();
     }
+    if (definitions)
+      definitions->stop();
     if (front)
       front->stops();
     if (server)
@@ -369,6 +377,7 @@ struct node::impl {
     root = node_supervisor_actor{};
     watcher = caf::actor{};
     front.reset();
+    definitions.reset();
     end_log();
     system.reset();
     closed.reset();

@@ -38,6 +38,7 @@ add_library(waybill_commands STATIC
   common/access.cpp common/advice.cpp common/help.cpp common/known_names.cpp common/options.cpp
   consume/consume.cpp consume/consume_exec.cpp consume/consume_options.cpp
   copy/acknowledger.cpp copy/command.cpp copy/copy_run.cpp copy/partition_copier.cpp copy/routing.cpp
+  definitions/definitions.cpp
   dlq/dlq.cpp dlq/letter_moves.cpp
   export/export.cpp export/import.cpp
   group/backlog.cpp group/group.cpp group/group_seek.cpp group/why_text.cpp
@@ -67,7 +68,7 @@ waybill_units(waybill_commands PRECOMPILED cli PRECOMPILED_HOT std
   COLD restore "^restore/"
   COLD workers "^(copy|tables|work)/"
   COLD cluster "^(bench|cluster|node|user)/|^alarms/node_alarms"
-  COLD topics "^(browse|dlq|group|topic)/|^audit/(lost|trace)")
+  COLD topics "^(browse|definitions|dlq|group|topic)/|^audit/(lost|trace)")
 
 add_executable(waybill main.cpp)
 target_link_libraries(waybill PRIVATE waybill_commands)

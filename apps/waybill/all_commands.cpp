@@ -144,6 +144,7 @@ std::unique_ptr<command_spec> all_commands(context& c) {
   add_outbox_commands(app, c);
   add_inbox_commands(app, c);
   add_amqp_commands(app, c);
+  add_definition_commands(app, c);
   add_audit_command(app, c);
   add_verify_command(app, c);
   add_lost_command(app, c);

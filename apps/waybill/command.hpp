@@ -122,6 +122,7 @@ void add_relay_command(command_spec& app, context& c);
 void add_outbox_commands(command_spec& app, context& c);
 void add_inbox_commands(command_spec& app, context& c);
 void add_amqp_commands(command_spec& app, context& c);
+void add_definition_commands(command_spec& app, context& c);
 void add_cluster_commands(command_spec& app, context& c);
 
 } // namespace waybill::cli

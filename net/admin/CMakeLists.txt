@@ -4,7 +4,11 @@ add_library(waybill_admin STATIC
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
   argument.cpp given_arguments.cpp requests.cpp
+  definitions/amqp_arguments.cpp definitions/apply.cpp definitions/definitions.cpp definitions/document.cpp
+  definitions/export.cpp definitions/plan.cpp
   upgrading.cpp edges.cpp)
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
-waybill_units(waybill_admin HOT messages "^(answer_json|invisible|message_json|message_record|text)[.]")
+target_link_libraries(waybill_admin PRIVATE waybill_amqp_rules)
+waybill_units(waybill_admin COLD definitions "^definitions/"
+  HOT messages "^(answer_json|invisible|message_json|message_record|text)[.]")

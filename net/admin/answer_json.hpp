@@ -55,6 +55,7 @@ private:
 // The answers of net/admin, by the source that writes them.
 void add_audit_schemas(schema_set& to);
 void add_cluster_schemas(schema_set& to);
+void add_definition_schemas(schema_set& to);
 void add_group_schemas(schema_set& to);
 void add_letter_move_schemas(schema_set& to);
 void add_placement_schemas(schema_set& to);

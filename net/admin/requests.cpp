@@ -39,35 +39,6 @@ argument_list common_topic_arguments(topic_change& r) {
        &r.retention.bytes}};
 }
 
-argument_list common_user_arguments(user_update& r) {
-  using enum value_type;
-  const auto add_limit = [&r](const std::string& pair) {
-    const auto equals = pair.find('=');
-    return equals != std::string::npos &&
-           set_limit(r, pair.substr(0, equals), pair.substr(equals + 1));
-  };
-  return {argument{"grant", text,
-                   "Such as `publish orders*`, `consume invoices/billing`, `monitor *`, "
-                   "`administer`. Responses list `monitor` under its older name, `look`.",
-                   &r.grant}
-              .no_option(),
-          argument{"password", text, "At least 15 characters; empty for no password", &r.password}
-              .no_option(),
-          {"local", flag, "Let the system user of the same name log in on a node's machine",
-           &r.is_local},
-          argument{"certificate", text,
-                   "Accept a client certificate with this DNS name, e-mail address or URI",
-                   &r.certify}
-              .formerly("certify")
-              .as_option("--certificate", "NAME"),
-          argument{"limits", pairs,
-                   "Set a quota: connections, partitions, or publish-bytes or deliver-bytes per "
-                   "second. 0 is unlimited; default uses each node's setting"}
-              .parsed_by(add_limit,
-                         "connections=N, partitions=N, publish-bytes=SIZE or deliver-bytes=SIZE")
-              .as_option("--limit", "WHAT=N")};
-}
-
 argument_list common_token_arguments(token_wish& r) {
   using enum value_type;
   return {
@@ -223,8 +194,37 @@ argument_list redrive_arguments(letter_wish& r) {
               &r.again}};
 }
 
+argument_list user_settings_arguments(user_update& r) {
+  using enum value_type;
+  const auto add_limit = [&r](const std::string& pair) {
+    const auto equals = pair.find('=');
+    return equals != std::string::npos &&
+           set_limit(r, pair.substr(0, equals), pair.substr(equals + 1));
+  };
+  return {argument{"grant", text,
+                   "Such as `publish orders*`, `consume invoices/billing`, `monitor *`, "
+                   "`administer`. Responses list `monitor` under its older name, `look`.",
+                   &r.grant}
+              .no_option(),
+          argument{"password", text, "At least 15 characters; empty for no password", &r.password}
+              .no_option(),
+          {"local", flag, "Let the system user of the same name log in on a node's machine",
+           &r.is_local},
+          argument{"certificate", text,
+                   "Accept a client certificate with this DNS name, e-mail address or URI",
+                   &r.certify}
+              .formerly("certify")
+              .as_option("--certificate", "NAME"),
+          argument{"limits", pairs,
+                   "Set a quota: connections, partitions, or publish-bytes or deliver-bytes per "
+                   "second. 0 is unlimited; default uses each node's setting"}
+              .parsed_by(add_limit,
+                         "connections=N, partitions=N, publish-bytes=SIZE or deliver-bytes=SIZE")
+              .as_option("--limit", "WHAT=N")};
+}
+
 argument_list add_user_arguments(user_request& r) {
-  return common_user_arguments(r.update) +
+  return user_settings_arguments(r.update) +
          argument_list{argument{"token", value_type::flag,
                                 "Create a token to log in with, and show it", &r.wants_token}} +
          common_token_arguments(r.token);
@@ -238,7 +238,7 @@ argument end_connections_argument(user_update& r) {
 
 argument_list set_user_arguments(user_update& r) {
   using enum value_type;
-  return common_user_arguments(r) +
+  return user_settings_arguments(r) +
          argument_list{
              argument{"withdraw", text, "Revoke these grants", &r.withdraw}.no_option(),
              argument{"no_certificate", text, "Stop accepting this certificate", &r.uncertify}

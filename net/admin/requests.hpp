@@ -46,6 +46,8 @@ struct user_request {
     return token.lasts != milliseconds{0} || !token.from.empty();
   }
 };
+/// What adding and changing a user have in common.
+[[nodiscard]] argument_list user_settings_arguments(user_update& request);
 [[nodiscard]] argument_list add_user_arguments(user_request& request);
 [[nodiscard]] argument_list set_user_arguments(user_update& request);
 [[nodiscard]] argument_list token_arguments(token_wish& request);

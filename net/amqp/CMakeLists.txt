@@ -3,7 +3,7 @@ set(shared_sources bridge.cpp broker.cpp catalog.cpp exchange_desk.cpp letter_fo
                    queue_desk.cpp queue_keeper.cpp queue_removal.cpp catalog_sync.cpp)
 set(connection_sources channel.cpp connection.cpp connection_opening.cpp consuming.cpp declaring_exchanges.cpp
                        declaring_queues.cpp gateway.cpp scope.cpp publishing.cpp served_connection.cpp subscription.cpp
-                       admission.cpp)
+                       admission.cpp definition_handler.cpp)
 add_library(waybill_amqp STATIC ${shared_sources} ${connection_sources})
 target_link_libraries(waybill_amqp PUBLIC waybill_frontend PRIVATE waybill_amqp_rules)
 target_compile_definitions(waybill_amqp PRIVATE WAYBILL_VERSION="${PROJECT_VERSION}")

@@ -264,11 +264,11 @@ void connection::watch_line(milliseconds now) {
     client_.wake();
   }
   if (heartbeat_.count() > 0 && now - heard_at_ >= 2 * heartbeat_) {
-    client_.socket.log_refusal("it has missed two heartbeats");
+    client_.socket->log_refusal("it has missed two heartbeats");
     return vanished();
   }
   if (client_.writing_bytes > 0 && now - wrote_at_ >= client_.all.bounds().amqp.consumer_timeout) {
-    client_.socket.log_refusal("it has read nothing for amqp.consumer-timeout");
+    client_.socket->log_refusal("it has read nothing for amqp.consumer-timeout");
     return vanished();
   }
   if (heartbeat_.count() > 0 && client_.unwritten_bytes() == 0 && now - wrote_at_ >= heartbeat_ / 2)
@@ -304,7 +304,7 @@ void connection::end_channels(leaving how) {
 void connection::close_for_fault() {
   const auto& what = *client_.failed;
   if (what.why.code != reply::connection_forced && what.why.code != reply::access_refused)
-    client_.socket.log_refusal(escaped(what.why.text()));
+    client_.socket->log_refusal(escaped(what.why.text()));
   write_close(client_.out(), 0, what.why, what.cause);
   client_.is_mute = true;
   client_.room.notify();

@@ -50,7 +50,7 @@ void connection::take_header(std::string_view& input) {
       input.starts_with(protocol_header) || input.starts_with(protocol_header_0_9);
   input.remove_prefix(protocol_header.size());
   if (!is_spoken) {
-    client_.socket.log_refusal("it does not speak AMQP 0-9-1 on the port of amqp.listen");
+    client_.socket->log_refusal("it does not speak AMQP 0-9-1 on the port of amqp.listen");
     client_.out().append(protocol_header);
     state_ = state::parted;
     return end_channels(leaving::closed);
@@ -62,7 +62,7 @@ void connection::take_header(std::string_view& input) {
       .u8(0)
       .u8(9)
       .long_text(server_properties(client_.all))
-      .long_text(client_.socket.has_certificate() ? "PLAIN AMQPLAIN EXTERNAL" : "PLAIN AMQPLAIN")
+      .long_text(client_.socket->has_certificate() ? "PLAIN AMQPLAIN EXTERNAL" : "PLAIN AMQPLAIN")
       .long_text("en_US");
 }
 
@@ -85,7 +85,7 @@ verdict connection::take_opening(const method& what) {
                    "vhost " + escaped(opening->vhost) + " not found: Waybill has only the vhost /"};
   frame_writer{client_.out(), 0, id::connection_open_ok}.short_text({});
   state_ = state::open;
-  client_.socket.set_established();
+  client_.socket->set_established();
   return std::nullopt;
 }
 
@@ -97,11 +97,11 @@ void connection::start(const connection_start_ok& what) {
   if (const auto given = credentials_of(what)) {
     const auto product = escaped(find_text(about, "product").value_or("client"));
     client_.user_name = given->user;
-    client_.socket.log_in(std::string{given->user}, secret{given->secret},
-                          {.protocol = "amqp",
-                           .name = "amqp " + product.substr(0, client_name_bytes),
-                           .admin = client_.all.sessions.admin()},
-                          answer.callback());
+    client_.socket->log_in(std::string{given->user}, secret{given->secret},
+                           {.protocol = "amqp",
+                            .name = "amqp " + product.substr(0, client_name_bytes),
+                            .admin = client_.all.sessions.admin()},
+                           answer.callback());
   } else {
     answer.give(failure{ec::not_allowed, "log in with the mechanism PLAIN or AMQPLAIN"});
   }

@@ -1,6 +1,7 @@
 // The gateway on each loop: its timer and its connections.
 #include "net/amqp/gateway.hpp"
 
+#include "net/amqp/definition_handler.hpp"
 #include "net/amqp/served_connection.hpp"
 
 namespace waybill::amqp {
@@ -19,6 +20,7 @@ public:
       first = &all_;
       on.node().describe_amqp = [this] { return all_.describe(); };
     }
+    on.node().amqp_definitions.push_back(&definitions_);
     on.after(tick_every, [this] { tick(); });
   }
 
@@ -36,11 +38,13 @@ private:
   void tick() {
     all_.on().after(tick_every, [this] { tick(); });
     all_.tick();
+    definitions_.tick();
     for (auto* const each : open_)
       each->link().tick();
   }
 
   broker all_;
+  definition_handler definitions_{all_};
   served_connection::all_of_them open_;
 };
 

@@ -69,7 +69,7 @@ private:
     if (!why_)
       tally_.confirmed();
     if (why_ && confirms_)
-      scope->client.socket.log_refusal("a message gets basic.nack: " + why_->detail);
+      scope->client.socket->log_refusal("a message gets basic.nack: " + why_->detail);
     else if (why_ && scope->is_transactional)
       scope->incomplete = why_;
     else if (why_) // closing is the only word that such a client hears

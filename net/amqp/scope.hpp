@@ -25,10 +25,15 @@ class client_scope {
 public:
   /// @param wake asks for `connection::flush` in a later step of the loop
   client_scope(broker& of, frontend::connection& over, std::function<void()> wake)
-      : all{of}, socket{over}, owner{of.queues.enters()}, room{of.on()}, wake_{std::move(wake)} {}
+      : all{of}, socket{&over}, owner{of.queues.enters()}, room{of.on()}, wake_{std::move(wake)} {}
+  /// For a client of another protocol that only declares. It owns no queue, and gets no frames.
+  client_scope(broker& of, frontend::client_context& caller)
+      : all{of}, owner{}, is_mute{true}, room{of.on()}, wake_{[] {}}, caller_{&caller} {}
 
   /// @pre the client has logged in
-  [[nodiscard]] frontend::client_context& user() const { return *socket.client(); }
+  [[nodiscard]] frontend::client_context& user() const {
+    return socket ? *socket->client() : *caller_;
+  }
   /// Asks the coordinator before it refuses.
   [[nodiscard]] task<verdict> permit(need what) const;
   /// Writes a change of a user with a name into the access log.
@@ -49,7 +54,7 @@ public:
   [[nodiscard]] bool has_room() const { return is_mute || unwritten_bytes() < output_bytes_usual; }
 
   broker& all;
-  frontend::connection& socket;
+  frontend::connection* const socket = nullptr;
   const queue_owner owner;
   std::string user_name; ///< as the client has named it
   std::size_t frame_max = 2 * frame_max_least;
@@ -78,6 +83,7 @@ public:
 private:
   static constexpr std::size_t output_bytes_usual = 256u << 10;
   std::function<void()> wake_;
+  frontend::client_context* const caller_ = nullptr; ///< instead of `socket`
   std::string unheard_;
 };
 

@@ -28,7 +28,7 @@ void subscription::note_news() {
 // ---- Opening ------------------------------------------------------------------------------------
 
 std::string subscription::consumer_name() const {
-  const auto name = "amqp " + scope_.client.socket.address() + " " +
+  const auto name = "amqp " + scope_.client.socket->address() + " " +
                     (terms_.tag.empty() ? "basic.get" : escaped(terms_.tag));
   return name.substr(0, consumer_name_bytes);
 }

@@ -246,6 +246,32 @@ void describe_amqp(const route& /*by*/, client_context& client,
   });
 }
 
+amqp_definition_calls& amqp_of(const client_context& client) {
+  return *client.node().amqp_definitions.at(client.on().index());
+}
+
+void list_amqp_definitions(const route& /*by*/, client_context& client,
+                           const model::any_request& /*request*/,
+                           const model::answer_handler& then) {
+  amqp_of(client).list(client, [then](result<model::amqp_definitions> found) {
+    if (found)
+      then(model::erased_answer<model::list_amqp_definitions_request>(*std::move(found)));
+    else
+      then(found.error());
+  });
+}
+
+void declare_amqp(const route& /*by*/, client_context& client, const model::any_request& request,
+                  const model::answer_handler& then) {
+  const auto& asked = *static_cast<const model::declare_amqp_request*>(request.value.get());
+  amqp_of(client).declare(client, asked.definitions, [then](const result<void>& declared) {
+    if (declared)
+      then(model::erased_answer<model::declare_amqp_request>({}));
+    else
+      then(declared.error());
+  });
+}
+
 template <class Request>
 constexpr route by_session(decltype(route::serve) how = ask_session) {
   return {&Request::call, how,
@@ -313,6 +339,8 @@ constexpr route routes[]{
     by_frontend<model::change_user_request>(),
     by_frontend<model::ban_node_request>(),
     {&model::describe_amqp_request::call, describe_amqp},
+    {&model::list_amqp_definitions_request::call, list_amqp_definitions},
+    {&model::declare_amqp_request::call, declare_amqp},
 };
 
 } // namespace

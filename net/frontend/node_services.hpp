@@ -6,6 +6,7 @@
 #include "actors/limit_gauge.hpp"
 #include "net/client/administration.hpp"
 #include "net/frontend/user_accounts.hpp"
+#include "net/model/amqp_definitions.hpp"
 #include "storage/model/memory_pool.hpp"
 #include "tls/client_origin.hpp"
 #include "tls/keys.hpp"
@@ -15,6 +16,19 @@ namespace waybill::frontend {
 /// Receives the outcome of a call, on the caller's loop and never inside the call itself.
 template <class T>
 using callback = std::function<void(T)>;
+
+class client_context;
+
+/// AMQP's definitions, for the clients of any protocol. Both calls check the client's grants.
+class amqp_definition_calls {
+public:
+  virtual void list(client_context& client, callback<result<model::amqp_definitions>> then) = 0;
+  virtual void declare(client_context& client, model::amqp_definitions definitions,
+                       callback<result<void>> then) = 0;
+
+protected:
+  ~amqp_definition_calls() = default;
+};
 
 /// Who is admitted, and how. All objects pointed to outlive the server.
 struct access_options {
@@ -70,6 +84,8 @@ public:
   user_accounts accounts;
   /// Set by the AMQP gateway before the first client is served. To be called on a loop.
   std::function<amqp_info()> describe_amqp = [] { return amqp_info{}; };
+  /// Likewise, one for each loop, in their order.
+  std::vector<amqp_definition_calls*> amqp_definitions;
 
 private:
   repeat_filter refusals_, accesses_;

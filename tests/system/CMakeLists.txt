@@ -71,7 +71,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
                          restored streams trace waiting adopt backlog full_disk lost journal_end first_format finalize
   metrics
   daily_use
-  finalize_steps racks
+  finalize_steps racks definitions
   browse amqp_command
   copy plain_answers
   chains closed_node closed_cluster upgrade slow_line

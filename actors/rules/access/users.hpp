@@ -14,6 +14,8 @@ namespace waybill {
 
 /// A client without a name logs in as this user, if the user exists.
 inline constexpr std::string_view anonymous = "anonymous";
+/// The topic of the access log, which the nodes create.
+inline constexpr std::string_view access_topic = "waybill.access";
 inline constexpr std::size_t users_max = 10'000;
 /// The limit on a user's grants, tokens and certificates, each, and on a token's networks.
 inline constexpr std::size_t user_items_max = 200;

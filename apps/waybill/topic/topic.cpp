@@ -6,6 +6,7 @@
 #include "apps/waybill/group/backlog.hpp"
 #include "apps/waybill/node/partition_moves.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/definitions/apply.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/topics.hpp"
 
@@ -18,7 +19,7 @@ namespace {
 struct topic_settings : topic_request {
   std::string name;
   std::optional<std::uint32_t> other_partitions; ///< asked of `set`, which cannot do that
-  bool yes = false;
+  bool yes = false, if_not_exists = false;
 };
 
 /// The replicas of the partition that has the fewest; 0: nobody can tell now.
@@ -74,9 +75,21 @@ std::string retention_text(const retention_change& r) {
   return text;
 }
 
+status keep_existing(context& c, const topic_info& topic, const topic_request& request) {
+  const auto other = differences(request, topic);
+  answer(c, created_json(topic),
+         paragraph(
+             "Topic " + topic.name + " exists, and is unchanged." +
+             (other.empty() ? "" : " It differs from this command: " + joined(other, ", ") + ".")));
+  return status::done;
+}
+
 status create(context& c, const topic_settings& s) {
   client depot = c.connect();
-  depot.create_topic(s.name, s.partitions, s.retention, s.kept);
+  if (s.if_not_exists && !create_topic_if_missing(depot, s.name, s))
+    return keep_existing(c, depot.describe_topic(s.name), s);
+  if (!s.if_not_exists)
+    depot.create_topic(s.name, s.partitions, s.retention, s.kept);
   const auto made = depot.describe_topic(s.name);
   const auto replicas = first_replicas(made);
   answer(c, created_json(made),
@@ -242,6 +255,8 @@ void add_topic_commands(command_spec& app, context& c) {
       ->required()
       ->check(name_of_something());
   add_arguments(*make, create_topic_arguments(*s));
+  make->add_flag("--if-not-exists", s->if_not_exists,
+                 "Succeed if it exists, and leave it unchanged");
   make->footer(std::string{"Nodes that are down, but have replicas of other topics, get their "
                            "replicas when they return.\n"} +
                on_retention + "Example: waybill topic create orders --partitions 4 --keep 1d");

@@ -1,6 +1,9 @@
 // Topics over HTTP: create, describe, set, purge, delete.
 #include "net/api/commands/parts.hpp"
 
+#include "net/admin/definitions/apply.hpp"
+#include "net/admin/text.hpp"
+
 namespace waybill::api::commands {
 
 namespace {
@@ -9,8 +12,14 @@ reply create_topic(call& c) {
   const auto name = c.name("topic");
   admin::topic_request request;
   c.read(admin::create_topic_arguments(request));
-  c.depot().create_topic(name, request.partitions, request.retention, request.kept);
-  return admin::created_json(c.depot().describe_topic(name));
+  const bool is_new = admin::create_topic_if_missing(c.depot(), name, request);
+  const auto topic = c.depot().describe_topic(name);
+  if (const auto other = admin::differences(request, topic); !is_new && !other.empty())
+    throw client_error{{ec::topic_exists, "topic \"" + name +
+                                              "\" already exists, with other "
+                                              "settings (" +
+                                              admin::joined(other, ", ") + ")"}};
+  return admin::created_json(topic);
 }
 
 reply describe_topic(call& c) {

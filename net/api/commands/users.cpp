@@ -1,6 +1,7 @@
 // Users over HTTP: list, show, may, add, set, tokens, remove.
 #include "net/api/commands/parts.hpp"
 
+#include "net/admin/definitions/apply.hpp"
 #include "net/admin/users.hpp"
 
 namespace waybill::api::commands {
@@ -40,7 +41,7 @@ reply add_user(call& c) {
     request.update.token = request.token;
   else if (request.has_token_settings())
     throw bad_argument("`expires` and `from` apply to a token: add `token`");
-  return admin::user_json(c.depot().add_user(c.name("user"), request.update));
+  return admin::user_json(admin::add_user_if_missing(c.depot(), c.name("user"), request.update));
 }
 
 reply change_user(const call& c, const user_update& change) {

@@ -247,6 +247,21 @@ void add_cluster_operations(operation_table& table) {
       .returns_list("AmqpQueue");
 }
 
+void add_definition_operations(operation_table& table) {
+  table.tag = "definitions";
+  table
+      .add("GET /v1/definitions", "exportDefinitions",
+           "Export the topics, groups, users, exchanges, queues and bindings, without secrets")
+      .returns("Definitions");
+  table
+      .add("PUT /v1/definitions", "applyDefinitions",
+           "Create what is missing and change what differs; nothing is deleted")
+      .with_query({{"dry_run", value_type::flag, "Show the differences, and change nothing"}})
+      .confirmed("The word `apply`, for changes that can drop messages")
+      .with_raw_body("application/json", R"({"$ref": "#/components/schemas/Definitions"})")
+      .returns("DefinitionsApplied");
+}
+
 void add_job_operations(operation_table& table) {
   table.tag = "jobs";
   using enum value_type;
@@ -318,6 +333,7 @@ void add_command_operations(operation_table& table) {
   add_cluster_operations(table);
   add_job_operations(table);
   add_user_operations(table);
+  add_definition_operations(table);
 }
 
 } // namespace waybill::api

@@ -1,6 +1,7 @@
 // Generates the OpenAPI document from the operations' rows and the schemas of the answers.
 #include "net/api/openapi/operation.hpp"
 
+#include "net/admin/definitions/definitions.hpp"
 #include "net/admin/duration.hpp"
 #include "net/api/answers/answers.hpp"
 
@@ -35,9 +36,12 @@ constexpr std::string_view document_head = R"json({
 })json";
 constexpr std::string_view schema_prefix = "#/components/schemas/";
 
+json definitions_schema();
+
 json named_schemas() {
   auto all = answer_schemas();
   all.update(message_body_schemas());
+  all["Definitions"] = definitions_schema();
   return all;
 }
 
@@ -213,6 +217,25 @@ json body_schema(const argument_list& rows) {
     if (field.erase("required") > 0)
       schema["required"].push_back(each.key());
     schema["properties"][each.key()] = std::move(field);
+  }
+  return schema;
+}
+
+json definitions_schema() {
+  const auto object = body_schema({});
+  auto schema = object;
+  for (const auto& [list, rows] : admin::definition_tables()) {
+    auto entry = with_field("type", "array");
+    entry["items"] = body_schema(rows);
+    const auto dot = list.find('.');
+    if (dot == std::string::npos) {
+      schema["properties"][list] = std::move(entry);
+      continue;
+    }
+    entry["items"]["properties"]["arguments"] = with_field("type", "object");
+    schema["properties"].emplace(list.substr(0, dot), json(object));
+    schema["properties"][list.substr(0, dot)]["properties"][list.substr(dot + 1)] =
+        std::move(entry);
   }
   return schema;
 }

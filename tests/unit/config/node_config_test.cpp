@@ -90,6 +90,7 @@ std::string another(const option& key) {
       {"amqp.advertise", "10.0.0.1"},
       {"amqp.tls-advertise", "[fd00::1]:443"},
       {"node.rack", "north"},
+      {"node.definitions", "/srv/waybill.json"},
       {"coordinator.servers", "127.0.0.1:2181,[::1]:2182"},
       {"coordinator.root", "/depots/north"},
       {"coordinator.user", "broker"},

@@ -1,0 +1,92 @@
+// Plans and creates in rounds, and logs each new error once.
+#include "apps/node/initial_definitions.hpp"
+
+#include "net/admin/blocking_api.hpp"
+#include "net/admin/definitions/apply.hpp"
+#include "net/admin/text.hpp"
+#include "net/frontend/request_dispatcher.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+constexpr milliseconds definition_call_timeout{5'000}, definition_retry_max{30'000};
+/// Until then, errors are expected: the other nodes are starting, and create the same things.
+constexpr milliseconds quiet_definition_retry{2'000};
+
+/// @returns why some things are still missing
+std::vector<std::string> create_missing(admin_api& cluster, const admin::definitions& wanted,
+                                        const initial_definitions::log_functions& log) {
+  const auto plan = admin::make_plan(cluster, wanted, admin::plan_scope::missing);
+  auto errors = plan.conflicts;
+  for (const auto& each : plan.changes) {
+    if (each.can_drop_messages) {
+      errors.push_back("only `waybill apply --yes` may " + admin::change_text(each));
+      continue;
+    }
+    try {
+      admin::apply_change(cluster, each);
+      log.info("node.definitions: " + admin::change_text(each));
+    } catch (const client_error& e) {
+      if (retry_can_help(e.code()))
+        throw;
+      errors.emplace_back(e.what());
+    }
+  }
+  return errors;
+}
+
+void create_until_done(const std::stop_token& stop, frontend::request_dispatcher& requests,
+                       const admin::definitions& wanted,
+                       const initial_definitions::log_functions& log) {
+  const frontend::client_login owner{
+      {.by = identity::kind::owner, .user = "(owner)", .is_here = true}, {}};
+  admin::blocking_api cluster{[&](model::any_request request, model::answer_handler then) {
+                                if (!stop.stop_requested()) // a dropped handler fails the call
+                                  requests.ask(owner, std::move(request), std::move(then));
+                              },
+                              definition_call_timeout};
+  std::vector<std::string> logged;
+  for (milliseconds retry{250};; retry = std::min(2 * retry, definition_retry_max)) {
+    std::vector<std::string> errors;
+    try {
+      errors = create_missing(cluster, wanted, log);
+    } catch (const client_error& e) {
+      errors = {e.what()};
+    }
+    if (errors.empty() || stop.stop_requested())
+      return;
+    if (retry > quiet_definition_retry && errors != logged) {
+      log.warning("node.definitions: " + admin::printable(errors.front(), 1'000) + "; retrying " +
+                  admin::counted(errors.size(), "definition"));
+      logged = std::move(errors);
+    }
+    admin::pause(retry, [&stop] { return stop.stop_requested(); });
+  }
+}
+
+} // namespace
+
+result<void> initial_definitions::read(const std::filesystem::path& file) {
+  try {
+    if (!file.empty())
+      wanted_ = std::make_shared<const admin::definitions>(admin::read_definitions(file));
+    return {};
+  } catch (const client_error& e) {
+    return failure{ec::bad_argument, std::string{"node.definitions: "} + e.what()};
+  }
+}
+
+void initial_definitions::start(const frontend::server& server, log_functions log) {
+  if (!wanted_)
+    return;
+  requests_ = std::make_shared<frontend::request_dispatcher>(server, "node.definitions");
+  thread_ = std::jthread{
+      [requests = requests_, wanted = wanted_, log = std::move(log)](const std::stop_token& stop) {
+        create_until_done(stop, *requests, *wanted, log);
+      }};
+}
+
+} // namespace waybill

@@ -1,0 +1,269 @@
+// Reads what a plan needs from a cluster, and makes the calls of each change.
+#include "net/admin/definitions/apply.hpp"
+
+#include "net/admin/answer_json.hpp"
+#include "net/admin/text.hpp"
+#include "net/client/ask.hpp"
+
+#include <algorithm>
+
+namespace waybill::admin {
+
+namespace {
+
+/// A new topic keeps its messages this long until all its groups exist. Otherwise the first group
+/// could settle a message that the second has not seen.
+constexpr milliseconds keep_for_new_groups = std::chrono::minutes{10};
+constexpr std::size_t listed_objections_max = 20, shown_name_characters_max = 600;
+
+struct reported_change {
+  std::string action, kind, name;
+  std::vector<std::string> details;
+  bool can_drop_messages = false;
+};
+WAYBILL_TABLE(reported_change, "", "",
+              {
+                  WAYBILL_JSON(action, "action").one_of("create update"),
+                  WAYBILL_JSON(kind, "kind").one_of("topic group user exchange queue binding"),
+                  WAYBILL_JSON(name, "name"),
+                  WAYBILL_JSON(details, "details", "For people, such as `keep: 1h -> 2h`"),
+                  WAYBILL_JSON(can_drop_messages, "can_drop_messages"),
+              });
+
+struct reported_object {
+  std::string kind, name;
+};
+WAYBILL_TABLE(reported_object, "", "", {WAYBILL_JSON(kind, "kind"), WAYBILL_JSON(name, "name")});
+
+struct reported_plan {
+  bool dry_run = false;
+  std::vector<reported_change> changes{};
+  std::vector<reported_object> unlisted{};
+};
+WAYBILL_TABLE(reported_plan, "DefinitionsApplied", "",
+              {
+                  WAYBILL_JSON(dry_run, "dry_run"),
+                  WAYBILL_JSON(changes, "changes"),
+                  WAYBILL_JSON(unlisted, "unlisted",
+                               "What the cluster has beyond the definitions; it is kept"),
+              });
+
+// ---- Reading ------------------------------------------------------------------------------------
+
+void read_groups(admin_api& cluster, const topic_info& topic, cluster_state& into) {
+  for (const auto& each : topic.partitions)
+    if (each.state != "leading")
+      throw client_error{{ec::partition_offline,
+                          "the groups of " + topic.name + " are not known, because " +
+                              partition_text(topic.name, each.number) + " is " + each.state +
+                              ": see `waybill cluster status`, and try again"}};
+  if (!topic.backlog.empty())
+    into.groups[topic.name] = cluster.list_groups(topic.name);
+}
+
+void read_topics_and_users(admin_api& cluster, cluster_state& into) {
+  for (auto& each : cluster.list_topics())
+    into.topics[each.name] = std::move(each);
+  for (auto& each : cluster.list_users().users)
+    into.users[each.name] = std::move(each);
+}
+
+/// These need the grant `monitor *`.
+void read_nodes_and_amqp(admin_api& cluster, cluster_state& into) {
+  // Only a cluster's coordinator has its nodes' addresses.
+  into.is_clustered = std::ranges::any_of(
+      cluster.list_nodes(), [](const node_info& each) { return !each.actors.empty(); });
+  into.amqp = ask(cluster, model::list_amqp_definitions_request{});
+}
+
+void read_unserved(admin_api& cluster, cluster_state& into) {
+  const auto found = cluster.adopt_copies({.dry_run = true});
+  for (const auto& each : found.topics)
+    if (!each.was_deleted)
+      into.unserved.insert(each.was);
+  into.silent = found.silent;
+}
+
+// ---- Changing -----------------------------------------------------------------------------------
+
+void create_group(admin_api& cluster, const group_definition& group) {
+  if (const auto& from = group.request.from; !from.empty() && from != "earliest")
+    make_group(cluster, {group.topic, group.name, from});
+  cluster.set_group(group.topic, group.name, group.request.policy);
+}
+
+void create_with_groups(admin_api& cluster, const topic_with_groups& wanted) {
+  const auto& [name, request, has_partitions, has_durability] = wanted.topic;
+  const auto keep = request.retention.keep.value_or(milliseconds{0});
+  const auto age = request.retention.age.value_or(milliseconds{0});
+  auto at_first = request.retention;
+  if (!wanted.groups.empty())
+    at_first.keep = std::max(keep, age > milliseconds{0} ? std::min(age, keep_for_new_groups)
+                                                         : keep_for_new_groups);
+  cluster.create_topic(name, request.partitions, at_first, request.kept);
+  std::exception_ptr failed;
+  try {
+    for (const auto& each : wanted.groups)
+      create_group(cluster, each);
+  } catch (const client_error&) {
+    failed = std::current_exception();
+  }
+  if (at_first.keep > keep)
+    cluster.set_topic(name, {.keep = keep});
+  if (failed)
+    std::rethrow_exception(failed);
+}
+
+void send_change(admin_api& cluster, const planned_change& change) {
+  const auto& request = change.request;
+  if (const auto* created = std::get_if<topic_with_groups>(&request)) {
+    create_with_groups(cluster, *created);
+  } else if (const auto* topic = std::get_if<topic_definition>(&request)) {
+    static_cast<void>(change_topic(cluster, topic->name, topic->request));
+  } else if (const auto* group = std::get_if<group_definition>(&request)) {
+    if (change.is_new())
+      return create_group(cluster, *group);
+    cluster.set_group(group->topic, group->name, group->request.policy);
+  } else if (const auto* who = std::get_if<user_definition>(&request)) {
+    if (change.is_new())
+      cluster.add_user(who->name, who->settings);
+    else
+      cluster.set_user(who->name, who->settings);
+  } else {
+    ask(cluster, model::declare_amqp_request{std::get<model::amqp_definitions>(request)});
+  }
+}
+
+[[noreturn]] void refuse_plan(std::vector<std::string> objections, const std::string& opening,
+                              const std::string& closing) {
+  const auto more = objections.size() - std::min(objections.size(), listed_objections_max);
+  objections.resize(objections.size() - more);
+  for (auto& each : objections)
+    each = printable(each, 2 * shown_name_characters_max);
+  if (more > 0)
+    objections.push_back("and " + grouped(more) + " more");
+  throw client_error{{ec::bad_argument, opening + joined(objections, "; ") + ". " + closing}};
+}
+
+} // namespace
+
+json export_definitions(admin_api& cluster) {
+  cluster_state state;
+  read_topics_and_users(cluster, state);
+  read_nodes_and_amqp(cluster, state);
+  for (const auto& [name, topic] : state.topics)
+    read_groups(cluster, topic, state);
+  auto all = definitions_of(state);
+  // A group that was deleted between the two lists.
+  std::erase_if(all.groups, [](const auto& each) { return !each.request.policy.lease; });
+  return definitions_json(all);
+}
+
+definitions_plan make_plan(admin_api& cluster, const definitions& wanted, plan_scope scope) {
+  cluster_state state;
+  read_topics_and_users(cluster, state);
+  const auto& amqp = wanted.amqp;
+  try {
+    read_nodes_and_amqp(cluster, state);
+    if (state.is_clustered)
+      read_unserved(cluster, state);
+  } catch (const client_error& e) { // a team that manages only its own topics may apply them
+    if (e.code() != ec::not_allowed ||
+        amqp.exchanges.size() + amqp.queues.size() + amqp.bindings.size() > 0)
+      throw;
+  }
+  std::set<std::string> topics;
+  for (const auto& each : wanted.groups)
+    if (const auto found = state.topics.find(each.topic);
+        found != state.topics.end() && topics.insert(each.topic).second)
+      read_groups(cluster, found->second, state);
+  return plan_definitions(wanted, state, scope);
+}
+
+void check_conflicts(const definitions_plan& plan) {
+  if (!plan.conflicts.empty())
+    refuse_plan(plan.conflicts, "", "Nothing was changed.");
+}
+
+void check_harmless(const definitions_plan& plan, const std::string& remedy) {
+  std::vector<std::string> risky;
+  for (const auto& each : plan.changes)
+    if (each.can_drop_messages)
+      risky.push_back(change_text(each));
+  if (!risky.empty())
+    refuse_plan(risky, "this can drop messages: ", "Nothing was changed. " + remedy);
+}
+
+void apply_change(admin_api& cluster, const planned_change& change) {
+  const auto which = "cannot " + change.action + " " + change.kind + " " +
+                     printable(change.name, shown_name_characters_max) + ": ";
+  try {
+    send_change(cluster, change);
+  } catch (const client_error& e) {
+    throw client_error{{e.code(), which + e.what()}};
+  } catch (const usage_error& e) {
+    throw client_error{{ec::bad_argument, which + e.what()}};
+  }
+}
+
+void apply_plan(admin_api& cluster, const definitions_plan& plan,
+                const std::function<void(const planned_change&)>& applied) {
+  for (std::size_t done = 0; const auto& each : plan.changes) {
+    try {
+      apply_change(cluster, each);
+    } catch (const client_error& e) {
+      throw client_error{{e.code(), sentence(e.what()) + " " + grouped(done) + " of " +
+                                        counted(plan.changes.size(), "change") +
+                                        " made; applying the definitions again does the rest."}};
+    }
+    ++done;
+    if (applied)
+      applied(each);
+  }
+}
+
+json plan_json(const definitions_plan& plan, plan_state state) {
+  reported_plan report{state == plan_state::shown};
+  for (const auto& each : plan.changes)
+    report.changes.push_back(
+        {each.action, each.kind, each.name, each.details, each.can_drop_messages});
+  for (const auto& each : plan.unlisted)
+    report.unlisted.push_back({each.kind, each.name});
+  return json_of(report);
+}
+
+void add_definition_schemas(schema_set& to) { to.add<reported_plan>(); }
+
+std::string change_text(const planned_change& change) {
+  const auto details = joined(change.details, ", ");
+  return printable(change.action + " " + change.kind + " " + change.name +
+                       (details.empty() ? "" : " (" + details + ")"),
+                   shown_name_characters_max);
+}
+
+bool create_topic_if_missing(admin_api& cluster, const std::string& name,
+                             const topic_request& request) {
+  try {
+    cluster.create_topic(name, request.partitions, request.retention, request.kept);
+    return true;
+  } catch (const client_error& e) {
+    if (e.code() != ec::topic_exists)
+      throw;
+    return false;
+  }
+}
+
+updated_user add_user_if_missing(admin_api& cluster, const std::string& name,
+                                 const user_update& settings) {
+  try {
+    return cluster.add_user(name, settings);
+  } catch (const client_error& e) {
+    if (e.code() == ec::bad_argument && !settings.token && settings.password.value_or("").empty())
+      for (auto& each : cluster.list_users().users)
+        if (each.name == name && differences(settings, each).empty())
+          return {std::move(each)};
+    throw;
+  }
+}
+
+} // namespace waybill::admin

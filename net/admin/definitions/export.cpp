@@ -1,0 +1,166 @@
+// Chooses what belongs in a file of definitions, and writes it.
+#include "net/admin/definitions/export.hpp"
+
+#include "actors/rules/access/users.hpp"
+#include "actors/rules/amqp/names.hpp"
+#include "config/amounts.hpp"
+#include "net/admin/definitions/amqp_arguments.hpp"
+
+namespace waybill::admin {
+
+namespace {
+
+/// A queue's topic is left out, unless it has a retention of its own.
+void add_topic(definitions& to, const topic_info& topic, const cluster_state& state,
+               const std::set<std::string>& queue_topics) {
+  const bool is_queue = queue_topics.contains(topic.name);
+  topic_definition made{topic.name, {}, !is_queue, !is_queue};
+  const auto& retention = made.request.retention = topic.retention;
+  if (!is_queue) {
+    made.request.partitions = static_cast<std::uint32_t>(topic.partitions.size());
+    made.request.kept.local = topic.local;
+  }
+  // A single node's one replica must not become a cluster's.
+  if (!is_queue && state.is_clustered && !topic.partitions.empty())
+    made.request.kept = {replicas_of(topic), topic.partitions.front().min_in_sync, topic.local,
+                         replicas_of(topic) == 1};
+  if (!is_queue || retention.keep > milliseconds{0} || retention.age > milliseconds{0} ||
+      retention.bytes > std::uint64_t{0})
+    to.topics.push_back(std::move(made));
+  std::map<std::string, policy_change> groups;
+  for (const auto& each : topic.backlog)
+    groups.try_emplace(each.group);
+  if (const auto listed = state.groups.find(topic.name); listed != state.groups.end())
+    for (const auto& each : listed->second)
+      groups[each.name] = each.policy;
+  for (const auto& [name, policy] : groups)
+    if (!is_queue || name != amqp::queue_group)
+      to.groups.push_back({topic.name, name, {policy, {}}});
+}
+
+json duration_json(const std::optional<milliseconds>& value) {
+  return told_span(value.value_or(milliseconds{0}));
+}
+
+json definition_json(const topic_definition& topic) {
+  const auto& request = topic.request;
+  json object{{"topic", topic.name}};
+  if (topic.has_partitions)
+    object["partitions"] = request.partitions;
+  if (request.kept.replicas != 0)
+    object.update(
+        json{{"replicas", request.kept.replicas}, {"min_in_sync", request.kept.min_in_sync}});
+  if (request.kept.allow_single_replica)
+    object["allow_single_replica"] = true;
+  if (topic.has_durability)
+    object["durability"] = request.kept.local ? "local" : "replicated";
+  object.update(json{{"keep", duration_json(request.retention.keep)},
+                     {"retain_age", duration_json(request.retention.age)},
+                     {"retain_bytes", request.retention.bytes.value_or(0)}});
+  return object;
+}
+
+json definition_json(const group_definition& group) {
+  const auto& policy = group.request.policy;
+  return {{"topic", group.topic},
+          {"group", group.name},
+          {"lease", duration_json(policy.lease)},
+          {"attempts", policy.attempts_max.value_or(0)},
+          {"delay", duration_json(policy.delay)},
+          {"factor", policy.factor.value_or(0)},
+          {"max_delay", duration_json(policy.delay_max)},
+          {"jitter", policy.jitter.value_or(0)},
+          {"ordered", policy.ordered.value_or(false)}};
+}
+
+json definition_json(const user_definition& user) {
+  auto limits = json::object();
+  for (const auto& [name, value] : user.settings.limits)
+    limits[name] = value.value_or(0);
+  return {{"user", user.name},
+          {"grant", user.settings.grant},
+          {"local", user.settings.is_local.value_or(false)},
+          {"certificate", user.settings.certify},
+          {"limits", std::move(limits)}};
+}
+
+json definition_json(const model::exchange_definition& exchange) {
+  return {
+      {"name", amqp_name_json(exchange.name)}, {"type", exchange.type},
+      {"durable", exchange.durable},           {"auto_delete", exchange.auto_delete},
+      {"internal", exchange.internal},         {"arguments", arguments_json(exchange.arguments)}};
+}
+
+json definition_json(const model::queue_definition& queue) {
+  return {{"name", amqp_name_json(queue.name)},
+          {"durable", queue.durable},
+          {"arguments", arguments_json(queue.arguments)}};
+}
+
+json definition_json(const model::binding_definition& binding) {
+  return {{"source", amqp_name_json(binding.source)},
+          {"destination", amqp_name_json(binding.destination)},
+          {"destination_type", binding.to_exchange ? "exchange" : "queue"},
+          {"routing_key", amqp_name_json(binding.routing_key)},
+          {"arguments", arguments_json(binding.arguments)}};
+}
+
+template <class Definition>
+json definition_list(const std::vector<Definition>& all) {
+  auto list = json::array();
+  for (const auto& each : all)
+    list.push_back(definition_json(each));
+  return list;
+}
+
+} // namespace
+
+std::uint32_t replicas_of(const topic_info& topic) {
+  return topic.replicas != 0 ? topic.replicas : static_cast<std::uint32_t>(first_replicas(topic));
+}
+
+definitions definitions_of(const cluster_state& state) {
+  definitions all;
+  std::set<std::string> queue_topics, left_out{std::string{access_topic}}, queues;
+  for (const auto& each : state.amqp.queues) {
+    if (each.exclusive || each.auto_delete || each.name.starts_with("amq.")) {
+      left_out.insert(amqp::topic_of(each.name));
+      continue;
+    }
+    queue_topics.insert(amqp::topic_of(each.name));
+    queues.insert(each.name);
+    all.amqp.queues.push_back(each);
+  }
+  for (const auto& each : state.amqp.exchanges)
+    if (!each.name.empty() && !amqp::is_reserved(each.name))
+      all.amqp.exchanges.push_back(each);
+  std::map<std::string, const model::binding_definition*> bindings;
+  for (const auto& each : state.amqp.bindings)
+    if (each.to_exchange || queues.contains(each.destination))
+      bindings[identity_of(each)] = &each;
+  for (const auto& [identity, each] : bindings)
+    all.amqp.bindings.push_back(*each);
+  for (const auto& [name, each] : state.topics)
+    if (!left_out.contains(name))
+      add_topic(all, each, state, queue_topics);
+  // An inherited `anonymous` is for this machine only. Created from a file, it would admit all.
+  for (const auto& [name, each] : state.users)
+    if (name != anonymous) {
+      user_update settings{
+          .grant = each.grants, .certify = each.certificates, .is_local = each.is_local};
+      settings.limits.insert(each.limits.begin(), each.limits.end());
+      all.users.push_back({name, std::move(settings), {}, true, true, true});
+    }
+  return all;
+}
+
+json definitions_json(const definitions& all) {
+  return {{"topics", definition_list(all.topics)},
+          {"groups", definition_list(all.groups)},
+          {"users", definition_list(all.users)},
+          {"amqp", json{{"exchanges", definition_list(all.amqp.exchanges)},
+                        {"queues", definition_list(all.amqp.queues)},
+                        {"bindings", definition_list(all.amqp.bindings)}}}};
+}
+
+} // namespace waybill::admin

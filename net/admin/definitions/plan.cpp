@@ -1,0 +1,437 @@
+// The differences of each kind of object, and their order.
+#include "net/admin/definitions/plan.hpp"
+
+#include "actors/rules/access/grants.hpp"
+#include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/delivery/retention.hpp"
+#include "config/amounts.hpp"
+#include "net/admin/text.hpp"
+
+#include <algorithm>
+
+namespace waybill::admin {
+
+namespace {
+
+using sentences = std::vector<std::string>;
+
+std::string value_text(milliseconds value) { return told_span(value); }
+std::string value_text(std::uint64_t value) { return std::to_string(value); }
+std::string value_text(std::uint32_t value) { return std::to_string(value); }
+std::string value_text(double value) { return json(value).dump(); }
+std::string value_text(bool value) { return value ? "true" : "false"; }
+
+/// Notes a setting that differs, and resets one that does not.
+template <class T>
+void compare(const std::string& field, std::optional<T>& wanted, const std::optional<T>& now,
+             sentences& details) {
+  if (wanted && wanted != now)
+    details.push_back(field + ": " + (now ? value_text(*now) : "default") + " -> " +
+                      value_text(*wanted));
+  else
+    wanted.reset();
+}
+
+std::string place_of(const char* list, std::size_t index) {
+  return "`" + std::string{list} + "[" + std::to_string(index) + "]`: ";
+}
+
+// ---- Topics -------------------------------------------------------------------------------------
+
+/// The settings that cannot be changed.
+sentences fixed_differences(const topic_definition& wanted, const topic_info& now) {
+  sentences found;
+  const auto& request = wanted.request;
+  if (wanted.has_partitions && request.partitions != now.partitions.size())
+    found.push_back("partitions: " + std::to_string(now.partitions.size()) + " -> " +
+                    std::to_string(request.partitions));
+  const auto least = now.partitions.empty() ? 0 : now.partitions.front().min_in_sync;
+  if (request.kept.min_in_sync != 0 && request.kept.min_in_sync != least)
+    found.push_back("min_in_sync: " + std::to_string(least) + " -> " +
+                    std::to_string(request.kept.min_in_sync));
+  if (wanted.has_durability && request.kept.local != now.local)
+    found.emplace_back(now.local ? "durability: local -> replicated"
+                                 : "durability: replicated -> local");
+  return found;
+}
+
+/// For a limit of which 0 is none.
+template <class T>
+bool is_tighter(const std::optional<T>& wanted, const std::optional<T>& now) {
+  return wanted && *wanted != T{} && (now.value_or(T{}) == T{} || *wanted < *now);
+}
+
+planned_change topic_update(topic_definition wanted, const topic_info& now) {
+  planned_change change{"update", "topic", wanted.name};
+  auto& retention = wanted.request.retention;
+  auto& replicas = wanted.request.kept.replicas;
+  change.can_drop_messages = (retention.keep && retention.keep < now.retention.keep) ||
+                             is_tighter(retention.age, now.retention.age) ||
+                             is_tighter(retention.bytes, now.retention.bytes) ||
+                             (replicas != 0 && replicas < replicas_of(now));
+  auto count = replicas == 0 ? std::nullopt : std::optional{replicas};
+  compare("replicas", count, std::optional{replicas_of(now)}, change.details);
+  replicas = count.value_or(0);
+  compare("keep", retention.keep, now.retention.keep, change.details);
+  compare("retain_age", retention.age, now.retention.age, change.details);
+  compare("retain_bytes", retention.bytes, now.retention.bytes, change.details);
+  change.request = std::move(wanted);
+  return change;
+}
+
+/// What the node would refuse. @param now null: the topic is new
+std::optional<std::string> topic_objection(const topic_request& request, const topic_info* now,
+                                           const cluster_state& state) {
+  const auto before = now ? now->retention : retention_change{};
+  const auto& after = request.retention;
+  if (auto why = objection_to(
+          retention_settings{after.keep.value_or(before.keep.value_or(milliseconds{0})),
+                             after.age.value_or(before.age.value_or(milliseconds{0})), 0}))
+    return why;
+  const auto replicas = request.kept.replicas;
+  if (replicas == 0 || (now && replicas == replicas_of(*now)))
+    return std::nullopt;
+  if (!state.is_clustered && replicas > 1)
+    return "a single node keeps one replica: remove `replicas`";
+  if (state.is_clustered && replicas == 1 && !request.kept.allow_single_replica)
+    return "one replica is lost with its node: ask for more, or add `allow_single_replica`";
+  const bool has_minimum = now && !now->partitions.empty();
+  if (replicas < (has_minimum ? now->partitions.front().min_in_sync : request.kept.min_in_sync))
+    return "`replicas` must be at least the topic's `min_in_sync`";
+  return std::nullopt;
+}
+
+// ---- Groups and users ---------------------------------------------------------------------------
+
+planned_change group_update(group_definition wanted, const policy_change& now) {
+  planned_change change{"update", "group", name_of(wanted)};
+  auto& policy = wanted.request.policy;
+  compare("lease", policy.lease, now.lease, change.details);
+  compare("attempts", policy.attempts_max, now.attempts_max, change.details);
+  compare("delay", policy.delay, now.delay, change.details);
+  compare("factor", policy.factor, now.factor, change.details);
+  compare("max_delay", policy.delay_max, now.delay_max, change.details);
+  compare("jitter", policy.jitter, now.jitter, change.details);
+  compare("ordered", policy.ordered, now.ordered, change.details);
+  change.request = std::move(wanted);
+  return change;
+}
+
+/// Leaves in `wanted` what `now` lacks. @returns what it has beyond
+sentences compare_lists(const std::string& field, sentences& wanted, const sentences& now,
+                        sentences& details) {
+  auto surplus = now;
+  std::erase_if(surplus, [&wanted](const std::string& each) { return contains(wanted, each); });
+  std::erase_if(wanted, [&now](const std::string& each) { return contains(now, each); });
+  for (const auto& each : wanted)
+    details.push_back(field + ": add " + each);
+  for (const auto& each : surplus)
+    details.push_back(field + ": remove " + each);
+  return surplus;
+}
+
+planned_change user_update_of(user_definition wanted, const user_info& now) {
+  planned_change change{"update", "user", wanted.name};
+  auto& settings = wanted.settings;
+  if (wanted.has_grants)
+    settings.withdraw = compare_lists("grant", settings.grant, now.grants, change.details);
+  if (wanted.has_certificates)
+    settings.uncertify =
+        compare_lists("certificate", settings.certify, now.certificates, change.details);
+  compare("local", settings.is_local, std::optional{now.is_local}, change.details);
+  if (wanted.has_limits)
+    for (const auto& [name, value] : now.limits)
+      settings.limits.try_emplace(name);
+  for (const auto& [name, value] : settings.limits) {
+    const auto found = now.limits.find(name);
+    const auto before = found == now.limits.end() ? "default" : value_text(found->second);
+    if (const auto after = value ? value_text(*value) : "default"; after != before)
+      change.details.push_back("limits." + name + ": " + before + " -> " + after);
+  }
+  // A hash cannot be compared, and people change their passwords.
+  if (settings.password && settings.password->empty() == now.has_password)
+    change.details.emplace_back(now.has_password ? "password: remove" : "password: set");
+  else
+    settings.password.reset();
+  change.request = std::move(wanted);
+  return change;
+}
+
+// ---- AMQP ---------------------------------------------------------------------------------------
+
+amqp::exchange_record record_of(const model::exchange_definition& from) {
+  return {from.name, {}, from.type, from.durable, from.auto_delete, from.internal, from.arguments};
+}
+
+amqp::queue_record record_of(const model::queue_definition& from) {
+  return {.name = from.name,
+          .durable = from.durable,
+          .auto_delete = from.auto_delete,
+          .owner = from.exclusive ? std::optional{amqp::queue_owner{}} : std::nullopt,
+          .arguments = from.arguments};
+}
+
+amqp::verdict reserved_name() {
+  return amqp::refusal{amqp::reply::access_refused, "the name is reserved: choose another"};
+}
+
+// ---- The plan -----------------------------------------------------------------------------------
+
+class planner {
+public:
+  planner(const definitions& wanted, const cluster_state& state, plan_scope scope)
+      : wanted_{wanted}, state_{state}, compares_{scope == plan_scope::everything} {
+    for (const auto& each : state.amqp.exchanges)
+      static_cast<void>(amqp::read_terms(exchanges_[each.name] = record_of(each)));
+    for (const auto& each : state.amqp.queues)
+      queues_[each.name] = record_of(each);
+    for (const auto& each : wanted.amqp.queues)
+      queue_topics_.insert(amqp::topic_of(each.name));
+    for (const auto& each : wanted.groups)
+      groups_by_topic_[each.topic].push_back(each);
+  }
+
+  /// New users come first, since topics may wait for nodes. Bindings follow groups, so that those
+  /// miss nothing. Changes of users come last, since they may take away the caller's grants.
+  definitions_plan run() {
+    for (const auto& each : wanted_.users)
+      if (!state_.users.contains(each.name))
+        plan_.changes.push_back({"create", "user", each.name, each.settings.grant, false, each});
+    for (std::size_t i = 0; i < wanted_.amqp.exchanges.size(); ++i)
+      refuse(place_of("amqp.exchanges", i), plan_exchange(wanted_.amqp.exchanges[i]));
+    for (std::size_t i = 0; i < wanted_.amqp.queues.size(); ++i)
+      refuse(place_of("amqp.queues", i), plan_queue(wanted_.amqp.queues[i]));
+    for (std::size_t i = 0; i < wanted_.topics.size(); ++i)
+      plan_topic(wanted_.topics[i], place_of("topics", i));
+    for (std::size_t i = 0; i < wanted_.groups.size(); ++i)
+      plan_group(wanted_.groups[i], place_of("groups", i));
+    for (const auto& each : state_.amqp.bindings)
+      bindings_.insert(identity_of(each));
+    for (std::size_t i = 0; i < wanted_.amqp.bindings.size(); ++i)
+      refuse(place_of("amqp.bindings", i), plan_binding(wanted_.amqp.bindings[i]));
+    for (const auto& each : wanted_.users)
+      if (const auto now = state_.users.find(each.name); now != state_.users.end())
+        add_update(user_update_of(each, now->second));
+    return std::move(plan_);
+  }
+
+private:
+  void refuse(const std::string& place, const amqp::verdict& why) {
+    if (why)
+      plan_.conflicts.push_back(place + why->words);
+  }
+  void add_update(planned_change change) {
+    if (compares_ && !change.details.empty())
+      plan_.changes.push_back(std::move(change));
+  }
+  [[nodiscard]] const topic_info* find_topic(const std::string& name) const {
+    const auto found = state_.topics.find(name);
+    return found == state_.topics.end() ? nullptr : &found->second;
+  }
+
+  /// A new topic of that name would stand in the way of the one that has the messages.
+  [[nodiscard]] std::optional<std::string> why_not_free(const std::string& topic) const {
+    if (state_.unserved.contains(topic))
+      return "nodes have replicas of " + topic +
+             " that the cluster has forgotten: run `waybill cluster adopt` first";
+    if (!compares_ && !state_.silent.empty())
+      return "node " + state_.silent.front() + " has not said yet whether it has " + topic;
+    return std::nullopt;
+  }
+
+  void plan_topic(const topic_definition& wanted, const std::string& place) {
+    const auto* now = find_topic(wanted.name);
+    if (now && !compares_)
+      return;
+    auto why = topic_objection(wanted.request, now, state_);
+    if (const auto fixed = now ? fixed_differences(wanted, *now) : sentences{}; !fixed.empty())
+      why = "topic " + wanted.name + " exists, and this cannot be changed: " + joined(fixed, ", ");
+    if (!why && !now)
+      why = why_not_free(wanted.name);
+    if (why) {
+      plan_.conflicts.push_back(place + *why);
+      planned_topics_.insert(wanted.name);
+    } else if (now) {
+      add_update(topic_update(wanted, *now));
+    } else if (queue_topics_.contains(wanted.name)) {
+      plan_topic_of_queue(wanted, place);
+    } else {
+      create_topic(wanted);
+    }
+  }
+
+  void create_topic(const topic_definition& wanted) {
+    const topic_with_groups request{wanted, groups_by_topic_[wanted.name]};
+    sentences details{counted(wanted.request.partitions, "partition")};
+    for (const auto& each : request.groups)
+      details.push_back("group " + each.name);
+    plan_.changes.push_back({"create", "topic", wanted.name, details, false, request});
+    planned_topics_.insert(wanted.name);
+  }
+
+  /// The queue's declaration creates it.
+  void plan_topic_of_queue(const topic_definition& wanted, const std::string& place) {
+    const auto& request = wanted.request;
+    if (request.partitions != 1 || request.kept.local || request.kept.min_in_sync != 0)
+      return plan_.conflicts.push_back(
+          place + wanted.name + " is the topic of a queue: give only its retention and replicas");
+    plan_.changes.push_back({"update", "topic", wanted.name, {"of the new queue"}, false, wanted});
+  }
+
+  void plan_group(const group_definition& wanted, const std::string& place) {
+    if (planned_topics_.contains(wanted.topic))
+      return;
+    const auto* topic = find_topic(wanted.topic);
+    if (!topic && !queue_topics_.contains(wanted.topic))
+      return plan_.conflicts.push_back(place + "there is no topic " + wanted.topic +
+                                       ": add it to `topics`");
+    if (const auto listed = state_.groups.find(wanted.topic); listed != state_.groups.end())
+      for (const auto& now : listed->second) {
+        if (now.name != wanted.name)
+          continue;
+        if (topic && now.partitions.size() < topic->partitions.size())
+          return plan_.changes.push_back(
+              {"update", "group", name_of(wanted), {"add it to every partition"}, false, wanted});
+        return add_update(group_update(wanted, now.policy));
+      }
+    const auto& from = wanted.request.from;
+    const bool skips = topic && !from.empty() && from != "earliest";
+    plan_.changes.push_back({"create", "group", name_of(wanted),
+                             skips ? sentences{"from " + from} : sentences{}, skips, wanted});
+  }
+
+  amqp::verdict plan_exchange(const model::exchange_definition& wanted) {
+    auto record = record_of(wanted);
+    if (auto why = amqp::read_terms(record))
+      return why;
+    if (const auto [now, is_new] = exchanges_.emplace(wanted.name, record); !is_new)
+      return compares_ ? amqp::difference(now->second, record) : std::nullopt;
+    if (amqp::is_reserved(wanted.name))
+      return reserved_name();
+    plan_.changes.push_back({"create",
+                             "exchange",
+                             wanted.name,
+                             {wanted.type},
+                             false,
+                             model::amqp_definitions{.exchanges = {wanted}}});
+    return std::nullopt;
+  }
+
+  amqp::verdict plan_queue(const model::queue_definition& wanted) {
+    auto record = record_of(wanted);
+    if (auto why = amqp::read_terms(record))
+      return why;
+    if (const auto [now, is_new] = queues_.emplace(wanted.name, record); !is_new)
+      return compares_ ? amqp::difference(now->second, record) : std::nullopt;
+    if (wanted.name.starts_with("amq."))
+      return reserved_name();
+    const auto* topic = find_topic(amqp::topic_of(wanted.name));
+    auto why = topic ? std::nullopt : why_not_free(amqp::topic_of(wanted.name));
+    if (topic && (topic->partitions.size() != 1 || topic->backlog.size() != 1 ||
+                  topic->backlog.front().group != amqp::queue_group))
+      why = "the topic " + topic->name + " exists and is not a queue: choose another name";
+    if (why)
+      return amqp::refusal{amqp::reply::precondition_failed, *why};
+    // Such a queue takes over the topic's messages, which its arguments may then expire.
+    const bool can_expire = topic && (record.terms.message_ttl || record.terms.expires);
+    plan_.changes.push_back({"create",
+                             "queue",
+                             wanted.name,
+                             {},
+                             can_expire,
+                             model::amqp_definitions{.queues = {wanted}}});
+    return std::nullopt;
+  }
+
+  amqp::verdict plan_binding(const model::binding_definition& wanted) {
+    const auto missing = [](const std::string& kind, const std::string& name) {
+      return amqp::refusal{amqp::reply::not_found,
+                           "there is no " + kind + " " + name + ": add it to `amqp." + kind + "s`"};
+    };
+    if (wanted.source == amqp::topics_exchange ||
+        (wanted.to_exchange && wanted.destination == amqp::topics_exchange))
+      return amqp::refusal{amqp::reply::access_refused, "that exchange takes no bindings"};
+    const auto source = exchanges_.find(wanted.source);
+    if (source == exchanges_.end())
+      return missing("exchange", wanted.source);
+    if (wanted.to_exchange ? !exchanges_.contains(wanted.destination)
+                           : !queues_.contains(wanted.destination))
+      return missing(wanted.to_exchange ? "exchange" : "queue", wanted.destination);
+    auto why = amqp::check_binding(source->second, wanted.arguments, wanted.routing_key);
+    if (!why && !bindings_.contains(identity_of(wanted)))
+      plan_.changes.push_back({"create",
+                               "binding",
+                               name_of(wanted),
+                               {},
+                               false,
+                               model::amqp_definitions{.bindings = {wanted}}});
+    return why;
+  }
+
+  const definitions& wanted_;
+  const cluster_state& state_;
+  const bool compares_;
+  definitions_plan plan_;
+  // Those of the cluster, and those that are planned so far.
+  std::map<std::string, amqp::exchange_record> exchanges_;
+  std::map<std::string, amqp::queue_record> queues_;
+  std::set<std::string> bindings_, queue_topics_;
+  std::set<std::string> planned_topics_; ///< their groups need no change of their own
+  std::map<std::string, std::vector<group_definition>> groups_by_topic_;
+};
+
+/// Each object's kind and name, by what identifies it.
+std::map<std::string, unlisted_object> objects_of(const definitions& all) {
+  std::map<std::string, unlisted_object> objects;
+  const auto add = [&objects](const std::string& kind, const std::string& name) {
+    objects[kind + " " + name] = {kind, name};
+  };
+  for (const auto& each : all.topics)
+    add("topic", each.name);
+  for (const auto& each : all.groups)
+    add("group", name_of(each));
+  for (const auto& each : all.users)
+    add("user", each.name);
+  for (const auto& each : all.amqp.exchanges)
+    add("exchange", each.name);
+  for (const auto& each : all.amqp.queues)
+    add("queue", each.name);
+  for (const auto& each : all.amqp.bindings)
+    objects["binding " + identity_of(each)] = {"binding", name_of(each)};
+  return objects;
+}
+
+} // namespace
+
+definitions_plan plan_definitions(const definitions& wanted, const cluster_state& state,
+                                  plan_scope scope) {
+  auto plan = planner{wanted, state, scope}.run();
+  const auto listed = objects_of(wanted);
+  for (const auto& [identity, each] : objects_of(definitions_of(state)))
+    if (!listed.contains(identity))
+      plan.unlisted.push_back(each);
+  return plan;
+}
+
+std::vector<std::string> differences(const topic_request& request, const topic_info& topic) {
+  topic_definition wanted{topic.name, request, true, true};
+  const auto& given = request.retention;
+  wanted.request.retention = {given.keep.value_or(milliseconds{0}),
+                              given.age.value_or(milliseconds{0}), given.bytes.value_or(0)};
+  auto found = fixed_differences(wanted, topic);
+  for (const auto& each : topic_update(wanted, topic).details)
+    found.push_back(each);
+  return found;
+}
+
+std::vector<std::string> differences(const user_update& request, const user_info& user) {
+  user_definition wanted{user.name, request, {}, true, true, true};
+  for (auto& each : wanted.settings.grant)
+    if (const auto parsed = parse_grant(each))
+      each = to_string(*parsed);
+  wanted.settings.is_local = request.is_local.value_or(false);
+  wanted.settings.password = request.password.value_or("");
+  return user_update_of(std::move(wanted), user).details;
+}
+
+} // namespace waybill::admin

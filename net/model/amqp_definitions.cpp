@@ -1,0 +1,46 @@
+// The tables of AMQP's definitions, and of the calls that list and declare them.
+#include "net/model/amqp_definitions.hpp"
+
+#include "net/model/call_table.hpp"
+
+namespace waybill::model {
+
+WAYBILL_TABLE(exchange_definition, "", "",
+              {
+                  WAYBILL_WIRE(name, "name"),
+                  WAYBILL_WIRE(type, "type"),
+                  WAYBILL_WIRE(durable, "durable"),
+                  WAYBILL_WIRE(auto_delete, "autoDelete"),
+                  WAYBILL_WIRE(internal, "internal"),
+                  WAYBILL_WIRE(arguments, "arguments"),
+              });
+WAYBILL_TABLE(queue_definition, "", "",
+              {
+                  WAYBILL_WIRE(name, "name"),
+                  WAYBILL_WIRE(durable, "durable"),
+                  WAYBILL_WIRE(auto_delete, "autoDelete"),
+                  WAYBILL_WIRE(exclusive, "exclusive"),
+                  WAYBILL_WIRE(arguments, "arguments"),
+              });
+WAYBILL_TABLE(binding_definition, "", "",
+              {
+                  WAYBILL_WIRE(source, "source"),
+                  WAYBILL_WIRE(destination, "destination"),
+                  WAYBILL_WIRE(to_exchange, "toExchange"),
+                  WAYBILL_WIRE(routing_key, "routingKey"),
+                  WAYBILL_WIRE(arguments, "arguments"),
+              });
+WAYBILL_TABLE(amqp_definitions, "", "",
+              {
+                  WAYBILL_WIRE(exchanges, "exchanges"),
+                  WAYBILL_WIRE(queues, "queues"),
+                  WAYBILL_WIRE(bindings, "bindings"),
+              });
+
+WAYBILL_METHOD(list_amqp_definitions_request, "listAmqpDefinitions");
+WAYBILL_CALL(declare_amqp_request, "declareAmqp",
+             {
+                 WAYBILL_WIRE(definitions, "definitions"),
+             });
+
+} // namespace waybill::model
