@@ -129,6 +129,8 @@ WAYBILL_TABLE(node_row, "NodeRow",
                   WAYBILL_JSON(stop, "*"),
                   WAYBILL_JSON(late, "*"),
                   WAYBILL_JSON(usage, "usage", "null if unknown").or_null(),
+                  WAYBILL_JSON(awaits_finalize, "awaits_finalize",
+                               "Its release can run a higher version than its cluster has"),
               });
 WAYBILL_TABLE(reason_row, "ReasonRow", "",
               {

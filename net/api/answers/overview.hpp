@@ -110,6 +110,7 @@ struct node_row {
   stop_verdict stop;
   staleness late;
   std::optional<process_usage> usage;
+  bool awaits_finalize = false;
 };
 WAYBILL_HAS_TABLE(node_row);
 struct reason_row {

@@ -218,7 +218,8 @@ json node_rows(const cluster_picture& picture) {
         .silent_since = each.silent_since,
         .stop = judge.verdict_on(each.node.name),
         .late = staleness_of(each.late),
-        .usage = facts.usage ? std::optional{usage_of(*facts.usage)} : std::nullopt}));
+        .usage = facts.usage ? std::optional{usage_of(*facts.usage)} : std::nullopt,
+        .awaits_finalize = each.node.record.protocol < each.node.record.protocol_max}));
   }
   return rows;
 }

@@ -37,6 +37,8 @@ function Outcome({ job: { kind, summary, dry_run, state } }: { job: Job }) {
         {!!summary.edges?.missing && ` ${counted(summary.edges.missing, "message")} confirmed and not stored.`}
       </State>
     );
+  if ("cluster_version" in summary)
+    return <State tone="good">The cluster has version {summary.cluster_version}.</State>;
   return "partitions" in summary ? <State tone="good">{counted(summary.partitions, "partition")} moved.</State> : null;
 }
 

@@ -4,10 +4,10 @@ import { at, send, session, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
 import { AsOf, consoleOf, diskWords, isStale, Missing, NodeLink, NodeState } from "../parts/figures";
-import { Action } from "../parts/forms";
+import { Action, type Entered } from "../parts/forms";
 import { charts, History } from "../parts/history";
 import { JobCard, showJob } from "../parts/job";
-import { Bar, Card, Empty, Facts, Screen, When } from "../parts/layout";
+import { Bar, Card, Empty, Facts, Notice, Screen, When } from "../parts/layout";
 import { Table, type Column } from "../parts/table";
 import { Count, Foreign, None, Size, State, Time } from "../parts/text";
 import { number } from "../text/units";
@@ -54,6 +54,32 @@ export const NodeTable = ({ rows, more = [] }: { rows: Row[]; more?: Column<Row>
   <Table caption="Nodes" columns={[...columns, ...more]} rows={rows} keyOf={(row) => row.node} isStale={isStale} />
 );
 
+function UnfinishedUpgrade({ rows }: { rows: Row[] }) {
+  if (!rows.some((row) => row.awaits_finalize)) return null;
+  const older = rows.filter((row) => row.cluster_version && !row.release).map((row) => row.node);
+  const finalize = ({ confirm }: Entered) => send("post", "/v1/cluster/finalize", {}, { confirm }).then(showJob);
+  return (
+    <>
+      <Notice>
+        The upgrade is not finalized, so the new features are off.
+        {older.length > 0 && ` These nodes still run the previous release: ${older.join(", ")}.`}
+      </Notice>
+      <div class="row">
+        <Action
+          label="Finalize"
+          title="Finalize the upgrade"
+          verb="Finalize"
+          confirm="finalize"
+          whyNot={older.length > 0 ? "Upgrade every node first." : whyNot("administer")}
+          run={finalize}
+        >
+          <p>Every replica is audited first. Afterwards, no node can go back to the previous release.</p>
+        </Action>
+      </div>
+    </>
+  );
+}
+
 export function Nodes() {
   const known = useNodes();
   const rebalance = session.value?.clustered && (
@@ -70,7 +96,8 @@ export function Nodes() {
   return (
     <Screen title="Nodes" actions={rebalance}>
       <Missing of={known.data} />
-      <JobCard belongs={(job) => job.kind === "drain" || job.kind === "rebalance"} />
+      <UnfinishedUpgrade rows={known.data?.items ?? []} />
+      <JobCard belongs={(job) => ["drain", "rebalance", "finalize"].includes(job.kind)} />
       <div class="card">
         <When known={known}>{({ items }) => <NodeTable rows={items} more={placementColumns} />}</When>
       </div>
@@ -99,6 +126,7 @@ function Details({ row }: { row: Row }) {
           ),
           Started: <Time at={row.started} age />,
           Version: row.version,
+          "Cluster version": !!row.cluster_version && row.cluster_version,
           Rack: row.rack && <Foreign text={row.rack} />,
           "Client address": row.clients && <Foreign text={row.clients} />,
           Console:
