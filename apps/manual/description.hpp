@@ -2,6 +2,7 @@
 // are written from this description, whatever the tables look like.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
