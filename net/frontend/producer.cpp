@@ -18,7 +18,16 @@ struct batch_in_flight {
   /// None: the batch is compressed, so only its session has counted its messages.
   std::optional<std::uint32_t> messages;
   milliseconds answer_at{}; ///< not earlier, for the quota
+  bool is_sent = false;     ///< to a session that was open
 };
+
+/// A failed session ends with `unknown_producer`, which says that a batch was not taken. But it may
+/// have passed this one on, like a leader that stops before it answers.
+failure failure_of(const batch_in_flight& batch, failure why) {
+  if (batch.is_sent && why.code == ec::unknown_producer)
+    why.code = ec::not_leader;
+  return why;
+}
 
 } // namespace
 
@@ -57,7 +66,8 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
           *client_->counted_as(),
           {.confirmed = sent->messages.value_or(std::max(outcome->messages, 1U)),
            .stored = outcome->messages});
-    auto told = outcome ? result<publish_outcome>{std::move(*outcome)} : std::get<failure>(answer);
+    auto told = outcome ? result<publish_outcome>{std::move(*outcome)}
+                        : failure_of(*sent, std::get<failure>(answer));
     auto& on = client_->on();
     if (sent->answer_at <= on.now())
       return sent->then(std::move(told));
@@ -75,6 +85,7 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
                           std::move(answered));
   if (const auto wait = client_->charge_published(is_open() ? bytes.size() : 0); wait.count() > 0)
     sent->answer_at = client_->on().now() + wait;
+  sent->is_sent = is_open();
   std::optional<lent_thread> here;
   if (!is_compressed(bytes)) // else it may unpack to megabytes
     here.emplace(bytes.size());

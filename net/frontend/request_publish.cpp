@@ -42,10 +42,7 @@ std::optional<failure> record_answer(request_batch& batch, const result<publish_
     batch.confirmed = *answer;
     return std::nullopt;
   }
-  // A session that ends also answers for batches that it has passed on.
-  const bool is_refused = answer
-                              ? is_surely_not_taken(why.code) || is_leader_refusal(why)
-                              : is_surely_not_taken(why.code) && why.code != ec::unknown_producer;
+  const bool is_refused = is_surely_not_taken(why.code) || (answer && is_leader_refusal(why));
   batch.may_be_stored |= !is_refused;
   return why;
 }

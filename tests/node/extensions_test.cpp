@@ -1,5 +1,6 @@
 // Extensions in a node: each kind works, and one that is slow, ends, or talks nonsense takes
 // nothing down with it: what it was to judge is refused, what it was to hear is counted.
+#include "actors/context.hpp"
 #include "storage/format.capnp.h"
 #include "storage/model/compression.hpp"
 #include "tests/node/extension_desk.hpp"
@@ -9,6 +10,7 @@
 #include <catch2/catch.hpp>
 
 #include <deque>
+#include <thread>
 
 using namespace waybill;
 using namespace waybill::test;
@@ -197,6 +199,21 @@ TEST_CASE("what an interceptor makes of a batch obeys the limits, or the batch i
   CHECK(c.send(to, "accept three") == ec::none);
   CHECK(c.consume(1)[0].body() == "accept three");
   c.expect_balance();
+}
+
+TEST_CASE("a batch whose session fails under it is not reported as surely not stored") {
+  court c{{"--extensions.interceptor-timeout=10m"}};
+  rpc_peer peer{c.node.port()};
+  peer_producer to{peer, "orders", "sender"};
+  const std::jthread killer{[&c] {
+    (void)comes_true(patience, [&c] { return !c.notes->all().empty(); });
+    caf::anon_send_exit(find_role<caf::actor>(c.node.system(), role::session_supervisor),
+                        caf::exit_reason::kill);
+  }};
+  const auto in_flight = to.publish(batch_with("keep one")).code;
+  CHECK(retry_can_help(in_flight));
+  CHECK_FALSE(is_surely_not_taken(in_flight));
+  CHECK(to.publish(batch_with("accept two")).code == ec::unknown_producer);
 }
 
 TEST_CASE("a repeat gets its receipt whatever the interceptor says now, also after a restart") {
