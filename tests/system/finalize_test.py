@@ -9,6 +9,7 @@ Example: tests/system/finalize_test.py --bin build/release/apps --previous ../wa
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import json
 import pathlib
 import shutil
@@ -30,7 +31,8 @@ SAMPLES = programs.READER.parent / "samples"
 NODES = traffic.NODES
 Clients = list[traffic.Producer | protocol_traffic.Client]
 # `cluster up` starts one program for all nodes. This one runs the build that is linked beside the node's directory.
-CHOOSER = '#!/bin/sh\nexec "${2#--node.data-dir=}.build" "$@"\n'
+# Release 0.1.0 would refuse the alarm's setting as a flag, but ignores the variable.
+CHOOSER = '#!/bin/sh\nexport WAYBILLD_NODE_UPGRADE_ALARM_AFTER=1s\nexec "${2#--node.data-dir=}.build" "$@"\n'
 
 
 def format_of(data: pathlib.Path) -> int:
@@ -124,7 +126,8 @@ def await_whole(cluster: Cluster) -> None:
 
 def await_confirms(clients: Clients) -> None:
     before = [each.confirmed() for each in clients]
-    until("every client makes progress", lambda: all(each.confirmed() > seen for each, seen in zip(clients, before)))
+    until("every client makes progress", lambda: all(each.confirmed() > seen for each, seen in zip(clients, before)),
+          details=lambda: [getattr(each, "last_error", "") for each, seen in zip(clients, before) if each.confirmed() == seen])
 
 
 def lone_node_routes_nothing(cluster: Cluster) -> None:
@@ -149,6 +152,22 @@ def lone_node_routes_nothing(cluster: Cluster) -> None:
     await_whole(cluster)
 
 
+def check_mixed(cluster: Cluster) -> None:
+    """Each node gets the others' metrics and alarms, and reaches their leaders, whichever release they run."""
+    for address in protocol_traffic.http_addresses(cluster):
+        def get(path: str) -> str:
+            ask = functools.partial(programs.ask_http, address, f"/v1/{path}")
+            return str(until(f"{address} answers {path}", lambda: (got := ask())[0] == 200 and got[1], details=ask))
+
+        until("no node is stale", lambda: [each["stale"] for each in json.loads(get("nodes"))["items"]] == [False] * 3)
+        until("the new release's alarm arrives", lambda: "upgrade-unfinished" in get("alarms"))
+        for path in ("overview", f"topics/{traffic.TOPIC}/groups", f"topics/{traffic.TOPIC}/messages", "messages/orders/0/4",
+                     "topics/orders/groups/billing/dead-letters"):
+            get(path)
+    status, said = cluster.cli.try_call("cluster", "finalize")
+    must("an older node stops finalize", status == 1 and "older" in said, said)
+
+
 def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -> None:
     for node in NODES:
         choose_build(cluster, node, build)
@@ -160,8 +179,10 @@ def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -
         cluster.cli.call("audit", "--deep")
         check_sample(cluster.cli, "cluster-2", cluster.amqp[int(node) - 1])
         if len({(cluster.directory / f"node-{each}.build").resolve() for each in NODES}) > 1:
-            status, said = cluster.cli.try_call("cluster", "finalize")
-            must("an older node stops finalize", status == 1 and "older" in said, said)
+            check_mixed(cluster)
+    for log in cluster.directory.glob("node-*.log"):
+        refused = [line for line in log.read_text().splitlines() if "a message was refused" in line]
+        must("every node has understood the others", not refused, refused)
     say(f"all nodes run {build}")
 
 

@@ -21,6 +21,7 @@ class Client:
 
     def __init__(self, addresses: list[str], session: Callable[["Client", str], None]) -> None:
         self.bodies: list[str] = []  # confirmed, or received
+        self.last_error = ""
         self.is_ending = threading.Event()
         self.thread = threading.Thread(target=self.run, args=(addresses, session), daemon=True)
         self.thread.start()
@@ -29,8 +30,10 @@ class Client:
         for address in itertools.cycle(addresses):
             if self.is_ending.wait(PAUSE):
                 return
-            with contextlib.suppress(OSError, http.client.HTTPException, pika.exceptions.AMQPError):
+            try:
                 session(self, address)
+            except (OSError, http.client.HTTPException, pika.exceptions.AMQPError) as error:
+                self.last_error = f"{session.__name__} at {address}: {error!r}"
 
     def confirmed(self) -> int:
         must("a client goes on", self.thread.is_alive())
@@ -76,10 +79,15 @@ def post(address: str, path: str, body: str = "", key: str = "") -> Any:
 
 
 def consume_http(client: Client, address: str) -> None:
-    messages = post(address, "groups/workers/take?max=100&wait=200ms")["messages"]
+    """Release 0.1.0 knows `max` only as `most`."""
+    messages = post(address, "groups/workers/take?most=100&wait=200ms")["messages"]
     client.bodies += [each["body"] for each in messages]
     if messages:
         post(address, "groups/workers/ack", "\n".join(each["lease"] for each in messages))
+
+
+def http_addresses(cluster: Cluster) -> list[str]:
+    return [each["http_address"] for each in cluster.processes().values() if each["http_address"]]
 
 
 class Traffic:
@@ -93,7 +101,7 @@ class Traffic:
             channel.exchange_declare(EXCHANGE, "direct", durable=True)
             channel.queue_declare(QUEUE, durable=True)
             channel.queue_bind(QUEUE, EXCHANGE, "job")
-        consoles = [each["http_address"] for each in cluster.processes().values() if each["http_address"]]
+        consoles = http_addresses(cluster)
         self.publishers = [Client(cluster.amqp, publish_amqp), Client(consoles, self.publish_http)]
         self.consumers = [Client(cluster.amqp[::-1], consume_amqp), Client(consoles[::-1], consume_http)]
         self.clients = self.publishers + self.consumers
