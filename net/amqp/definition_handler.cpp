@@ -2,6 +2,7 @@
 #include "net/amqp/definition_handler.hpp"
 
 #include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/names.hpp"
 #include "net/amqp/declaring.hpp"
 
 #include <algorithm>
@@ -114,6 +115,19 @@ task<verdict> declare_each(declaring& methods, const model::amqp_definitions& al
   co_return std::nullopt;
 }
 
+/// AMQP logs only the declarations of named users, but administrative changes are all logged.
+void log_for_unnamed(const frontend::client_context& client, const model::amqp_definitions& all,
+                     const result<void>& outcome) {
+  const auto* const why = outcome ? nullptr : &outcome.error();
+  for (const auto& each : all.exchanges)
+    client.begin_line("amqp exchange declare " + escaped(each.name))->answered(why);
+  for (const auto& each : all.bindings)
+    client
+        .begin_line("amqp bind " + escaped(each.source) + " to " + escaped(each.destination) +
+                    " by " + escaped(each.routing_key))
+        ->answered(why);
+}
+
 task<> declare_definitions(broker& all, frontend::client_context& client,
                            model::amqp_definitions definitions,
                            frontend::callback<result<void>> then) {
@@ -125,6 +139,8 @@ task<> declare_definitions(broker& all, frontend::client_context& client,
     const auto why = co_await declare_each(methods, definitions);
     if (why)
       outcome = failure_of(*why);
+    if (!client.has_name())
+      log_for_unnamed(client, definitions, outcome);
   }
   if (!client.is_closed())
     then(outcome);
