@@ -1,6 +1,7 @@
 // Makes tokens, and hashes tokens and passwords with OpenSSL.
 #include "actors/access/secrets.hpp"
 
+#include "actors/rules/access/passwords.hpp"
 #include "tls/authority.hpp"
 
 #include <openssl/crypto.h>
@@ -16,9 +17,8 @@ namespace waybill {
 
 namespace {
 
-constexpr std::string_view token_mark = "wb_";
 constexpr std::size_t id_letters = 8, random_letters = 43, checksum_letters = 6;
-constexpr std::size_t password_characters_min = 15, salt_letters = 22;
+constexpr std::size_t salt_letters = 22;
 /// The prefix of a hash made with the costs below.
 constexpr std::string_view scrypt_mark = "$scrypt$ln=17,r=8,p=1$";
 constexpr std::uint64_t scrypt_n = 1u << 17, scrypt_r = 8, scrypt_p = 1, scrypt_bytes = 192u << 20;
@@ -70,11 +70,8 @@ std::string token_id(const secret& token) {
 std::string token_hash(const secret& token) { return sha256(token.reveal()); }
 
 result<std::string> hash_password(const secret& password) {
-  const auto characters =
-      std::ranges::count_if(password.reveal(), [](char c) { return (c & 0xc0) != 0x80; });
-  if (static_cast<std::size_t>(characters) < password_characters_min || is_token(password))
-    return failure{ec::bad_argument, "a password must have at least 15 characters, and must not "
-                                     "begin with wb_: a phrase of several words works well"};
+  if (const auto allowed = check_new_password(password.reveal()); !allowed)
+    return allowed.error();
   auto made = scrypt(password, tls::random_text(salt_letters));
   if (!made)
     return failure{ec::overloaded,

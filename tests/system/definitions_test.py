@@ -43,7 +43,8 @@ class Broker:
         port = programs.free_port()
         self.work, self.cli = work, programs.CommandLine(binaries, port)
         self.amqp, self.http = (f"127.0.0.1:{programs.free_port()}" for _ in range(2))
-        self.node = programs.Node(binaries, work / name, port, work / f"{name}.log", "--storage.disk-free-min=0",
+        self.log = work / f"{name}.log"
+        self.node = programs.Node(binaries, work / name, port, self.log, "--storage.disk-free-min=0",
                                   f"--amqp.listen={self.amqp}", f"--http.listen={self.http}", *flags)
 
     @contextlib.contextmanager
@@ -63,6 +64,9 @@ class Broker:
 
     def export(self) -> str:
         return self.cli.call("definitions", "export")
+
+    def keep_of(self, topic: str) -> int:
+        return int(self.cli.objects("topic", "describe", topic)[0]["retention"]["keep_ms"])
 
     def put(self, path: str, body: Any) -> tuple[int, Any]:
         request = urllib.request.Request(f"http://{self.http}/v1/{path}", json.dumps(body).encode(), method="PUT")
@@ -84,8 +88,9 @@ def round_trip(first: Broker, second: Broker) -> None:
     must("a dry run changes nothing", first.export() == empty)
     expect(first.apply(SHOP), 0, "create binding events to mail by user.*")
     expect(first.apply(SHOP, "--dry-run"), 0, "No changes")
-    retention = first.cli.objects("topic", "describe", "orders")[0]["retention"]
-    must("the topic keeps nothing once its groups exist", retention["keep_ms"] == 0, retention)
+    must("the topic keeps nothing once its groups exist", first.keep_of("orders") == 0)
+    for line in ("topic create orders", "user add shop", "amqp exchange declare events", "amqp bind events to mail by user.*"):
+        until(f"the access log has {line}", lambda: f'"what":"{line}' in first.log.read_text())
     credentials = pika.PlainCredentials("shop", PASSWORD)
     pika.BlockingConnection(pika.ConnectionParameters(*first.amqp.split(":"), credentials=credentials)).close()
     with pika.BlockingConnection(pika.URLParameters(f"amqp://{first.amqp}")) as connection:
@@ -108,15 +113,21 @@ def round_trip(first: Broker, second: Broker) -> None:
 def changes(broker: Broker) -> None:
     before = broker.export()
     new = {"topic": "new"}
+    (broker.work / "short.password").write_text("secret")
     for wrong, words in (({"topic": "orders", "partitions": 3}, "`topics[1]`: topic orders exists, and this cannot be changed"),
                          ({"topic": "orders", "retain_age": "1d"}, "--yes"), ({"topic": "mail", "keep": "1m"}, "--yes"),
                          ({"topic": "orders", "retain_bytes": "1GB"}, "--yes"), ({"topic": "x", "replicas": 3}, "single node"),
                          ({"topic": "x", "keep": "2h", "retain_age": "1h"}, "`topics[1]`"),
+                         ({"topic": "x", "min_in_sync": 2}, "`topics[1]`: a single node"),
                          ({"topic": "x", "partition": 2}, "`topics[1].partition` is not known"),
                          ({"topic": "x", "keep": "soon"}, "`topics[1].keep`"), (new, "`topics[1]` defines the same")):
         expect(broker.apply({"topics": [new, wrong]}), 1, words)
     for lists, words in (({"groups": [{"topic": "absent", "group": "g"}]}, "`groups[0]`: there is no topic absent"),
                          ({"groups": [{"topic": "orders", "group": "g", "from": "latest"}]}, "--yes"),
+                         ({"groups": [{"topic": "new", "group": "g", "lease": "0s"}]}, "`groups[0]`: The policy's lease"),
+                         ({"groups": [{"topic": "orders", "group": "billing", "delay": "1h"}]}, "longest delay, 5m"),
+                         ({"users": [{"user": "u", "password_file": "short.password"}]}, "`users[0].password_file` names"),
+                         ({"amqp": {"queues": [{"name": "orders/billing"}]}}, "move it to `groups`"),
                          ({"users": [{"user": "u", "grant": ["fly"]}]}, "`users[0].grant[0]`"),
                          ({"users": [{"user": "u", "password": PASSWORD}]}, "password_file"),
                          ({"users": [{"user": "u", "password_file": "absent"}]}, "No such file"),
@@ -135,12 +146,31 @@ def changes(broker: Broker) -> None:
     say("mistakes are named by their path, and what can drop messages needs --yes")
 
 
+def no_group_misses_messages(broker: Broker) -> None:
+    def with_lease(lease: str) -> Any:
+        return {"topics": [{"topic": "jobs"}],
+                "groups": [{"topic": "jobs", "group": "early"}, {"topic": "jobs", "group": "late", "lease": lease}]}
+
+    expect(broker.apply(with_lease("48h")), 1, "lacks group late", "delivery.lease-max")  # only the node knows that limit
+    must("the topic keeps its messages meanwhile", broker.keep_of("jobs") > 0)
+    broker.cli.call("publish", "jobs", lines=["first"])
+    expect(broker.cli.try_call("consume", "jobs", "--group", "early", "--max", "1"), 0, "first")
+    expect(broker.apply(with_lease("1h")), 0, "finish creating it")
+    expect(broker.cli.try_call("consume", "jobs", "--group", "late", "--max", "1"), 0, "first")
+    must("and then no longer", broker.keep_of("jobs") == 0)
+    broker.cli.call("topic", "set", "jobs", "--keep", "1h")
+    status, said = broker.apply({"topics": [{"topic": "jobs", "keep": 0}], "groups": [{"topic": "jobs", "group": "last"}]}, "-y")
+    must("a new group comes before a shorter retention", status == 0 and said.startswith("create group jobs/last"), said)
+    say("an apply that fails midway keeps the messages for the missing groups")
+
+
 def saved_files(broker: Broker) -> None:
     text = broker.export()
     for saved in (text.encode("utf-8-sig"), text.replace("\n", "\r\n").encode(), text.encode("utf-16")):
         expect(broker.apply(saved, "--dry-run"), 0, "No changes")
     for wrong, words in ((b'{\n  // ours\n  "topics": []}', "line 2, column 3: JSON has no comments"),
                          (b'{"topics": [{"topic": "a"},\r\n]}', "line 2, column 1: JSON allows no trailing comma"),
+                         (b"topics:\n  - topic: a", "not YAML"),
                          (b'{"topics": [', "ends early"), (text.encode("latin-1"), "save the file as UTF-8"),
                          (b'{"topics": [{"topic": "a", "topic": "b"}]}', "`topics[0].topic` is given twice"),
                          (b"[" * 100_000, "nested deeper"), (b" " * (17 << 20), "16.0 MiB")):
@@ -209,6 +239,7 @@ def main() -> None:
         with Broker(binaries, work, "first").running() as first, Broker(binaries, work, "second").running() as second:
             round_trip(first, second)
             changes(first)
+            no_group_misses_messages(first)
             saved_files(first)
             repeated_requests(first)
             grants_apply(first)

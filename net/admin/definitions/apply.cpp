@@ -11,9 +11,6 @@ namespace waybill::admin {
 
 namespace {
 
-/// A new topic keeps its messages this long until all its groups exist. Otherwise the first group
-/// could settle a message that the second has not seen.
-constexpr milliseconds keep_for_new_groups = std::chrono::minutes{10};
 constexpr std::size_t listed_objections_max = 20, shown_name_characters_max = 600;
 
 struct reported_change {
@@ -92,32 +89,40 @@ void create_group(admin_api& cluster, const group_definition& group) {
   cluster.set_group(group.topic, group.name, group.request.policy);
 }
 
+/// After a failure the topic goes on keeping its messages, for the groups that are missing.
+/// `from` is ignored: it could only skip the topic's first messages.
+void finish_topic(admin_api& cluster, const topic_with_groups& wanted) {
+  const auto& [topic, groups] = wanted;
+  for (const auto& each : groups) {
+    try {
+      cluster.set_group(topic.name, each.name, each.request.policy);
+    } catch (const client_error& e) {
+      throw client_error{{e.code(), "it exists, but lacks group " + each.name + ": " + e.what()}};
+    }
+  }
+  if (const auto keep = topic.request.retention.keep; keep < keep_for_new_groups)
+    cluster.set_topic(topic.name, {.keep = keep.value_or(milliseconds{0})});
+}
+
 void create_with_groups(admin_api& cluster, const topic_with_groups& wanted) {
-  const auto& [name, request, has_partitions, has_durability] = wanted.topic;
+  const auto& request = wanted.topic.request;
   const auto keep = request.retention.keep.value_or(milliseconds{0});
   const auto age = request.retention.age.value_or(milliseconds{0});
   auto at_first = request.retention;
   if (!wanted.groups.empty())
     at_first.keep = std::max(keep, age > milliseconds{0} ? std::min(age, keep_for_new_groups)
                                                          : keep_for_new_groups);
-  cluster.create_topic(name, request.partitions, at_first, request.kept);
-  std::exception_ptr failed;
-  try {
-    for (const auto& each : wanted.groups)
-      create_group(cluster, each);
-  } catch (const client_error&) {
-    failed = std::current_exception();
-  }
-  if (at_first.keep > keep)
-    cluster.set_topic(name, {.keep = keep});
-  if (failed)
-    std::rethrow_exception(failed);
+  cluster.create_topic(wanted.topic.name, request.partitions, at_first, request.kept);
+  if (!wanted.groups.empty())
+    finish_topic(cluster, wanted);
 }
 
 void send_change(admin_api& cluster, const planned_change& change) {
   const auto& request = change.request;
   if (const auto* created = std::get_if<topic_with_groups>(&request)) {
-    create_with_groups(cluster, *created);
+    if (change.is_new())
+      return create_with_groups(cluster, *created);
+    finish_topic(cluster, *created);
   } else if (const auto* topic = std::get_if<topic_definition>(&request)) {
     static_cast<void>(change_topic(cluster, topic->name, topic->request));
   } else if (const auto* group = std::get_if<group_definition>(&request)) {
@@ -214,7 +219,7 @@ void apply_plan(admin_api& cluster, const definitions_plan& plan,
     } catch (const client_error& e) {
       throw client_error{{e.code(), sentence(e.what()) + " " + grouped(done) + " of " +
                                         counted(plan.changes.size(), "change") +
-                                        " made; applying the definitions again does the rest."}};
+                                        " made. When that is fixed, apply the definitions again."}};
     }
     ++done;
     if (applied)

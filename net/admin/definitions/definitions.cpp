@@ -1,6 +1,7 @@
 // Reads the objects of a file, and checks all that can be checked without a cluster.
 #include "net/admin/definitions/definitions.hpp"
 
+#include "actors/rules/access/passwords.hpp"
 #include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
@@ -246,6 +247,8 @@ void read_password(user_definition& user, const std::filesystem::path& folder,
   if (!text || text->empty() || bytes->size() > password_file_bytes_max ||
       text->find('\n') != std::string::npos)
     refuse("which must have one line, with the password");
+  if (const auto allowed = check_new_password(*text); !allowed)
+    refuse("but " + allowed.error().detail);
   user.settings.password = *std::move(text);
 }
 
@@ -262,10 +265,14 @@ std::vector<definition_table> definition_tables() {
 
 definitions parse_definitions(std::string_view bytes) {
   auto all = parse_lists(bytes);
-  for (std::size_t i = 0; i < all.users.size(); ++i)
+  for (std::size_t i = 0; i < all.users.size(); ++i) {
+    const auto path = "users[" + std::to_string(i) + "]";
     if (!all.users[i].password_file.empty())
-      refuse_field("users[" + std::to_string(i) + "].password_file",
-                   "cannot be used in a request: give `password`");
+      refuse_field(path + ".password_file", "cannot be used in a request: give `password`");
+    const auto password = all.users[i].settings.password.value_or("");
+    if (const auto allowed = check_new_password(password); !allowed && !password.empty())
+      refuse_field(path + ".password", "is not valid: " + allowed.error().detail);
+  }
   return all;
 }
 

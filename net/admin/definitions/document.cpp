@@ -23,6 +23,9 @@ std::string syntax_cause(std::string_view text, std::size_t at) {
   const auto before = at == 0 ? std::string_view::npos : text.find_last_not_of(json_blanks, at - 1);
   if (rest.starts_with('/') || rest.starts_with('#'))
     return "JSON has no comments: remove this one";
+  if (const auto first = text.find_first_not_of(json_blanks);
+      text[first] != '{' && text[first] != '[')
+    return "the definitions must be JSON, which begins with {, and not YAML or Markdown";
   if ((rest.starts_with('}') || rest.starts_with(']')) && before != std::string_view::npos &&
       text[before] == ',')
     return "JSON allows no trailing comma: remove the one before this " + std::string{rest.front()};

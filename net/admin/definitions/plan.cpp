@@ -3,8 +3,10 @@
 
 #include "actors/rules/access/grants.hpp"
 #include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "config/amounts.hpp"
+#include "config/limits.hpp"
 #include "net/admin/text.hpp"
 
 #include <algorithm>
@@ -88,6 +90,8 @@ std::optional<std::string> topic_objection(const topic_request& request, const t
           retention_settings{after.keep.value_or(before.keep.value_or(milliseconds{0})),
                              after.age.value_or(before.age.value_or(milliseconds{0})), 0}))
     return why;
+  if (!state.is_clustered && !now && request.kept.min_in_sync > 1)
+    return "a single node keeps one replica: remove `replicas` and `min_in_sync`";
   const auto replicas = request.kept.replicas;
   if (replicas == 0 || (now && replicas == replicas_of(*now)))
     return std::nullopt;
@@ -102,6 +106,25 @@ std::optional<std::string> topic_objection(const topic_request& request, const t
 }
 
 // ---- Groups and users ---------------------------------------------------------------------------
+
+/// What the node would refuse, if it has the built-in defaults.
+std::optional<std::string> policy_objection(const policy_change& wanted, const policy_change& now) {
+  group_policy policy;
+  for (const auto* each : {&now, &wanted}) {
+    policy.lease = each->lease.value_or(policy.lease);
+    policy.delay = each->delay.value_or(policy.delay);
+    policy.delay_max = each->delay_max.value_or(policy.delay_max);
+  }
+  delivery_limits limits;
+  limits.lease_max = policy.lease; // only the node knows its own
+  const auto allowed = groups_state::check_policy(policy, limits);
+  if (allowed)
+    return std::nullopt;
+  auto why = allowed.error().detail;
+  if (why.ends_with('.'))
+    why.pop_back();
+  return why;
+}
 
 planned_change group_update(group_definition wanted, const policy_change& now) {
   planned_change change{"update", "group", name_of(wanted)};
@@ -191,8 +214,9 @@ public:
       groups_by_topic_[each.topic].push_back(each);
   }
 
-  /// New users come first, since topics may wait for nodes. Bindings follow groups, so that those
-  /// miss nothing. Changes of users come last, since they may take away the caller's grants.
+  /// New users come first, since topics may wait for nodes. Shorter retention and bindings follow
+  /// groups, so that those miss nothing. Changes of users come last, since they may take away the
+  /// caller's grants.
   definitions_plan run() {
     for (const auto& each : wanted_.users)
       if (!state_.users.contains(each.name))
@@ -205,6 +229,8 @@ public:
       plan_topic(wanted_.topics[i], place_of("topics", i));
     for (std::size_t i = 0; i < wanted_.groups.size(); ++i)
       plan_group(wanted_.groups[i], place_of("groups", i));
+    for (auto& each : after_groups_)
+      add_update(std::move(each));
     for (const auto& each : state_.amqp.bindings)
       bindings_.insert(identity_of(each));
     for (std::size_t i = 0; i < wanted_.amqp.bindings.size(); ++i)
@@ -241,6 +267,10 @@ private:
 
   void plan_topic(const topic_definition& wanted, const std::string& place) {
     const auto* now = find_topic(wanted.name);
+    const bool is_unfinished = now && now->retention.keep == keep_for_new_groups &&
+                               wanted.request.retention.keep < keep_for_new_groups;
+    if (is_unfinished)
+      plan_with_groups("update", wanted, "finish creating it");
     if (now && !compares_)
       return;
     auto why = topic_objection(wanted.request, now, state_);
@@ -252,20 +282,27 @@ private:
       plan_.conflicts.push_back(place + *why);
       planned_topics_.insert(wanted.name);
     } else if (now) {
-      add_update(topic_update(wanted, *now));
+      auto rest = wanted;
+      if (is_unfinished)
+        rest.request.retention.keep.reset();
+      if (auto change = topic_update(rest, *now); change.can_drop_messages)
+        after_groups_.push_back(std::move(change));
+      else
+        add_update(std::move(change));
     } else if (queue_topics_.contains(wanted.name)) {
       plan_topic_of_queue(wanted, place);
     } else {
-      create_topic(wanted);
+      plan_with_groups("create", wanted, counted(wanted.request.partitions, "partition"));
     }
   }
 
-  void create_topic(const topic_definition& wanted) {
+  void plan_with_groups(const char* action, const topic_definition& wanted,
+                        const std::string& detail) {
     const topic_with_groups request{wanted, groups_by_topic_[wanted.name]};
-    sentences details{counted(wanted.request.partitions, "partition")};
+    sentences details{detail};
     for (const auto& each : request.groups)
       details.push_back("group " + each.name);
-    plan_.changes.push_back({"create", "topic", wanted.name, details, false, request});
+    plan_.changes.push_back({action, "topic", wanted.name, details, false, request});
     planned_topics_.insert(wanted.name);
   }
 
@@ -278,22 +315,31 @@ private:
     plan_.changes.push_back({"update", "topic", wanted.name, {"of the new queue"}, false, wanted});
   }
 
+  [[nodiscard]] const group_info* find_group(const group_definition& wanted) const {
+    const auto listed = state_.groups.find(wanted.topic);
+    if (listed == state_.groups.end())
+      return nullptr;
+    const auto found = std::ranges::find(listed->second, wanted.name, &group_info::name);
+    return found == listed->second.end() ? nullptr : &*found;
+  }
+
   void plan_group(const group_definition& wanted, const std::string& place) {
+    const auto* now = find_group(wanted);
+    if (!now || compares_)
+      if (const auto why =
+              policy_objection(wanted.request.policy, now ? now->policy : policy_change{}))
+        return plan_.conflicts.push_back(place + *why);
     if (planned_topics_.contains(wanted.topic))
       return;
     const auto* topic = find_topic(wanted.topic);
     if (!topic && !queue_topics_.contains(wanted.topic))
       return plan_.conflicts.push_back(place + "there is no topic " + wanted.topic +
                                        ": add it to `topics`");
-    if (const auto listed = state_.groups.find(wanted.topic); listed != state_.groups.end())
-      for (const auto& now : listed->second) {
-        if (now.name != wanted.name)
-          continue;
-        if (topic && now.partitions.size() < topic->partitions.size())
-          return plan_.changes.push_back(
-              {"update", "group", name_of(wanted), {"add it to every partition"}, false, wanted});
-        return add_update(group_update(wanted, now.policy));
-      }
+    if (now && topic && now->partitions.size() < topic->partitions.size())
+      return plan_.changes.push_back(
+          {"update", "group", name_of(wanted), {"add it to every partition"}, false, wanted});
+    if (now)
+      return add_update(group_update(wanted, now->policy));
     const auto& from = wanted.request.from;
     const bool skips = topic && !from.empty() && from != "earliest";
     plan_.changes.push_back({"create", "group", name_of(wanted),
@@ -330,6 +376,9 @@ private:
     if (topic && (topic->partitions.size() != 1 || topic->backlog.size() != 1 ||
                   topic->backlog.front().group != amqp::queue_group))
       why = "the topic " + topic->name + " exists and is not a queue: choose another name";
+    if (const auto parts = amqp::split_group(wanted.name);
+        parts && find_topic(parts->topic) && !queues_.contains(parts->topic))
+      why = "this name means a group of topic " + parts->topic + ": move it to `groups`";
     if (why)
       return amqp::refusal{amqp::reply::precondition_failed, *why};
     // Such a queue takes over the topic's messages, which its arguments may then expire.
@@ -372,6 +421,7 @@ private:
   const cluster_state& state_;
   const bool compares_;
   definitions_plan plan_;
+  std::vector<planned_change> after_groups_;
   // Those of the cluster, and those that are planned so far.
   std::map<std::string, amqp::exchange_record> exchanges_;
   std::map<std::string, amqp::queue_record> queues_;

@@ -5,7 +5,12 @@
 
 namespace waybill::admin {
 
-/// A new topic, and the groups that must not miss its first messages.
+/// A new topic keeps its messages this long until all its groups exist. Otherwise the first group
+/// could settle a message that the second has not seen. The odd value marks the topic as
+/// unfinished, so that a later plan finishes what an interrupted one has begun.
+inline constexpr milliseconds keep_for_new_groups{600'001};
+
+/// A new or unfinished topic, and the groups that must not miss its first messages.
 struct topic_with_groups {
   topic_definition topic;
   std::vector<group_definition> groups;
