@@ -44,10 +44,8 @@ std::string range_help(number_range range) {
   return range.high < UINT32_MAX ? grouped(range.low) + " to " + grouped(range.high) : "";
 }
 
-/// The command line has always taken `--partition 03`, and an empty filter for none.
+/// The command line has always taken `--partition 03`.
 std::string store_typed(const argument& row, std::string text) {
-  if (text.empty() && std::holds_alternative<std::optional<std::string>*>(row.target))
-    return {};
   while (row.type == value_type::count && text.size() > 1 && text[0] == '0' && text[1] != 'x')
     text.erase(0, 1);
   return store_value(row, text, row.target);

@@ -64,7 +64,7 @@ std::vector<std::string> given_arguments::values_of(const argument& row) const {
     refuse(name, "must be a number, without quotes");
   std::vector<std::string> all;
   if (row.type == value_type::pairs) {
-    if (!value->is_object())
+    if (!value->is_object() && !value->empty()) // PHP writes an empty map as `[]`, and Go as null
       refuse(name, "must be an object, in braces");
     for (const auto& each : value->items())
       all.push_back(each.key() + "=" +

@@ -93,6 +93,25 @@ def errors_name_the_field(s: Served) -> None:
     must("the error names the limit", detail.startswith("`limits.partitions` "), detail)
 
 
+def empty_filters(s: Served) -> None:
+    """An empty filter, as from an unset variable, must not widen a selection."""
+    publish(s.waybill, "orders", [{"key": "k", "body": "text"}])
+    bury(s.api, BILLING, ["declined"])
+    before = dead_in(s.api, BILLING)
+    purge = ("dlq", "purge", "orders", "--group", "billing", "--why", "nack", "--yes")
+    status, said = s.waybill.try_call(*purge, "--reason", "")
+    must("an empty reason is refused beside another filter", status == 2 and "--reason is empty" in said, said)
+    s.waybill.call(*purge, "--key", "")
+    same("an empty key selects only dead letters without a key", dead_in(s.api, BILLING), before)
+
+
+def empty_limits(s: Served) -> None:
+    s.api.call("PATCH", "/v1/users/shop", body={"limits": {"connections": 9}})
+    nothing: Any
+    for nothing in ({}, [], None):
+        same("the limits stay", s.api.call("PATCH", "/v1/users/shop", body={"limits": nothing})["limits"], {"connections": 9})
+
+
 def bounds_agree(s: Served) -> None:
     """The document's bounds are those that HTTP and the command line enforce, and that the help shows."""
     for method, link, command in (("PUT", "/v1/topics/new", "topic create new"), ("PATCH", BILLING, "group set orders billing"),
@@ -120,7 +139,7 @@ def main() -> None:
             s.waybill.call("group", "set", "orders", group)
         publish(s.waybill, "orders", [{"key": "k", "body": str(i)} for i in range(20)])
         for test in (max_and_most, pattern_and_shape, duration_and_span, permanent_and_for_good, certificates,
-                     monitor_and_look, errors_name_the_field, bounds_agree):
+                     monitor_and_look, errors_name_the_field, empty_filters, empty_limits, bounds_agree):
             test(s)
             say(f"ok: {test.__name__}")
 
