@@ -61,6 +61,7 @@ def each_protocol_is_counted(node: EdgeNode, channel: Channel) -> None:
     for _ in range(2):
         node.post("orders", "a", "b", "c", key="once")
     must("a repeat counts on both sides", node.gateway("http") == {"confirmed": 6, "stored": 6}, node.edges())
+    must("and for no other protocol", node.gateway("native") == {"confirmed": 11, "stored": 11}, node.edges())
     for queue in ("left", "middle", "right"):
         channel.queue_declare(queue, durable=True)
         channel.queue_bind(queue, "amq.fanout")
