@@ -135,8 +135,9 @@ void leave_out_unseen(client_answer& answer, std::span<const grant> grants,
   auto* topics = std::get_if<std::vector<topic_details>>(&answer);
   if (!topics)
     return;
-  std::erase_if(*topics, [grants](const topic_details& each) {
-    return !allows(grants, {need::kind::know, each.name});
+  // The one topic that a call names stays, even if its grant was revoked during the call.
+  std::erase_if(*topics, [grants, &topic](const topic_details& each) {
+    return topic.empty() && !allows(grants, {need::kind::know, each.name});
   });
   for (auto& each : *topics)
     for (auto& partition : each.partitions)
