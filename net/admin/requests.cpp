@@ -35,7 +35,7 @@ argument_list common_topic_arguments(topic_change& r) {
       {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
        &r.retention.age},
       {"retain_bytes", size,
-       "Maximum size per partition: delete the oldest messages, even if unread",
+       "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
        &r.retention.bytes}};
 }
 
@@ -60,9 +60,10 @@ argument_list create_topic_arguments(topic_request& r) {
                  .within(partition_counts)
                  .by_default(std::to_string(r.partitions))
                  .as_option("-p,--partitions"),
-             replicas_argument(r.kept.replicas, "Replicas per partition (3; 1 on a single node)"),
+             replicas_argument(r.kept.replicas,
+                               "Replicas per partition; by default 3, or 1 on a single node"),
              argument{"min_in_sync", count,
-                      "Minimum in-sync replicas needed to confirm a message (2)",
+                      "Minimum in-sync replicas needed to confirm a message; by default 2",
                       &r.kept.min_in_sync}
                  .within(replica_counts),
              argument{"durability", text,
@@ -292,7 +293,7 @@ argument_list adopt_arguments(adoption_wish& r) {
               .list()
               .parsed_by(add_name, "TOPIC=NAME")
               .as_option("--as", "TOPIC=NAME"),
-          replicas_argument(r.replicas, "Replicas per partition (default: as before)")};
+          replicas_argument(r.replicas, "Replicas per partition; by default as before")};
 }
 
 argument_list finalize_arguments(finalize_options& r) {

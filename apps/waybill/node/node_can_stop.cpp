@@ -96,7 +96,7 @@ void add_can_stop_command(command_spec& node, context& c) {
   command
       ->add_option("--http", options->http,
                    "The node's http.listen or http.probe-listen (127.0.0.1:7413)")
-      ->type_name("HOST:PORT");
+      ->type_name("ADDRESS");
   command->footer(
       "Exits with 0 if every partition keeps confirming without the node, and otherwise "
       "with 1. It does not wait for a partition that has only one replica.\n"
