@@ -65,14 +65,38 @@ struct backup_handler {
     });
   }
 
+  /// The flush makes a ZooKeeper server that lags catch up first.
+  void read_catalog() const {
+    when_answered<void>(session.self->request(coordinator(), session.patience(), atom::flush_v,
+                                              std::string{recorded_epochs_prefix}),
+                        [*this](const result<void>& flushed) {
+                          if (!flushed)
+                            session.answer(call, flushed.error());
+                          else if (session.args.node->cluster.is_clustered)
+                            read_epochs();
+                          else
+                            read_records(std::make_shared<catalog_records>(), 0);
+                        });
+  }
+
+  void read_epochs() const {
+    with_records(recorded_epochs_prefix, [*this](const versioned_list& records) {
+      const auto catalog = std::make_shared<catalog_records>();
+      for (const auto& [key, stored] : records)
+        if (const auto record = parse_partition_record(stored.value))
+          catalog->emplace(key, std::to_string(record->current.value));
+      read_records(catalog, 0);
+    });
+  }
+
   /// Adds the records under the prefixes from `next` on.
-  void read_catalog(const std::shared_ptr<catalog_records>& catalog, std::size_t next) const {
+  void read_records(const std::shared_ptr<catalog_records>& catalog, std::size_t next) const {
     if (next < catalog_prefixes.size())
       return with_records(catalog_prefixes[next], [*this, catalog, next](const auto& records) {
         for (const auto& [key, record] : records)
           if (belongs_in_catalog(key))
             catalog->emplace(key, record.value);
-        read_catalog(catalog, next + 1);
+        read_records(catalog, next + 1);
       });
     auto bytes = encode_catalog(*catalog);
     if (bytes.size() > catalog_bytes_max)
@@ -153,7 +177,7 @@ void serve_backup_call(admin_calls& session, call_id call, const backup_call& re
   case backup_call::kind::read_state:
     return handler.read_state(request);
   case backup_call::kind::read_catalog:
-    return handler.read_catalog(std::make_shared<catalog_records>(), 0);
+    return handler.read_catalog();
   case backup_call::kind::note:
     return handler.note(request.note);
   case backup_call::kind::list:

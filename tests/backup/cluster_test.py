@@ -4,6 +4,7 @@ leader has lost.
 
 Example: tests/backup/cluster_test.py --bin build/release/apps
 """
+import json
 import sys
 import tempfile
 from pathlib import Path
@@ -13,6 +14,21 @@ from archives import bases_of, following, has_alarm, must_hold, publish, read_ag
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.local_cluster import LocalCluster  # noqa: E402
+from zookeeper_records import ZooKeeperRecords  # noqa: E402
+
+
+def a_replaced_leader_proves_nothing(cluster: LocalCluster, work: Path) -> None:
+    """An idle leader does not read its record, so it is in the state of one that has missed an election."""
+    cluster.call("topic", "create", "idle")
+    cluster.await_in_sync()
+    records = ZooKeeperRecords(cluster)
+    key = f"partitions/{json.loads(records.get('topics/idle'))['id']}/0"
+    record = json.loads(records.get(key))
+    records.put(key, json.dumps(dict(record, epoch=record["epoch"] + 1)))
+    status, said = cluster.try_call("--timeout", "2s", "backup", "run", work / "doubted")
+    must("the backup claims nothing", status == 1 and "has every message" not in said, said)
+    cluster.call("topic", "delete", "idle", "--yes")
+    say("a leader that has been replaced proves nothing")
 
 
 def main() -> None:
@@ -20,6 +36,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-backup-") as directory, \
             LocalCluster(binaries, Path(directory)) as cluster:
         work = Path(directory)
+        a_replaced_leader_proves_nothing(cluster, work)
         archive = work / "archive"
         cluster.call("topic", "create", "risky", "--replicas", "2", "--min-in-sync", "1")
         partition = cluster.await_in_sync()["risky", 0]

@@ -4,6 +4,7 @@
 Example: tests/backup/node_test.py --bin build/release/apps --kill-at-step build/release/tests/system/libwaybill-kill-at-step.so
 """
 import argparse
+import datetime
 import itertools
 import json
 import os
@@ -184,6 +185,16 @@ def a_dead_backup_is_noticed(s: Scene) -> None:
     until("the alarm ends", lambda: not has_alarm(s.cli, "backup-late", "live"))
 
 
+def a_delayed_report_claims_no_more(s: Scene) -> None:
+    """The command stops the node just before the report, and the node continues two seconds later."""
+    node = s.node.process.pid
+    pause = f"kill -STOP {node}; (sleep 2; kill -CONT {node}) >/dev/null 2>&1 &"
+    (summary,) = s.cli.objects("backup", "run", s.work / "delayed", "--name", "delayed", "--after-each", pause)
+    (listed,) = (each for each in s.cli.objects("backup", "list")[0]["backups"] if each["name"] == "delayed")
+    excess = datetime.datetime.fromisoformat(listed["reached"]) - datetime.datetime.fromisoformat(summary["reached"])
+    must("the cluster records the time that was reached", excess.total_seconds() < 1.5, (summary, listed))
+
+
 def needs_its_grant(s: Scene) -> None:
     def run_as(user: str, *grant: str) -> tuple[int, str]:
         secret = s.work / f"{user}.secret"
@@ -224,7 +235,8 @@ def main() -> None:
         try:
             for case in (holds_everything, damage_is_named, survives_a_kill_at_every_step,
                          a_failing_command_holds_the_backup_back, a_full_disk_leaves_whole_files, a_gap_is_listed,
-                         a_deleted_topic_stays, a_dead_backup_is_noticed, needs_its_grant, needs_a_finalized_cluster):
+                         a_deleted_topic_stays, a_dead_backup_is_noticed, a_delayed_report_claims_no_more,
+                         needs_its_grant, needs_a_finalized_cluster):
                 case(scene)
                 say(case.__name__.replace("_", " "))
             scene.node.stop()

@@ -18,6 +18,9 @@ using catalog_records = std::map<std::string, std::string>;
 /// The cluster's version, topics, users and banned nodes, and AMQP's definitions.
 inline constexpr std::array<std::string_view, 4> catalog_prefixes{"cluster/", "topics/",
                                                                   "security/", "amqp/"};
+/// In a cluster's answer, each partition's key follows with its recorded epoch in decimal. These
+/// are not stored: they show a leader that has been replaced and does not know it yet.
+inline constexpr std::string_view recorded_epochs_prefix = "partitions/";
 /// Of an encoded catalog, which travels in one answer.
 inline constexpr std::size_t catalog_bytes_max = 48u << 20;
 

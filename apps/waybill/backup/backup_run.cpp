@@ -17,6 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 using backup_clock = std::chrono::steady_clock;
 
+constexpr milliseconds default_file_interval = 10s;
 /// Shorter than a file's interval, so that a busy node deletes nothing before it is read.
 constexpr milliseconds round_interval = 1s;
 /// An idle cluster gets an empty file this often, which proves the time reached.
@@ -125,22 +126,27 @@ private:
   void copy_once() {
     copy_round();
     const auto deadline = backup_clock::now() + c_.timeout.value_or(30s);
-    while (!problems_.empty() && backup_clock::now() < deadline && pause(200ms))
+    while (!problems_.empty() && backup_clock::now() < deadline && pause(500ms)) {
+      copier_->expire_catalog();
       copy_round();
+    }
   }
 
   void follow() {
-    const auto every = options_.every.value_or(10s);
+    const auto every = options_.every.value_or(default_file_interval);
     auto next_commit = backup_clock::now();
     do {
+      const bool is_due = backup_clock::now() >= next_commit;
+      if (is_due)
+        copier_->expire_catalog();
       copy_round();
-      if (backup_clock::now() < next_commit || stop_signal::requested())
+      if (!is_due || stop_signal::requested())
         continue;
-      next_commit = backup_clock::now() + every;
+      next_commit = backup_clock::now() +
+                    (problems_.empty() ? every : std::min(every, default_file_interval));
       const auto before = summary_json();
       const bool was_complete = reached_ != wall_time{};
       commit();
-      copier_->expire_catalog();
       if (c_.json_wanted ? summary_json() != before : !was_complete && reached_ != wall_time{})
         answer(c_, summary_json(), summary_text());
     } while (pause(std::min(every, round_interval)));
@@ -168,9 +174,9 @@ private:
       leave_diverged_base(outcome->diverged);
       outcome->problems = {"the new base is not complete yet"};
     }
-    problems_ = std::move(outcome->problems);
-    if (problems_.empty())
+    if (outcome->is_complete())
       copied_ = began;
+    problems_ = std::move(outcome->problems);
   }
 
   void leave_diverged_base(const std::string& why) {

@@ -66,6 +66,10 @@ result<round_outcome> base_copier::copy_round(wall_time now, round_progress& pro
         return copied.error();
       if (!round_.diverged.empty())
         return round_;
+      if (const auto& described = topic.partitions[number];
+          described.unavailable.empty() &&
+          epochs_.is_outdated({topic.id, number}, described.commit))
+        round_.problems.push_back(partition_text(topic.name, number) + " is changing its leader");
       progress.done = done_after;
     }
   return round_;
@@ -79,8 +83,8 @@ result<void> base_copier::unless_fatal(const char* doing, const failure& why) {
 }
 
 result<void> base_copier::update_catalog(topic_list& listed, wall_time now) {
-  const auto catalog = source_.read_catalog();
-  is_catalog_fresh_ = static_cast<bool>(catalog);
+  const auto catalog = source_.read_catalog(&epochs_);
+  round_.has_read_catalog = is_catalog_fresh_ = static_cast<bool>(catalog);
   if (!catalog)
     return unless_fatal("the definitions of topics and users cannot be read", catalog.error());
   catalog_topics_ = names_by_id(*catalog);

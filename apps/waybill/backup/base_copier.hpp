@@ -11,9 +11,16 @@
 namespace waybill::cli {
 
 struct round_outcome {
-  std::vector<std::string> problems{}; ///< none: the base has all that was committed before it
-  std::vector<std::string> events{};   ///< gaps and deleted topics, for people
-  std::string diverged{};              ///< not empty: this base cannot be continued
+  std::vector<std::string> problems{};
+  std::vector<std::string> events{}; ///< gaps and deleted topics, for people
+  std::string diverged{};            ///< not empty: this base cannot be continued
+  bool has_read_catalog = false;
+
+  /// The base has all that was committed before the round. Only the coordinator can confirm that
+  /// the node has listed all topics and their current leaders.
+  [[nodiscard]] bool is_complete() const {
+    return has_read_catalog && problems.empty() && diverged.empty();
+  }
 };
 
 /// Entries of the current round, for a progress line. Any thread.
@@ -56,6 +63,7 @@ private:
   std::map<partition_id, copied_partition> partitions_;
   std::optional<hash128> catalog_hash_;            ///< of the base's newest catalog
   std::map<topic_id, std::string> catalog_topics_; ///< those that are not being deleted
+  recorded_epochs epochs_;
   bool is_catalog_fresh_ = false;
   round_outcome round_;
 };

@@ -1,18 +1,23 @@
 // The client's calls for a backup, with failures as values.
 #include "apps/waybill/backup/cluster_source.hpp"
 
+#include "actors/coordination/cluster_records.hpp"
 #include "net/client/ask.hpp"
 #include "net/client/client.hpp"
 #include "net/model/backups.hpp"
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <filesystem>
 #include <unistd.h>
 
 namespace waybill::cli {
 
 namespace {
+
+constexpr milliseconds note_delay_max{500};
+constexpr int note_attempts_max = 3;
 
 template <class Request>
 result<typename Request::answer> try_ask(client& cluster, Request request) {
@@ -44,6 +49,22 @@ std::string absolute_path(const std::string& path) {
 
 } // namespace
 
+void recorded_epochs::take_from(catalog_records& catalog) {
+  by_key_.clear();
+  for (auto each = catalog.lower_bound(std::string{recorded_epochs_prefix});
+       each != catalog.end() && each->first.starts_with(recorded_epochs_prefix);
+       each = catalog.erase(each)) {
+    const auto& [key, text] = *each;
+    std::from_chars(text.data(), text.data() + text.size(), by_key_[key].value);
+  }
+}
+
+/// A leader that serves has committed the start of its epoch, so its position names that epoch.
+bool recorded_epochs::is_outdated(partition_id partition, const log_position& commit) const {
+  const auto found = by_key_.find(partition_key(partition));
+  return found != by_key_.end() && commit.written < found->second;
+}
+
 result<std::vector<source_topic>> cluster_source::topics() {
   auto listed = try_ask(cluster_, model::list_topics_request{});
   if (!listed)
@@ -63,16 +84,30 @@ result<std::vector<source_topic>> cluster_source::topics() {
   return all;
 }
 
-result<catalog_records> cluster_source::read_catalog() {
+result<catalog_records> cluster_source::read_catalog(recorded_epochs* epochs) {
   const auto bytes = try_ask(cluster_, model::read_catalog_request{});
   if (!bytes)
     return bytes.error();
-  return decode_catalog(bytes->view());
+  auto catalog = decode_catalog(bytes->view());
+  recorded_epochs unused;
+  if (catalog)
+    (epochs ? *epochs : unused).take_from(*catalog);
+  return catalog;
 }
 
+/// The node subtracts the lag from the time of arrival. A note that had to wait, as for a
+/// connection, has therefore claimed too much, and is corrected at once.
 result<void> cluster_source::note(const backup_note& note) {
-  if (const auto noted = try_ask(cluster_, model::note_backup_request{note}); !noted)
-    return noted.error();
+  auto current = note;
+  for (int attempt = 0; attempt < note_attempts_max; ++attempt) {
+    const auto began = std::chrono::steady_clock::now();
+    if (const auto noted = try_ask(cluster_, model::note_backup_request{current}); !noted)
+      return noted.error();
+    const auto delay = std::chrono::ceil<milliseconds>(std::chrono::steady_clock::now() - began);
+    if (note.lag.count() < 0 || delay <= note_delay_max)
+      break;
+    current.lag += delay;
+  }
   return {};
 }
 

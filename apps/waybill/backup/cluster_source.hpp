@@ -24,6 +24,19 @@ struct source_topic {
   std::vector<source_partition> partitions; ///< by number
 };
 
+/// The epochs that the coordinator has recorded for the partitions. Empty for a single node.
+class recorded_epochs {
+public:
+  /// Moves them out of a node's answer.
+  void take_from(catalog_records& catalog);
+  /// Whether a later leader was elected than the one that has described this commit position. If
+  /// not, the position covers everything that was committed before both were read.
+  [[nodiscard]] bool is_outdated(partition_id partition, const log_position& commit) const;
+
+private:
+  std::map<std::string, epoch> by_key_;
+};
+
 /// Calls block for at most the client's call timeout, and never throw. One thread at a time.
 /// All @errors `not_allowed`: the grant `backup` is missing; `version_unsupported`: the cluster is
 /// not finalized; and those of any administrative call.
@@ -32,10 +45,12 @@ public:
   /// @param cluster outlives this
   explicit cluster_source(client& cluster) : cluster_{cluster} {}
 
-  /// Every message that was committed before this call is at or before these positions.
+  /// Every message that was committed before this call is at or before these positions, unless a
+  /// leader has just been replaced, or the node has not heard of a new topic. The catalog tells.
   [[nodiscard]] result<std::vector<source_topic>> topics();
   /// Needs the coordinator. Read it after `topics`, so that it has their records.
-  [[nodiscard]] result<catalog_records> read_catalog();
+  /// @param epochs replaced on success; may be null
+  [[nodiscard]] result<catalog_records> read_catalog(recorded_epochs* epochs = nullptr);
   /// Needs the coordinator. Call it about every `note_interval`.
   [[nodiscard]] result<void> note(const backup_note& note);
   static constexpr milliseconds note_interval{10'000};
