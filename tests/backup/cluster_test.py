@@ -65,8 +65,9 @@ def main() -> None:
         until("a leader is forced", lambda: cluster.try_call("partition", "force-leader", "risky", "0", first,
                                                              "--yes-lose-data")[0] == 0)
         new = publish(cluster, "risky", 10, work / "new")
-        cluster.call("backup", "run", archive, "--name", "site", "--keep", "1")
-        must("the old base stays beside a new one", len(bases_of(archive)) == 2, bases_of(archive))
+        cluster.call("backup", "run", archive, "--name", "site", "--keep", "1", "--base-every", "1s")
+        must("the old base stays beside a new one, although it was due to be replaced",
+             len(bases_of(archive)) == 2, bases_of(archive))
         must_hold(cluster, archive, kept, lost, new)
         must("only the old base has what was lost",
              verdicts(cluster, bases_of(archive)[1], lost) <= {"different", "not-in-backup"})

@@ -133,6 +133,18 @@ def a_failing_command_holds_the_backup_back(s: Scene) -> None:
     must("the old base goes once it succeeds", len(bases_of(archive)) == 1 and not Path("injected").exists())
 
 
+def a_base_ends_where_the_next_begins(s: Scene) -> None:
+    archive = s.work / "rotated"
+    s.back_up(archive)
+    between = publish(s.cli, "orders", 10, s.work / "between")
+    s.back_up(archive, "--new-base")
+    old, new = bases_of(archive)
+    must_hold(s.cli, old, between)
+    must_hold(s.cli, new, between)
+    until("--base-every starts one", lambda: s.cli.call("backup", "run", archive, "--name", "test", "--base-every", "1s")
+          and len(bases_of(archive)) == 3)
+
+
 def a_full_disk_leaves_whole_files(s: Scene) -> None:
     small = s.work / "small"
     small.mkdir()
@@ -234,8 +246,9 @@ def main() -> None:
         scene.node.start()
         try:
             for case in (holds_everything, damage_is_named, survives_a_kill_at_every_step,
-                         a_failing_command_holds_the_backup_back, a_full_disk_leaves_whole_files, a_gap_is_listed,
-                         a_deleted_topic_stays, a_dead_backup_is_noticed, a_delayed_report_claims_no_more,
+                         a_failing_command_holds_the_backup_back, a_base_ends_where_the_next_begins,
+                         a_full_disk_leaves_whole_files, a_gap_is_listed, a_deleted_topic_stays,
+                         a_dead_backup_is_noticed, a_delayed_report_claims_no_more,
                          needs_its_grant, needs_a_finalized_cluster):
                 case(scene)
                 say(case.__name__.replace("_", " "))

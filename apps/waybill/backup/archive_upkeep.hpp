@@ -10,9 +10,6 @@
 
 namespace waybill::cli {
 
-/// In a base's folder: the base ended because the cluster lost entries that it has.
-inline constexpr const char* diverged_marker = "DIVERGED";
-
 /// Runs the command for each file that it has not yet succeeded for, the oldest first. A crash
 /// repeats at most one file. The names are in the command's environment.
 /// @errors `internal`: the command failed; `stopping`; those of writing a marker

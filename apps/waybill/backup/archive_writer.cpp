@@ -85,6 +85,11 @@ result<void> write_marker(const fs::path& base, const char* marker, std::uint64_
   return {}; // a marker that a power cut takes back is merely older
 }
 
+result<void> mark_diverged(const fs::path& base, std::uint64_t number) {
+  const auto written = write_marker(base, diverged_marker, number);
+  return written ? sync_folder(base) : written;
+}
+
 result<void> remove_base(const fs::path& base) {
   const auto removed = base.parent_path() / removed_base_name;
   std::error_code error;

@@ -11,12 +11,17 @@
 
 namespace waybill::cli {
 
+/// In a base's folder: the base ended because the cluster lost entries that it has.
+inline constexpr const char* diverged_marker = "DIVERGED";
+
 /// Creates the directory if it is missing, and locks it until the descriptor is closed.
 /// @errors `directory_held`: another process writes there; `storage_failed`, `disk_full`
 [[nodiscard]] result<descriptor> lock_archive(const std::filesystem::path& archive);
 /// Replaces a marker of the base, which `read_marker` reads. @errors as the writer's
 [[nodiscard]] result<void> write_marker(const std::filesystem::path& base, const char* marker,
                                         std::uint64_t number);
+/// Writes `diverged_marker`, which a power cut must not take back. @errors likewise
+[[nodiscard]] result<void> mark_diverged(const std::filesystem::path& base, std::uint64_t number);
 /// Removes a base as a whole: a crash leaves no part of it under its name. @errors likewise
 [[nodiscard]] result<void> remove_base(const std::filesystem::path& base);
 

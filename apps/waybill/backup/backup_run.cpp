@@ -80,9 +80,11 @@ private:
       }
       if (!loaded)
         c_.err.note(sentence(loaded.error().detail) + " Starting a new base.");
-      if (!loaded || options_.new_base || read_marker(bases->back(), diverged_marker) > 0)
+      if (!loaded || (options_.new_base && index.reached == wall_time{}) ||
+          read_marker(bases->back(), diverged_marker) > 0)
         return begin_base(index.last, bases->back().filename());
       open_base(bases->back(), index);
+      is_last_round_ = options_.new_base;
       return;
     }
     begin_base({}, {});
@@ -105,17 +107,16 @@ private:
     copier_.emplace(source_, folder, index);
     base_started_ = index.started;
     copied_ = in_base_ = index.reached;
-    has_removed_old_ = false;
+    has_removed_old_ = is_last_round_ = false;
     uploaded_file_ = copier_->writer().last();
     copier_->writer().after_section = [this](const archive_section& section) {
       return after_section(section);
     };
   }
 
+  /// @pre the last file of the current base is finished
   void next_base() {
-    auto& writer = copier_->writer();
-    if (writer.has_unfinished_file())
-      finish_file();
+    const auto& writer = copier_->writer();
     const auto last = writer.last();
     begin_base(last, writer.folder().filename());
   }
@@ -159,13 +160,25 @@ private:
     return !stop_signal::requested();
   }
 
+  /// A base is brought up to date before the next begins. Only that shows whether it has entries
+  /// which the cluster has lost, and which --keep must not remove.
   void copy_round() {
+    const bool is_complete = copy_into_base();
+    const bool is_old = in_base_ != wall_time{} &&
+                        backup_time() - base_started_ >= options_.base_every.value_or(7 * 24h);
+    if (stop_signal::requested() || !(is_last_round_ || (is_complete && is_old)))
+      return;
+    finish_file();
+    next_base();
+    copy_into_base();
+  }
+
+  /// @returns whether the round was complete
+  bool copy_into_base() {
     const auto began = backup_time();
-    if (in_base_ != wall_time{} && began - base_started_ >= options_.base_every.value_or(7 * 24h))
-      next_base();
     auto outcome = copier_->copy_round(began, progress_);
     if (!outcome && outcome.error().code == ec::stopping)
-      return;
+      return false;
     if (!outcome)
       throw client_error{outcome.error()};
     for (const auto& event : outcome->events)
@@ -174,15 +187,17 @@ private:
       leave_diverged_base(outcome->diverged);
       outcome->problems = {"the new base is not complete yet"};
     }
-    if (outcome->is_complete())
+    const bool is_complete = outcome->is_complete();
+    if (is_complete)
       copied_ = began;
     problems_ = std::move(outcome->problems);
+    return is_complete;
   }
 
   void leave_diverged_base(const std::string& why) {
     finish_file();
     const auto& writer = copier_->writer();
-    must_succeed(write_marker(writer.folder(), diverged_marker, writer.last().number));
+    must_succeed(mark_diverged(writer.folder(), writer.last().number));
     c_.err.note(sentence(why) + " Starting a new base. `" + writer.folder().string() +
                 "` may hold messages that the cluster has lost, so --keep will not remove it.");
     diverged_ = why;
@@ -315,6 +330,7 @@ private:
   wall_time reached_{};
   file_link uploaded_file_;
   bool has_removed_old_ = false;
+  bool is_last_round_ = false; ///< of this base, because of --new-base
   bool is_noted_ = true;
   std::string diverged_; ///< until the cluster has recorded it
   std::string upload_problem_;
