@@ -207,6 +207,18 @@ def a_delayed_report_claims_no_more(s: Scene) -> None:
     must("the cluster records the time that was reached", excess.total_seconds() < 1.5, (summary, listed))
 
 
+def mistakes_are_refused(s: Scene) -> None:
+    cases: list[tuple[tuple[programs.Word, ...], str]] = [
+        ((s.orders,), "is a file"), ((s.work / "data",), "is a node's data directory"),
+        ((bases_of(s.archive)[0],), "name the directory above it"),
+        ((s.archive, "--after-each", ""), "must not be empty"), ((s.archive, "--late-after", "9999d"), "10 years")]
+    for words, why in cases:
+        status, said = s.cli.try_call("backup", "run", *words)
+        must(f"it says: {why}", status != 0 and why in said, said)
+    printed = s.cli.call("backup", "run", s.archive, "--name", "test", "--json", "--after-each", "echo uploaded")
+    must("the command's output does not spoil the JSON", "uploaded" not in printed, printed)
+
+
 def needs_its_grant(s: Scene) -> None:
     def run_as(user: str, *grant: str) -> tuple[int, str]:
         secret = s.work / f"{user}.secret"
@@ -248,7 +260,7 @@ def main() -> None:
             for case in (holds_everything, damage_is_named, survives_a_kill_at_every_step,
                          a_failing_command_holds_the_backup_back, a_base_ends_where_the_next_begins,
                          a_full_disk_leaves_whole_files, a_gap_is_listed, a_deleted_topic_stays,
-                         a_dead_backup_is_noticed, a_delayed_report_claims_no_more,
+                         a_dead_backup_is_noticed, a_delayed_report_claims_no_more, mistakes_are_refused,
                          needs_its_grant, needs_a_finalized_cluster):
                 case(scene)
                 say(case.__name__.replace("_", " "))

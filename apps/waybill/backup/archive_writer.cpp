@@ -42,6 +42,18 @@ result<void> make_private_folder(const fs::path& folder) {
   return sync_folder(folder / "..");
 }
 
+/// Null: the path may hold an archive.
+const char* objection_to_archive(const fs::path& path) {
+  std::error_code error; // creating the directory or its lock reports it
+  if (fs::is_regular_file(path, error))
+    return "is a file: name a directory for the backup";
+  if (fs::exists(path / "FORMAT", error))
+    return "is a node's data directory: name another directory for the backup";
+  if (fs::exists(path / archive_file_name(1), error))
+    return "is one base of a backup: name the directory above it";
+  return nullptr;
+}
+
 descriptor create_private_file(const fs::path& path) {
   return descriptor{
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600)};
@@ -60,6 +72,8 @@ bool write_all(const descriptor& file, std::string_view bytes) {
 } // namespace
 
 result<descriptor> lock_archive(const fs::path& archive) {
+  if (const auto* const why = objection_to_archive(archive))
+    return failure{ec::bad_argument, "`" + archive.string() + "` " + why};
   if (std::error_code error; !fs::is_directory(archive, error))
     if (auto made = make_private_folder(archive); !made)
       return made.error();

@@ -15,7 +15,8 @@ namespace waybill::cli {
 inline constexpr const char* diverged_marker = "DIVERGED";
 
 /// Creates the directory if it is missing, and locks it until the descriptor is closed.
-/// @errors `directory_held`: another process writes there; `storage_failed`, `disk_full`
+/// @errors `directory_held`: another process writes there; `bad_argument`: it is a file, a base or
+/// a data directory; `storage_failed`, `disk_full`
 [[nodiscard]] result<descriptor> lock_archive(const std::filesystem::path& archive);
 /// Replaces a marker of the base, which `read_marker` reads. @errors as the writer's
 [[nodiscard]] result<void> write_marker(const std::filesystem::path& base, const char* marker,

@@ -175,6 +175,8 @@ private:
 
   /// @returns whether the round was complete
   bool copy_into_base() {
+    if (stop_signal::requested())
+      return false;
     const auto began = backup_time();
     auto outcome = copier_->copy_round(began, progress_);
     if (!outcome && outcome.error().code == ec::stopping)
@@ -227,8 +229,9 @@ private:
     uploaded_file_ = copier_->writer().last();
     if (options_.after_each.empty())
       return;
-    const auto ran =
-        run_after_each(archive_, {options_.after_each, options_.after_each_timeout.value_or(1h)});
+    // Standard output may be JSON.
+    const auto ran = run_after_each(
+        archive_, {"exec >&2; " + options_.after_each, options_.after_each_timeout.value_or(1h)});
     upload_problem_ = ran ? std::string{} : ran.error().detail;
   }
 
@@ -263,6 +266,8 @@ private:
 
   /// The backup is good without the note; the nodes raise an alarm if it stays away.
   void send_note() {
+    if (stop_signal::requested() && !is_noted_) // it would only wait for the cluster again
+      return;
     const auto noted = source_.note(
         {.name = options_.name.empty() ? default_backup_name(options_.directory) : options_.name,
          .lag = reached_ == wall_time{} ? -1ms : std::max(0ms, backup_time() - reached_),
@@ -272,7 +277,8 @@ private:
          .diverged = diverged_});
     if (noted)
       diverged_.clear();
-    else if (noted.error().code == ec::version_unsupported || noted.error().code == ec::not_allowed)
+    else if (const auto code = noted.error().code;
+             code == ec::version_unsupported || code == ec::not_allowed || code == ec::bad_argument)
       throw client_error{noted.error()};
     if (std::exchange(is_noted_, static_cast<bool>(noted)) && !noted)
       c_.err.note(sentence("the cluster has not recorded this backup: " + noted.error().detail));

@@ -23,8 +23,8 @@ a running cluster. The first run writes a base, which is a full backup; later ru
 An interrupted run is continued by the next one. Needs the grant `backup`.
 
 The command of --after-each gets the file in WAYBILL_BACKUP_FILE, the directory in
-WAYBILL_BACKUP_DIR, and the file's path below it in WAYBILL_BACKUP_PATH. If it fails, it is run
-again later, and the backup does not count until it succeeds.
+WAYBILL_BACKUP_DIR, and the file's path below it in WAYBILL_BACKUP_PATH. Its output goes to
+standard error. If it fails, it is run again later, and the backup does not count until it succeeds.
 
 Exit status: 0 the backup has every message that was confirmed when the command started, or
 --follow was stopped; 1 otherwise, such as when a partition has no leader for --timeout.)";
@@ -49,12 +49,17 @@ otherwise.)";
 void add_backup_run(command_spec& all, context& c) {
   auto* command = all.add_subcommand("run", "Back up a running cluster into a directory");
   auto options = std::make_shared<backup_options>();
-  command->add_option("DIR", options->directory, "The backup's directory; created if missing")
+  command
+      ->add_option("DIR", options->directory,
+                   "The backup's directory; created if its parent exists")
       ->required();
   auto* follow = command->add_flag("-f,--follow", options->follow, "Keep running until stopped");
   add_duration(*command, "--every", options->every, "Write a file this often (10s)")->needs(follow);
   command->add_option("--after-each", options->after_each, "Shell command to run for each new file")
-      ->type_name("COMMAND");
+      ->type_name("COMMAND")
+      ->check([](const std::string& text) { // as from a script's unset variable
+        return std::string{text.empty() ? "must not be empty" : ""};
+      });
   add_duration(*command, "--after-each-timeout", options->after_each_timeout,
                "Kill that command after this long (1h)");
   add_duration(*command, "--base-every", options->base_every,
