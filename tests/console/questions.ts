@@ -211,6 +211,15 @@ export const questions: Tests = {
     await until("the topic is gone", async () => !(await depot.bash("waybill topic list")).includes("trial"));
   },
 
+  async "is the backup up to date"({ page, depot }) {
+    await depot.bash("waybill backup run backup --name nightly");
+    await depot.bash("waybill backup run backup --name stopped --late-after 1ms");
+    await toScreen(page, "Nodes");
+    await sees(row(page, "nightly"), /backup .*up to date/);
+    await sees(row(page, "stopped"), /backup .*late/);
+    await depot.bash("waybill backup forget nightly && waybill backup forget stopped");
+  },
+
   async "can I restart this one"({ page }) {
     await toScreen(page, "Nodes");
     await sees(row(page, "node 2"), /up ✓ safe to restart [\d.]+ % [\d.,]+ MiB \d+ \d+ % used/);
