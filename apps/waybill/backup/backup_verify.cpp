@@ -151,7 +151,7 @@ private:
       text += " `" + options_.receipts + "` contains no receipt.";
     answer(c_,
            {{"ok", is_good},
-            {"faults", faults_},
+            {"fault_count", faults_},
             {"reached", time_or_null(reached_)},
             {"verified", proved_},
             {"not_verified", asked_ - proved_}},
