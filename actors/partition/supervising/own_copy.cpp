@@ -288,6 +288,8 @@ void own_copy::count() {
 }
 
 void own_copy::await_leader() {
+  if (const auto* const led = all_.leaders.find(id_)) // announced before the topic was known here
+    return has_leader(led->node);
   if (!scope_.is_clustered() || leaderless_since_)
     return;
   leaderless_since_ = scope_.now().steady;

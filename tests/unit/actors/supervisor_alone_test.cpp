@@ -39,6 +39,22 @@ struct leading_node : dummy {
   log_index stored;
 };
 
+/// An admin session. `create` makes it ask for a topic.
+struct topic_creator : dummy {
+  explicit topic_creator(stage& on) {
+    spawn<caf::reacts_to<atom::create>>(on.system, [this](auto self) {
+      return std::tuple{[this, self](atom::create) {
+        self->request(supervisor, caf::infinite, atom::create_v, std::string{"returns"},
+                      topic_wish{.replicas = 2})
+            .then([this](done) { has_succeeded = true; });
+      }};
+    });
+  }
+
+  partition_supervisor_actor supervisor;
+  bool has_succeeded = false;
+};
+
 /// The node's replica is in sync, and has followed the other node's leader for a minute.
 struct supervisor_stage : stage {
   supervisor_stage() {
@@ -123,6 +139,25 @@ TEST_CASE("the promise on disk comes after the claim has won, and before the fir
   const auto claimed = s.coordinator.only_proposal().current;
   CHECK(s.node->data->promised(orders) == claimed);
   CHECK(s.node->data->current(orders)->last.written == claimed);
+}
+
+TEST_CASE("a topic's creation is answered if its leader is announced before its record") {
+  supervisor_stage s;
+  auto& creator = s.add<topic_creator>();
+  creator.supervisor = s.supervisor;
+  s.coordinator.holds = true;
+  s.send(creator.handle, atom::create_v);
+  s.send(s.coordinator.handle, atom::flush_v); // the partition's record; the topic's is held
+  const auto topic = parse_topic_record(s.coordinator.proposed.back());
+  REQUIRE(topic);
+  const partition_id created{topic->id, 0};
+  s.coordinator.records.erase(partition_key(created)); // the dummy disk has no second replica
+
+  s.send(s.supervisor, atom::leads_v, there.node,
+         std::vector<led_partition>{{created, epoch{1}, s.other.as<caf::strong_actor_ptr>()}});
+  CHECK_FALSE(creator.has_succeeded);
+  s.release(s.coordinator);
+  CHECK(creator.has_succeeded);
 }
 
 } // namespace waybill::test::alone
