@@ -13,6 +13,7 @@ constexpr std::size_t request_bytes_before_login = 16u << 10, read_bytes_usual =
 constexpr std::size_t unwritten_bytes_max = 256u << 10;
 constexpr std::uint64_t consumer_credit_bytes = 4u << 20;
 constexpr std::uint64_t pending_call_bytes = 512; ///< what a call costs beside its message
+constexpr std::uint64_t expired_tags_max = 10'000;
 constexpr milliseconds close_timeout{60'000};
 
 class custom_connection final : public connection, private protocol_connection {
@@ -264,6 +265,19 @@ private:
       if (each->request.on_end)
         each->request.on_end(*each->ended_by);
       consumers_.erase(each);
+    }
+    forget_oldest_tags();
+  }
+
+  /// Only expired leases can exceed the prefetch. A client that never settles would add them for
+  /// ever.
+  void forget_oldest_tags() {
+    std::uint64_t most = expired_tags_max;
+    for (const auto& each : consumers_)
+      most += each.request.prefetch;
+    for (; leases_.size() > most; leases_.erase(leases_.begin())) {
+      const auto& [from, partition, offset] = leases_.begin()->second;
+      from->tags.erase({partition, offset});
     }
   }
 
