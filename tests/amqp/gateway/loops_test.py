@@ -7,6 +7,8 @@ import argparse
 import contextlib
 import pathlib
 import re
+import socket
+import struct
 import sys
 import tempfile
 import urllib.request
@@ -19,6 +21,7 @@ import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from clients import AmqpNode, bodies_of, confirming, connect, exists, refused  # noqa: E402
+from support import bare_amqp  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.programs import free_port  # noqa: E402
 
@@ -172,17 +175,63 @@ def a_user_is_one_user_on_all_loops(node: AmqpNode, user: str) -> None:
         connection.close()
 
 
+def clients_vanish_between_any_two_steps(node: AmqpNode, name: str) -> None:
+    """Each sends a whole conversation at once, reads some of the answers, and resets its connection."""
+    def vanish(queue: str, answers: int) -> None:
+        client = bare_amqp.Connection(int(node.address.rsplit(":", 1)[1]))
+        client.queue = queue
+        named = bytes(2) + bare_amqp.short(queue)
+        client.socket.sendall(b"".join(bare_amqp.method_frame(*each) for each in (
+            ((85, 10), b"\0"),  # confirm.select
+            ((50, 10), named + b"\x02" + bare_amqp.NO_TABLE),  # queue.declare
+            ((50, 20), named + bare_amqp.short("amq.direct") + bare_amqp.short(queue) + b"\0" + bare_amqp.NO_TABLE),  # bind
+            ((60, 20), named + bare_amqp.short("c") + b"\0" + bare_amqp.NO_TABLE))))  # basic.consume
+        client.publish([b"abandoned"] * 20)
+        for _ in range(answers):
+            client.next_payload()
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        client.close()
+
+    queues = [f"{name}.{number}" for number in range(3 * LOOPS)]
+    at_once([partial(vanish, queue, number % 6) for number, queue in enumerate(queues)])
+    with connect(node.address) as connection:
+        channel = confirming(connection)
+        for queue in queues:
+            channel.queue_declare(queue, durable=True)
+            channel.basic_publish("", queue, "later")
+            until("the next client can use the queue", lambda: "later" in bodies_of(channel, queue))
+
+
 def a_stop_reaches_every_loop(node: AmqpNode) -> None:
+    def publish_until_stopped(queue: str) -> None:
+        channel = confirming(connect(node.address))
+        channel.queue_declare(queue, durable=True)
+        with contextlib.suppress(pika.exceptions.AMQPError):
+            while True:
+                channel.basic_publish("", queue, str(len(confirmed[queue])))
+                confirmed[queue].append(str(len(confirmed[queue])))
+
+    def stop() -> None:
+        try:
+            until("every publisher has confirms", lambda: all(confirmed.values()))
+        finally:
+            node.stop()
+
+    confirmed: dict[str, list[str]] = {f"stopped.{number}": [] for number in range(LOOPS)}
     connections = [connect(node.address) for _ in range(2 * LOOPS)]
     for each in connections:
         each.channel().basic_consume(each.channel().queue_declare("", exclusive=True).method.queue, print)
-    node.stop()
+    at_once([stop, *(partial(publish_until_stopped, queue) for queue in confirmed)])
     for each in connections:
         try:
             until("the connection ends", lambda: each.process_data_events(0.01))
         except pika.exceptions.ConnectionClosedByBroker as closed:
             must("its client is told to go elsewhere", closed.reply_code == 320, closed)
     node.begin()
+    with connect(node.address) as connection:
+        for queue, bodies in confirmed.items():
+            stored = bodies_of(connection.channel(), queue)
+            must("what was confirmed before the stop is stored", stored[:len(bodies)] == bodies, stored)
 
 
 def main() -> None:
@@ -191,9 +240,11 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=1, help="how often all scenes run, side by side after the first")
     options = parser.parse_args()
     scenes = (all_protocols_publish_and_consume_at_once, a_declaration_holds_on_every_loop_at_once,
-              temporary_queues_follow_their_clients, replies_cross_loops, a_user_is_one_user_on_all_loops)
+              temporary_queues_follow_their_clients, replies_cross_loops, clients_vanish_between_any_two_steps,
+              a_user_is_one_user_on_all_loops)
     with tempfile.TemporaryDirectory(prefix="waybill-loops-") as folder, \
             AmqpNode(options.bin, pathlib.Path(folder), f"--net.loops={LOOPS}", f"--http.listen={HTTP}") as node:
+        node.waybill.call("user", "add", "anonymous", "--administer")  # `guest` stays welcome beside named users
         for number, scene in enumerate((connections_are_spread, *scenes)):
             scene(node, f"first{number}")
             say(scene.__name__.replace("_", " "))
