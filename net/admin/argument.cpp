@@ -40,8 +40,12 @@ std::string store_text(const argument& row, const std::string& text,
   if (row.type == value_type::name && !is_valid_name(text))
     return "`" + printable(text, 80) +
            "` is not a valid name: use 1 to 128 of a-z A-Z 0-9 . _ -, not beginning with a dot";
-  if (!row.choices.empty() && !contains(row.choices, text))
-    return must_be("one of " + joined(row.choices, ", "), text);
+  if (!row.choices.empty() && !contains(row.choices, text)) {
+    auto choices = joined(row.choices, ", ");
+    if (const auto last = choices.rfind(','); last != std::string::npos)
+      choices.replace(last, 1, " or");
+    return must_be(choices, text);
+  }
   if (const auto* is_second = std::get_if<bool*>(&target))
     **is_second = text == row.choices.at(1);
   else if (const auto* list = std::get_if<std::vector<std::string>*>(&target))
