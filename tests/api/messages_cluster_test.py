@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Publishing with keys and consuming, each request at another node, while a leader is killed: nothing is lost or doubled."""
+"""Publishing and consuming, each request at another node, while a leader is killed: nothing is lost or doubled."""
 import concurrent.futures
 import http.client
 import itertools
@@ -9,6 +9,7 @@ import time
 from typing import Any, Callable, Optional
 
 from nodes import Api, Three, a_cluster, parse_bin
+from plain_publishes import PlainPublishes
 from support.checks import must, say, until
 
 ORDERS = "/v1/topics/orders/"
@@ -24,6 +25,7 @@ class Clients:
         self.bodies: dict[str, str] = {}  # by id, as they were taken
         self.acknowledged: set[str] = set()
         self.repeats = 0
+        self.plain = PlainPublishes("plain")
 
     def post(self, link: str, query: dict[str, Any], body: Any = None, headers: Optional[dict[str, str]] = None) -> Any:
         deadline = time.monotonic() + 90
@@ -43,6 +45,9 @@ class Clients:
         must("a request is confirmed in the end", "code" not in told, told)
         must("a repeat has the first receipts", self.receipts.setdefault(name, told["receipts"]) == told["receipts"], told)
         return told
+
+    def publish_plain(self) -> None:
+        self.plain.send(self.nodes[next(self.turn) % len(self.nodes)])
 
     def consume(self) -> None:
         settled_before = set(self.acknowledged)
@@ -75,8 +80,8 @@ def work_through_a_kill(three: Three, clients: Clients, held: Callable[[], None]
         enough = len(clients.receipts) + 40
         until("requests are confirmed", lambda: len(clients.receipts) >= enough or ending.is_set())
 
-    with concurrent.futures.ThreadPoolExecutor(4) as pool:
-        steps = (lambda: clients.publish(f"r{next(numbers)}"), clients.consume)
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        steps = (lambda: clients.publish(f"r{next(numbers)}"), clients.consume, clients.publish_plain)
         working = [pool.submit(again_and_again, step) for step in steps * 2]
         try:
             publish_more()
@@ -90,7 +95,7 @@ def work_through_a_kill(three: Three, clients: Clients, held: Callable[[], None]
 
 def main() -> None:
     with a_cluster(parse_bin(__doc__)) as three:
-        for topic in ("orders", "side"):
+        for topic in ("orders", "side", "plain"):
             three.waybill.call("topic", "create", topic, "--partitions", "3")
         three.waybill.call("group", "set", "orders", "billing", "--delay", "0")
         nodes = {name: three.api(name) for name in three.nodes()}
@@ -120,6 +125,7 @@ def main() -> None:
         until("every message is acknowledged", all_settled)
         must("exactly what has a receipt was delivered", clients.bodies == sent, set(clients.bodies.items()) ^ set(sent.items()))
         until("the books balance", lambda: three.waybill.audit()[0] == 0)
+        clients.plain.check(three.waybill)
         say(json.dumps({"messages": len(sent), "tries repeated": clients.repeats, "acks answered": len(clients.acknowledged)}))
 
 

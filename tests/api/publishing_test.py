@@ -9,6 +9,7 @@ import time
 from typing import Any, Optional
 
 from nodes import Api, Served, a_node, parse_bin
+from plain_publishes import NO_RESPONSE, PlainPublishes
 from support.checks import must, say, until
 
 MANUAL = pathlib.Path(__file__).resolve().parent.parent.parent / "docs" / "http.md"
@@ -188,11 +189,32 @@ def users_are_kept_apart(served: Served) -> None:
     must("a receipt waits for the user's bytes a second", time.monotonic() - began >= 0.45)
 
 
+def outcomes_hold_when_the_node_stops(served: Served) -> None:
+    served.waybill.call("topic", "create", "stopped", "--partitions", "2")
+    plain = PlainPublishes("stopped")
+
+    def send_until_stopped() -> None:
+        while plain.send(served.api) != NO_RESPONSE:
+            pass
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        senders = [pool.submit(send_until_stopped) for _ in range(8)]
+        try:
+            until("requests are answered", lambda: len(plain.outcomes) >= 100)
+        finally:
+            served.node.stop()
+        for each in senders:
+            each.result()
+    served.start_again()
+    plain.check(served.waybill)
+
+
 def main() -> None:
     with a_node(parse_bin(__doc__), "--delivery.timed-max=2") as served:
         for story in (the_manual_works, bodies_arrive_as_they_were_sent, bad_requests_take_nothing,
                       repeats_get_the_first_receipts, a_trace_context_is_passed_on, blank_lines_are_noted,
-                      a_refusing_partition_is_told, a_replaced_topic_gets_the_next_message, users_are_kept_apart):
+                      a_refusing_partition_is_told, a_replaced_topic_gets_the_next_message, users_are_kept_apart,
+                      outcomes_hold_when_the_node_stops):
             story(served)
             say(story.__name__.replace("_", " "))
         must("the books balance", served.waybill.audit()[0] == 0)
