@@ -43,13 +43,16 @@ public:
     lead().served().groups(lead().now()).set("g", policy, [&](const auto&) { is_set = true; });
     until([&] { return is_set; });
   }
-  ec publish(std::size_t bytes = 10) {
+  /// @param when_open is called between the producer's opening and its batch
+  ec publish(std::size_t bytes = 10, const std::function<void()>& when_open = {}) {
     const auto name = "producer-" + std::to_string(++names_);
     std::optional<result<opened_here>> opened;
     lead().open({name, 1, true}, [&](const result<opened_here>& how) { opened.emplace(how); });
     until([&] { return opened.has_value(); });
     if (!*opened)
       return opened->error().code;
+    if (when_open)
+      when_open();
     const auto text = name + std::string(bytes, '.');
     h.s.eyes.sends(text);
     const auto batch = batch_of({text});
@@ -246,6 +249,17 @@ TEST_CASE("a rejected message waits while the disk is full, and dies when there 
   c.check_letters_everywhere(1);
   CHECK(c.letters_at(c.leader_node()).at(0).why == failed_because::nack);
   CHECK(c.letters_at(c.leader_node()).at(0).attempts == 1);
+}
+
+TEST_CASE("a batch that only the leader's disk refuses is not reported as not stored",
+          "[stories][room]") {
+  scripted_cluster c;
+  auto& first = c.leader_node();
+  const auto answer = c.publish(10, [&] { first.disk->is_full = c.h.s.was_disk_full = true; });
+  first.crash();
+  REQUIRE(c.consume(settle_kind::ack)); // the next leader has committed it
+  CHECK(answer != ec::none);
+  CHECK_FALSE(is_surely_not_taken(answer));
 }
 
 TEST_CASE("a follower whose disk is too small for a backlog joins again once that is acknowledged",

@@ -133,10 +133,13 @@ void leader::write() {
 }
 
 void leader::stored(const result<log_index>& up_to) {
-  if (!up_to) // after a failed sync nobody knows what is on the disk: it is never tried again
-    return step_down(up_to.error());
   if (has_ended())
     return;
+  // `disk_full` tells a client that nothing was stored, but a follower may have the entries.
+  if (!up_to && up_to.error().code == ec::disk_full && followers_.all().empty())
+    return end(up_to.error(), up_to.error());
+  if (!up_to) // after a failed sync nobody knows what is on the disk: it is never tried again
+    return step_down(up_to.error());
   const bool moved = commits_->stored(*up_to);
   tell(&leader_observer::stored, *up_to);
   if (moved)
@@ -381,8 +384,8 @@ void leader::stop_if_idle() {
 }
 
 void leader::step_down(const failure& why) {
-  const bool is_for_clients = why.code == ec::storage_failed || why.code == ec::stopping ||
-                              why.code == ec::disk_full || why.code == ec::unknown_topic;
+  const bool is_for_clients =
+      why.code == ec::storage_failed || why.code == ec::stopping || why.code == ec::unknown_topic;
   if (!has_ended())
     end({is_for_clients ? why.code : ec::not_leader, why.detail}, why);
 }
