@@ -55,13 +55,11 @@ TEST_CASE("the help of every command fits a terminal of 80 columns", "[help]") {
 
 TEST_CASE("a letter for an option means the same in every command", "[help]") {
   context c;
-  CLI::App app{summary, "waybill"};
-  add_all_commands(app, c);
   const std::map<std::string, words> meanings{
       {"h", {"help"}},   {"V", {"version"}}, {"s", {"server"}},
       {"g", {"group"}},  {"k", {"key"}},     {"p", {"partition", "partitions"}},
       {"f", {"follow"}}, {"y", {"yes"}},     {"n", {"max", "messages"}}};
-  visit(app, [&meanings](const CLI::App& command) {
+  visit(all_commands(c)->parser(), [&meanings](const CLI::App& command) {
     for (const auto* option : command.get_options())
       for (const auto& letter : option->get_snames()) {
         INFO(full_name(command) + ": -" + letter);
