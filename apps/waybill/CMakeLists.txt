@@ -46,7 +46,8 @@ add_library(waybill_commands STATIC
   publish/input_options.cpp publish/line_sender.cpp publish/other_input.cpp publish/publish.cpp
   publish/publish_options.cpp
   restore/commands.cpp restore/definitions.cpp restore/from_archive.cpp restore/from_cluster.cpp
-  restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp restore/target.cpp
+  restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp
+  restore/standby_source.cpp restore/target.cpp
   tables/database_arguments.cpp tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp
   tables/parts.cpp tables/relay_command.cpp
   topic/topic.cpp topic/topic_purge.cpp

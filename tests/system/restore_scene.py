@@ -71,7 +71,9 @@ class Scene:
         self.binaries, self.killer, self.work = binaries, killer, work
         port, self.spare_port = programs.free_port(), programs.free_port()
         self.address = f"127.0.0.1:{port}"
-        self.node = programs.Node(binaries, work / "source", port, work / "source.log", *FORGETFUL)
+        self.http = f"127.0.0.1:{programs.free_port()}"
+        self.node = programs.Node(binaries, work / "source", port, work / "source.log", f"--http.listen={self.http}",
+                                  *FORGETFUL)
         self.cli = programs.CommandLine(binaries, port)
 
     @contextlib.contextmanager

@@ -7,12 +7,14 @@ import itertools
 import json
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 from typing import Any
 
 sys.dont_write_bytecode = True
 from restore_scene import Scene, a_scene, contents, fill, lines_of, make_gap, proves  # noqa: E402
+from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 
 
@@ -76,7 +78,8 @@ def the_source_loses_messages(s: Scene) -> None:
     (s.work / "older").rename(s.work / "source")
     s.node.start()
     s.cli.call("publish", "jobs", "--receipts", s.work / "instead", lines=["instead"])
-    s.cli.call(*standby(s))
+    report = s.cli.objects(*standby(s))[0]
+    must("the report names the folder", "diverged" in report["exceptions"][0], report)
     must("the standby follows the source's new log", served(s, s.work / "instead") == contents(s.cli))
     saved = [json.loads(line)["body"] for file in (s.work / "standby" / "diverged").iterdir()
              for line in file.read_text().splitlines()]
@@ -97,10 +100,14 @@ def it_follows(s: Scene) -> None:
         s.cli.call("topic", "delete", "orders", "--yes")
         s.cli.call("topic", "create", "orders", "--partitions", "1")
         until("it notices the deletion", lambda: "orders.deleted-" in log.read_text(), details=log.read_text)
-        first = min((s.work / "standby" / "journal").glob("[0-9]*"))
-        s.cli.call("publish", "jobs", lines=lines_of("settled", 3_000))
-        s.cli.call("topic", "purge", "jobs", "--yes")
-        until("it deletes settled messages", lambda: not first.exists(), details=log.read_text)
+        seen: set[pathlib.Path] = set()
+
+        def has_deleted() -> bool:
+            s.cli.call("publish", "jobs", lines=lines_of("settled", 300))
+            s.cli.call("topic", "purge", "jobs", "--yes")
+            seen.update(present := programs.generations(s.work / "standby"))
+            return len(seen) > len(present)
+        until("it deletes settled messages", has_deleted, details=log.read_text)
         process.terminate()
         must("it stops cleanly", process.wait(60) == 0, log.read_text())
     finally:
@@ -110,6 +117,32 @@ def it_follows(s: Scene) -> None:
     deleted = {("orders", number): found.pop((name, number)) for name, number in list(found) if ".deleted-" in name}
     must("the deleted topic is kept beside the new one", deleted == kept and found == contents(s.cli), (deleted, found))
     say("with --follow it deletes what is settled, and keeps a deleted topic under another name")
+
+
+def the_source_falls_silent(s: Scene) -> None:
+    def has_lag() -> bool:
+        return 'waybill_backup_lag_seconds{name="site-b",kind="standby"}' in programs.ask_http(s.http, "/metrics")[1]
+    log = s.work / "silent.log"
+    with open(log, "w") as notes:
+        process = s.cli.begin(*standby(s), "--follow", "--name", "site-b", "--late-after", "2s", "--timeout", "10m",
+                              "--json", stdout=subprocess.PIPE, stderr=notes)
+    try:
+        until("the source has its lag", has_lag, details=log.read_text)
+        s.node.process.send_signal(signal.SIGSTOP)
+        until("it notices the silence", lambda: "lost the connection" in log.read_text(), details=log.read_text)
+        process.terminate()
+        report = json.loads(process.communicate(timeout=60)[0])
+        must("it stops without waiting for its calls", process.returncode == 0 and report["reached"], report)
+    finally:
+        process.kill()
+        s.node.process.send_signal(signal.SIGCONT)
+    until("the source raises an alarm", lambda: "standby-late" in s.cli.try_call("alarms")[1])
+    status, said = s.cli.try_call("restore", "--from-cluster", f"127.0.0.1:{s.spare_port}", "--into", s.work / "standby",
+                                  "--timeout", "100ms", "--json")
+    again = json.loads(said.splitlines()[0])
+    must("without a source it still tells how far it is complete", status == 1 and not again["caught_up"]
+         and (again["reached"], again["partitions"]) == (report["reached"], report["partitions"]), (report, said))
+    say("its lag is a metric and an alarm, and a silent source keeps it neither from stopping nor from reporting")
 
 
 def another_source_is_refused(s: Scene) -> None:
@@ -127,6 +160,7 @@ def main() -> None:
         a_gap_is_crossed(scene)
         the_source_loses_messages(scene)
         it_follows(scene)
+        the_source_falls_silent(scene)
         another_source_is_refused(scene)
 
 

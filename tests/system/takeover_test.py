@@ -20,11 +20,13 @@ from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
 
+PASSWORD = "only-the-first-site-was-told"
+
 
 @contextlib.contextmanager
 def channel_to(site: Cluster) -> Iterator[Any]:
     """To the last node, which has no standby's directory."""
-    with pika.BlockingConnection(pika.URLParameters(f"amqp://{site.amqp[-1]}")) as connection:
+    with pika.BlockingConnection(pika.URLParameters(f"amqp://shop:{PASSWORD}@{site.amqp[-1]}")) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         yield channel
@@ -33,7 +35,7 @@ def channel_to(site: Cluster) -> Iterator[Any]:
 def route(site: Cluster, body: bytes) -> None:
     """Through an exchange that only the first site's clients have declared."""
     def is_confirmed() -> bool:
-        with contextlib.suppress(pika.exceptions.NackError), channel_to(site) as channel:
+        with contextlib.suppress(pika.exceptions.AMQPError), channel_to(site) as channel:
             channel.basic_publish("events", "order.paid", body, mandatory=True)
             return True
         return False
@@ -44,22 +46,31 @@ def standby(source: Cluster, site: Cluster, node: int) -> list[Any]:
     return ["restore", "--from-cluster", ",".join(source.servers), "--into", site.directory / f"node-{node}"]
 
 
-def take_over(site: Cluster) -> None:
-    site.up("--nodes", "3")
-    site.cli.call("cluster", "adopt", "--yes")
+def await_replicas(site: Cluster) -> None:
     until("every partition has three replicas in sync", lambda: all(
         len(each["in_sync"]) == 3 for topic in ("orders", "paid")
         for each in site.cli.objects("topic", "describe", topic)[0]["partitions"]))
 
 
+def has_on_disk(directory: pathlib.Path, body: str) -> bool:
+    return any(body.encode() in each.read_bytes() for each in directory.glob("journal/*/entries/*"))
+
+
+def take_over(site: Cluster) -> None:
+    site.up("--nodes", "3")
+    site.cli.call("cluster", "adopt", "--yes")
+    await_replicas(site)
+
+
 def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
-    """Two standbys follow it through a failover, and end at different places."""
+    """Two standbys follow it through a failover and an outage of ZooKeeper, and end at different places."""
     cli = first.cli
     with open(work / "standby.log", "w") as notes:
-        follower = cli.begin(*standby(first, second, 1), "--follow", stdout=subprocess.DEVNULL, stderr=notes)
+        follower = cli.begin(*standby(first, second, 1), "--follow", "--timeout", "10m", stdout=subprocess.DEVNULL,
+                             stderr=notes)
     try:
         fill(cli, "orders", work / "first", "--partitions", "1")
-        cli.call("user", "add", "shop", "--publish", "orders", "--token")
+        cli.call("user", "add", "shop", "--administer", "--password", lines=[PASSWORD])
         with channel_to(first) as channel:
             channel.exchange_declare("events", "topic", durable=True)
             channel.queue_declare("paid", durable=True)
@@ -75,6 +86,13 @@ def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> N
         cli.call("topic", "create", "last", "--partitions", "1")
         until("the standby has caught up", lambda: "Caught up: 3 topics" in (work / "standby.log").read_text(),
               details=(work / "standby.log").read_text)
+        await_replicas(first)
+        first.do("pause", "zookeeper")
+        until("the standby misses the coordinator", lambda: "needs its coordinator" in (work / "standby.log").read_text(),
+              details=(work / "standby.log").read_text)
+        cli.call("publish", "last", "--receipts", work / "outage", lines=["without ZooKeeper"])
+        until("it reads the logs all the same", lambda: has_on_disk(second.directory / "node-1", "without ZooKeeper"))
+        first.do("resume", "zookeeper")
     finally:
         follower.kill()
         follower.wait()
@@ -91,7 +109,7 @@ def disaster(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
     take_over(second)
     cli = second.cli
     must("acks and dead letters are there", contents(cli)["orders", 0] == (110, [("billing", 40, 3)]), contents(cli))
-    proves(cli, work / "first", work / "failover")
+    proves(cli, work / "first", work / "failover", work / "outage")
     must("the users too", cli.objects("user", "list") == users, cli.objects("user", "list"))
     lost = {line for node in (1, 2, 3) for line in cli.try_call("lost", first.directory / f"node-{node}")[1].splitlines()
             if "@" in line}
@@ -122,6 +140,18 @@ def way_back(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
     say("a planned switch back has lost nothing")
 
 
+def unreplicated_messages_count(first: Cluster, work: pathlib.Path) -> None:
+    """A topic with local durability goes on confirming while it cannot commit."""
+    first.cli.call("topic", "create", "fast", "--partitions", "1", "--durability", "local", "--min-in-sync", "3")
+    first.cli.call("publish", "fast", lines=["replicated"])
+    leader = first.cli.objects("partition", "describe", "fast", "0")[0]["leader"]
+    first.do("stop", "1" if leader != "1" else "2")
+    for words in (("restore", "--from-cluster", ",".join(first.servers), "--into"), ("backup", "run")):
+        until(f"{words[0]} does not call that complete", lambda: "confirms messages that it cannot replicate"
+              in programs.in_one_line(first.cli.try_call(*words, work / words[0], "--timeout", "1s")[1]))
+    say("neither a standby nor a backup is complete while a partition confirms what it cannot commit")
+
+
 def main() -> None:
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-takeover-") as folder:
@@ -131,6 +161,7 @@ def main() -> None:
             first.up("--nodes", "3")
             disaster(first, second, work)
             way_back(first, second, work)
+            unreplicated_messages_count(first, work)
         finally:
             for each in (first, second):
                 each.end_if_alive()

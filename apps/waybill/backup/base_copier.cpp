@@ -140,7 +140,7 @@ result<void> base_copier::update_topics(const topic_list& listed, wall_time now)
 result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_t number,
                                          wall_time now) {
   const auto name = partition_text(topic.name, number);
-  const auto& [commit, unavailable] = topic.partitions[number];
+  const auto& [commit, unavailable, uncommitted] = topic.partitions[number];
   if (!unavailable.empty()) {
     round_.problems.push_back(name + " has no leader: " + unavailable);
     return {};
@@ -163,6 +163,8 @@ result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_
     round_.diverged = name + ": " + outcome->detail;
   else if (outcome->what != shipping_outcome::kind::complete)
     round_.problems.push_back(name + ": " + outcome->detail);
+  else if (!uncommitted.empty())
+    round_.problems.push_back(name + ": " + uncommitted);
   return {};
 }
 

@@ -78,6 +78,9 @@ result<std::vector<source_topic>> cluster_source::topics() {
         unavailable =
             "it is " + partition.state + (partition.detail.empty() ? "" : ": " + partition.detail);
       added.partitions.push_back({partition.commit, std::move(unavailable)});
+      if (topic.local && partition.waiting)
+        added.partitions.back().uncommitted =
+            "it confirms messages that it cannot replicate, and only replicated ones are read";
     }
     all.push_back(std::move(added));
   }

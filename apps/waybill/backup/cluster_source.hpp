@@ -16,6 +16,7 @@ namespace waybill::cli {
 struct source_partition {
   log_position commit;
   std::string unavailable{}; ///< why it has no leader; empty: it has one
+  std::string uncommitted{}; ///< why confirmed messages may stay after `commit`; empty: none do
 };
 struct source_topic {
   std::string name;
@@ -37,9 +38,9 @@ private:
   std::map<std::string, epoch> by_key_;
 };
 
-/// Calls block for at most the client's call timeout, and never throw. One thread at a time.
-/// All @errors `not_allowed`: the grant `backup` is missing; `version_unsupported`: the cluster is
-/// not finalized; and those of any administrative call.
+/// Calls block for at most the client's call timeout, and never throw. Only `read_log` needs one
+/// thread at a time. All @errors `not_allowed`: the grant `backup` is missing;
+/// `version_unsupported`: the cluster is not finalized; and those of any administrative call.
 class cluster_source final : public shipping_source {
 public:
   /// @param cluster outlives this

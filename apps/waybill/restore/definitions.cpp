@@ -3,6 +3,7 @@
 
 #include "actors/rules/amqp/records.hpp"
 #include "actors/rules/amqp/sync_marker.hpp"
+#include "net/admin/text.hpp"
 #include "net/client/client.hpp"
 
 #include <cstdlib>
@@ -65,11 +66,11 @@ definitions definitions::parse(const record_map& records) {
       found.amqp.emplace(key, text);
     } else if (key.starts_with(topic_prefix)) {
       const auto name = key.substr(topic_prefix.size());
-      const auto record = value_of(parse_topic_record(text));
-      if (!is_valid_name(name) || record.partitions > partitions_of_topic_max)
-        throw client_error{{ec::damaged, "The source has a topic record that is not valid."}};
-      if (!record.deleted)
-        found.topics.emplace(record.id, known_topic{name, record});
+      const auto record = parse_topic_record(text);
+      if (!record || !is_valid_name(name) || record->partitions > partitions_of_topic_max)
+        found.unreadable = "`" + admin::printable(name, 128) + "`";
+      else if (!record->deleted)
+        found.topics.emplace(record->id, known_topic{name, *record});
     }
   }
   return found;
@@ -85,6 +86,9 @@ definitions definitions::read(const store& data) {
     else
       records[key.starts_with(users_prefix) ? key : key.substr(key.find('/') + 1)] = text;
   auto found = parse(records);
+  if (!found.unreadable.empty())
+    throw client_error{{ec::damaged, "The standby's record of topic " + found.unreadable +
+                                         " is damaged: give it an empty directory."}};
   found.deleted = std::move(expiries);
   return found;
 }

@@ -19,6 +19,7 @@ struct definitions {
   record_map amqp, security;
   /// Those of `topics` that the source of a standby has deleted, and when their data expires.
   std::map<topic_id, wall_time> deleted;
+  std::string unreadable; ///< a topic that is left out because its record is damaged
 
   /// @param records of a coordinator; topics that are being deleted are left out
   [[nodiscard]] static definitions parse(const record_map& records);

@@ -194,7 +194,7 @@ status restore_archive(context& c, const restore_options& options) {
   into.tidy(replica_builder::which::changed);
   catalog.write(into.data());
   into.mark(target::marker::none);
-  auto said = describe(into, catalog, until.value_or(base->index().reached), transfers);
+  auto said = describe(into, catalog, until.value_or(base->index().reached), transfers, {});
   said.object["base"] = base->folder().string();
   for (const auto& [id, each] : catalog.topics)
     if (const auto noticed = base->index().topics.at(id).deleted; noticed != wall_time{})

@@ -149,4 +149,10 @@ std::string save_diverged(target& from, const partition_ref& partition, shipping
          "` for `waybill import`.";
 }
 
+std::string diverged_files(const target& in) {
+  const auto folder = in.directory() / diverged_folder;
+  std::error_code absent;
+  return fs::is_empty(folder, absent) || absent ? std::string{} : folder.string();
+}
+
 } // namespace waybill::cli::restoring

@@ -38,5 +38,7 @@ private:
 /// Writes the messages that only the standby has into a file for `waybill import`, synced.
 /// @returns a sentence about that
 std::string save_diverged(target& from, const partition_ref& partition, shipping_source& source);
+/// The folder of those files; empty: it has none.
+[[nodiscard]] std::string diverged_files(const target& in);
 
 } // namespace waybill::cli::restoring

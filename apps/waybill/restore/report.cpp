@@ -5,6 +5,8 @@
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
 
+#include <tuple>
+
 namespace waybill::cli::restoring {
 
 replica_builder::apply_observer transfer_watch::observer() {
@@ -33,31 +35,66 @@ namespace {
 
 json time_or_null(wall_time at) { return at == wall_time{} ? json{} : json(iso_time(at)); }
 
-std::string window_text(wall_time reached, wall_time newest) {
-  if (reached == wall_time{})
-    return paragraph("The logs are not known to be complete up to any time.");
-  auto text = "Every message that was confirmed before " + told_time(reached) + " is there.";
-  if (newest > reached)
-    text += " The partitions end at different times between then and " + told_time(newest) + ".";
-  return paragraph(text);
+/// Sums of dead letters, by source, group and target.
+using transfer_sums = std::map<std::tuple<std::string, std::string, std::string>, std::size_t>;
+
+json add_missing_transfers(const std::deque<transfer_watch::transfer>& missing,
+                           const definitions& catalog, std::vector<std::string>& exceptions) {
+  transfer_sums sums;
+  for (const auto& each : missing)
+    sums[{catalog.name_of(each.source), each.group,
+          partition_text(each.topic, each.target.number)}] += each.dead_letters;
+  auto all = json::array();
+  for (const auto& [way, count] : sums) {
+    const auto& [from, group, to] = way;
+    all.push_back({{"from", from}, {"group", group}, {"to", to}, {"dead_letters", count}});
+    exceptions.push_back(
+        joined({"Missing:", counted(count, "dead letter"), "that group", group, "moved from", from,
+                "to", to + ",", "because that partition ends earlier or is not here."},
+               " "));
+  }
+  return all;
+}
+
+void add_local_topics(const definitions& catalog, std::vector<std::string>& exceptions) {
+  for (const auto& [id, each] : catalog.topics)
+    if (each.record.confirms == durability::local)
+      exceptions.push_back("Topic " + each.name +
+                           " confirms before it replicates (--durability local), so it may lack "
+                           "the last seconds.");
+}
+
+std::string window_text(wall_time reached, wall_time newest,
+                        const std::vector<std::string>& exceptions) {
+  std::string text = "The topics in the directory are not known to be complete up to any time.";
+  if (reached != wall_time{})
+    text = "The topics in the directory have every message that was confirmed before " +
+           told_time(reached) + (newest > reached ? ", and some up to " + told_time(newest) : "") +
+           (exceptions.empty() ? "." : ", except as follows.");
+  text = paragraph(text);
+  for (const auto& each : exceptions)
+    text += "- " + wrapped(each, 2, 2) + "\n";
+  return text;
 }
 
 } // namespace
 
 report describe(target& restored, const definitions& catalog, wall_time reached,
-                transfer_watch& transfers) {
+                transfer_watch& transfers, std::vector<std::string> exceptions) {
   auto partitions = catalog.partitions();
   std::ranges::stable_sort(partitions, {}, [&catalog](partition_id id) -> const std::string& {
     return catalog.topics.at(id.topic).name;
   });
   table shown{
       {{"TOPIC"}, {"PARTITION", align::right}, {"NEXT OFFSET", align::right}, {"LAST ENTRY"}}};
-  auto ends = json::array(), lacking = json::array();
+  auto ends = json::array();
   wall_time newest{};
   for (const auto id : partitions) {
     const auto* const state = restored.builder().state(id);
-    if (!state)
+    if (!state) {
+      exceptions.push_back(catalog.name_of(id) + " is damaged, and was not fetched again yet.");
       continue;
+    }
     const auto& topic = catalog.topics.at(id.topic).name;
     const auto last = state->last_stamp();
     newest = std::max(newest, last);
@@ -70,22 +107,21 @@ report describe(target& restored, const definitions& catalog, wall_time reached,
                     {"hash", to_string(state->at().hash)},
                     {"time", time_or_null(last)}});
   }
-  auto text = (shown.empty() ? "" : shown.text()) + window_text(reached, newest);
-  for (const auto& each : transfers.missing(restored.builder())) {
-    const auto from = catalog.name_of(each.source);
-    const auto to = partition_text(each.topic, each.target.number);
-    lacking.push_back(
-        {{"from", from}, {"group", each.group}, {"to", to}, {"dead_letters", each.dead_letters}});
-    text += paragraph("Missing: " + counted(each.dead_letters, "dead letter") + " of group " +
-                      each.group + ", moved from " + from + " to " + to +
-                      ", which does not have the batch here.");
+  const auto lacking =
+      add_missing_transfers(transfers.missing(restored.builder()), catalog, exceptions);
+  add_local_topics(catalog, exceptions);
+  if (restored.marked() != target::marker::none) {
+    reached = {};
+    exceptions.push_back("A node refuses the directory: " + std::string{restored.why_marked()} +
+                         ".");
   }
   return {{{"directory", restored.directory().string()},
            {"reached", time_or_null(reached)},
            {"newest", time_or_null(newest)},
+           {"exceptions", exceptions},
            {"partitions", ends},
            {"transfers", lacking}},
-          text};
+          (shown.empty() ? "" : shown.text()) + window_text(reached, newest, exceptions)};
 }
 
 } // namespace waybill::cli::restoring

@@ -37,7 +37,8 @@ struct report {
 
 /// @param reached every message that was confirmed before this time is there; the clock's epoch: no
 ///   such time is known
+/// @param exceptions sentences about messages that may be missing all the same
 [[nodiscard]] report describe(target& restored, const definitions& catalog, wall_time reached,
-                              transfer_watch& transfers);
+                              transfer_watch& transfers, std::vector<std::string> exceptions);
 
 } // namespace waybill::cli::restoring

@@ -59,7 +59,7 @@ void standby::update_marker() {
     into_.mark(target::marker::none);
 }
 
-standby_round standby::follow(cluster_source& source, catalog_read catalog) {
+standby_round standby::follow(standby_source& source, catalog_read catalog) {
   round_ = {};
   const auto listed = source.topics();
   if (!listed) {
@@ -68,18 +68,16 @@ standby_round standby::follow(cluster_source& source, catalog_read catalog) {
       round_.refusal = listed.error();
     return round_;
   }
-  std::set<topic_id> unlisted;
-  for (const auto& [id, each] : own_.topics)
-    if (is_live(id))
-      unlisted.insert(id);
-  bool differs = false;
+  std::set<topic_id> served;
   for (const auto& each : *listed)
-    differs = unlisted.erase(each.id) == 0 || differs;
-  if (differs || !unlisted.empty() || catalog == catalog_read::always)
+    served.insert(each.id);
+  if (served.size() != own_.topics.size() - own_.deleted.size() ||
+      catalog == catalog_read::always ||
+      !std::ranges::all_of(served, [this](topic_id id) { return is_live(id); }))
     follow_catalog(source, *listed);
-  for (const auto id : unlisted)
-    if (is_live(id))
-      round_.problems.push_back("the source does not serve topic " + own_.topics.at(id).name);
+  for (const auto& [id, each] : own_.topics)
+    if (is_live(id) && !served.contains(id))
+      round_.problems.push_back("the source does not serve topic " + each.name);
   for (const auto& each : *listed)
     follow_topic(source, each);
   if (const auto written = flush(); !written && written.error().code == ec::disk_full)
@@ -107,7 +105,7 @@ bool standby::holds_messages(const known_topic& topic) {
   return false;
 }
 
-void standby::follow_catalog(cluster_source& source, const std::vector<source_topic>& listed) {
+void standby::follow_catalog(standby_source& source, const std::vector<source_topic>& listed) {
   auto records = source.read_catalog();
   if (!records) {
     round_.stale_catalog = records.error().detail;
@@ -119,6 +117,10 @@ void standby::follow_catalog(cluster_source& source, const std::vector<source_to
   if (taken_ == *records && std::ranges::none_of(own_.deleted, is_expired))
     return;
   auto theirs = definitions::parse(*records);
+  if (!theirs.unreadable.empty()) { // it must not be taken for deleted
+    round_.stale_catalog = "the source's record of topic " + theirs.unreadable + " is damaged";
+    return;
+  }
   // Nodes go on serving while they write back what ZooKeeper has lost.
   for (const auto& each : listed)
     if (is_live(each.id) && !theirs.topics.contains(each.id)) {
@@ -163,13 +165,13 @@ void standby::take_catalog(definitions next) {
 
 // ---- Logs ---------------------------------------------------------------------------------------
 
-void standby::follow_topic(cluster_source& source, const source_topic& topic) {
+void standby::follow_topic(standby_source& source, const source_topic& topic) {
   if (!is_live(topic.id))
     return round_.problems.push_back("the record of topic " + topic.name + " was not read yet");
   const auto count =
       std::min<std::size_t>(topic.partitions.size(), own_.topics.at(topic.id).record.partitions);
   for (std::uint32_t number = 0; number < count; ++number) {
-    const auto& [commit, unavailable] = topic.partitions[number];
+    const auto& [commit, unavailable, uncommitted] = topic.partitions[number];
     shipping_outcome outcome{outcome_kind::incomplete, unavailable};
     try {
       if (unavailable.empty())
@@ -179,12 +181,17 @@ void standby::follow_topic(cluster_source& source, const source_topic& topic) {
         throw;
       outcome.detail = e.what();
     }
+    if (outcome.what == outcome_kind::complete && !uncommitted.empty())
+      outcome = {outcome_kind::incomplete, uncommitted};
+    if (outcome.what == outcome_kind::complete &&
+        source.last_catalog().epochs.is_outdated({topic.id, number}, commit))
+      outcome = {outcome_kind::incomplete, "its leader has just been replaced"};
     if (outcome.what != outcome_kind::complete && outcome.what != outcome_kind::deleted)
       round_.problems.push_back(partition_text(topic.name, number) + ": " + outcome.detail);
   }
 }
 
-shipping_outcome standby::follow_partition(cluster_source& source, const shipping_goal& goal) {
+shipping_outcome standby::follow_partition(standby_source& source, const shipping_goal& goal) {
   const auto id = goal.partition.id;
   const auto* const state = into_.builder().state(id);
   if (!state || refetches_.contains(id))
@@ -207,7 +214,7 @@ shipping_outcome standby::follow_partition(cluster_source& source, const shippin
   return fetch_again(source, goal);
 }
 
-shipping_outcome standby::fetch_again(cluster_source& source, const shipping_goal& goal) {
+shipping_outcome standby::fetch_again(standby_source& source, const shipping_goal& goal) {
   const auto id = goal.partition.id;
   if (!refetches_.contains(id) && refetches_.size() >= refetches_max)
     return waits_for_refetch();

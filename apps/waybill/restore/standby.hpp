@@ -3,9 +3,9 @@
 // marked. Source: docs/internals/archive.md.
 #pragma once
 
-#include "apps/waybill/backup/cluster_source.hpp"
 #include "apps/waybill/restore/definitions.hpp"
 #include "apps/waybill/restore/refetch.hpp"
+#include "apps/waybill/restore/standby_source.hpp"
 
 namespace waybill::cli::restoring {
 
@@ -34,7 +34,7 @@ public:
   standby(target& into, handlers on);
 
   enum class catalog_read : std::uint8_t { always, if_topics_differ };
-  [[nodiscard]] standby_round follow(cluster_source& source, catalog_read catalog);
+  [[nodiscard]] standby_round follow(standby_source& source, catalog_read catalog);
   [[nodiscard]] const definitions& catalog() const { return own_; }
 
 private:
@@ -47,12 +47,12 @@ private:
   void open_replicas();
   [[nodiscard]] bool is_live(topic_id id) const;
   [[nodiscard]] bool holds_messages(const known_topic& topic);
-  void follow_catalog(cluster_source& source, const std::vector<source_topic>& listed);
+  void follow_catalog(standby_source& source, const std::vector<source_topic>& listed);
   void take_catalog(definitions next);
-  void follow_topic(cluster_source& source, const source_topic& topic);
-  [[nodiscard]] shipping_outcome follow_partition(cluster_source& source,
+  void follow_topic(standby_source& source, const source_topic& topic);
+  [[nodiscard]] shipping_outcome follow_partition(standby_source& source,
                                                   const shipping_goal& goal);
-  [[nodiscard]] shipping_outcome fetch_again(cluster_source& source, const shipping_goal& goal);
+  [[nodiscard]] shipping_outcome fetch_again(standby_source& source, const shipping_goal& goal);
   [[nodiscard]] result<void> flush();
   void update_marker();
 

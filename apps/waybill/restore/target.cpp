@@ -8,6 +8,7 @@
 #include <sys/file.h>
 
 #include <array>
+#include <cstdlib>
 #include <fstream>
 #include <random>
 
@@ -27,6 +28,8 @@ constexpr std::array<std::string_view, 4> marker_texts{
 
 /// In the store: `waybill restore` has created this directory.
 constexpr const char* origin_key = "restore/begun";
+/// In the store: milliseconds since 1970, after a line with the record's version.
+constexpr const char* reached_key = "restore/reached";
 /// In the store: every node writes this record when it starts.
 constexpr const char* node_key = "cluster-version";
 
@@ -175,6 +178,22 @@ void target::mark(marker next) {
   else if (::unlink(file.c_str()) != 0 || !lock_->sync())
     throw file_error(file, std::generic_category().message(errno));
   marker_ = next;
+}
+
+std::string_view target::why_marked() const {
+  return marker_texts.at(static_cast<std::size_t>(marker_));
+}
+
+wall_time target::saved_reached() const {
+  const auto line = value_of(data_->record(reached_key)).value_or("");
+  return wall_time{milliseconds{std::strtoll(line.c_str() + (line.find('\n') + 1), nullptr, 10)}};
+}
+
+void target::save_reached(wall_time reached) {
+  if (reached == saved_reached() || !data_->has_room_for_records(0))
+    return;
+  const auto line = "1\n" + std::to_string(reached.time_since_epoch().count());
+  require(data_->write({{}, {{reached_key, line}}, {}}));
 }
 
 const replicated_state& target::open(partition_id partition) {

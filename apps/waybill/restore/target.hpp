@@ -34,6 +34,13 @@ public:
   [[nodiscard]] marker marked() const { return marker_; }
   /// Durable on return.
   void mark(marker next);
+  /// The marker's text, which says what to do; empty: there is no marker.
+  [[nodiscard]] std::string_view why_marked() const;
+
+  /// The time up to which a standby was last known to be complete; the clock's epoch: none.
+  [[nodiscard]] wall_time saved_reached() const;
+  /// Does nothing on a nearly full disk. @pre the entries up to that time are written
+  void save_reached(wall_time reached);
 
   /// Opens the partition in the builder, and creates an empty replica if there is none.
   const replicated_state& open(partition_id partition);
