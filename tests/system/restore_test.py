@@ -4,6 +4,7 @@
 Example: tests/system/restore_test.py --bin build/release/apps --killer build/release/tests/system/libwaybill-kill-at-step.so
 """
 import itertools
+import json
 import shutil
 import sys
 
@@ -18,6 +19,14 @@ def everything_comes_back(s: Scene) -> None:
     (s.work / "input").write_text("one\ntwo\n")
     s.cli.call("publish", "orders", s.work / "input", "--producer", "till")
     s.cli.call("user", "add", "shop", "--publish", "orders", "--token")
+    (s.work / "amqp.json").write_text(json.dumps({"amqp": {
+        "exchanges": [{"name": "events", "type": "topic"}], "queues": [{"name": "paid"}],
+        "bindings": [{"source": "events", "destination": "paid", "routing_key": "*.paid"}]}}))
+    s.cli.call("apply", s.work / "amqp.json")
+    s.cli.call("topic", "create", "retried", "--partitions", "1")
+    s.cli.call("group", "set", "retried", "billing", "--delay", "1ms")
+    s.cli.call("publish", "retried", lines=["fails once"])
+    s.cli.try_call("consume", "retried", "--group", "billing", "--max", "1", "--exec", "false")
     s.cli.call("backup", "run", s.work / "archive")
     s.cli.call("restore", s.work / "archive", "--into", s.work / "whole")
     s.refused("is not empty", "restore", s.work / "archive", "--into", s.work / "whole")
@@ -27,11 +36,14 @@ def everything_comes_back(s: Scene) -> None:
     with s.serving(s.work / "whole") as spare:
         must("messages, acks and dead letters are there", contents(spare) == contents(s.cli), contents(spare))
         proves(spare, s.work / "first")
-        for words in (("dlq", "list", "orders", "--group", "billing"), ("user", "list")):
+        for words in (("dlq", "list", "orders", "--group", "billing"), ("user", "list"), ("definitions", "export")):
             must(f"{words} says the same", spare.objects(*words) == s.cli.objects(*words), spare.objects(*words))
         spare.call("publish", "orders", s.work / "input", "--producer", "till")
         must("a producer's retry is recognised", contents(spare) == contents(s.cli), contents(spare))
-    say("a restore brings back messages, acks, dead letters, producers and users")
+        attempts = [each.objects("consume", "retried", "--group", "billing", "--max", "1", "--no-ack")[0]["attempt"]
+                    for each in (s.cli, spare)]
+        must("a failed attempt still counts", attempts[0] == attempts[1] > 1, attempts)
+    say("a restore brings back messages, acks, attempts, dead letters, producers, users and AMQP definitions")
 
 
 def killed_at_every_step(s: Scene) -> None:
@@ -62,14 +74,21 @@ def a_deleted_topic_comes_back(s: Scene) -> None:
     s.cli.call("backup", "run", s.work / "archive")
     s.cli.call("topic", "delete", "mails", "--yes")
     s.cli.call("backup", "run", s.work / "archive")
-    s.refused("--until", "restore", s.work / "archive", "--into", s.work / "spare", "--topic", "mails")
-    s.cli.call("restore", s.work / "archive", "--into", s.work / "spare", "--topic", "mails", "--until", time)
+    said = s.cli.try_call("restore", s.work / "archive", "--into", s.work / "others")[1]
+    must("a restore of the rest names it", "Left out 1 deleted topic: mails" in said, said)
+    last = s.cli.objects("restore", s.work / "archive", "--into", s.work / "last", "--topic", "mails")[0]
+    with s.serving(s.work / "last") as spare:
+        must("by its name it is restored as last read, which is not called complete", contents(spare) ==
+             {("mails", 0): (105, [("billing", 47, 3)])} and "mails was found deleted" in last["exceptions"][0], last)
+    then = s.cli.objects("restore", s.work / "archive", "--into", s.work / "spare", "--topic", "mails", "--until", time)[0]
+    must("as of a time that the backup had covered, it is complete", then["exceptions"] == [], then)
     s.cli.call("topic", "create", "mails", "--partitions", "1")
     with s.serving(s.work / "spare") as spare:
         must("only that topic is restored, as it was then", contents(spare) == {("mails", 0): (100, [("billing", 47, 3)])},
              contents(spare))
         proves(spare, s.work / "before")
-        spare.call("copy", "mails", "mails", "--group", "billing", "--to-server", s.address)
+        status, said = spare.try_call("copy", "mails", "mails", "--group", "billing", "--to-server", s.address)
+        must("the copy names the dead letters that it leaves", status == 3 and "3 dead letters" in said, said)
         spare.call("publish", "mails", lines=lines_of("new", 5))
         must("a later receipt proves nothing, although its offset is in use again",
              verdicts(spare, s.work / "after") <= {"different", "unknown"}, verdicts(spare, s.work / "after"))
@@ -108,6 +127,25 @@ def no_restore_ends_in_a_gap(s: Scene) -> None:
     say("a time inside a gap is refused; a later one is complete")
 
 
+def a_faulty_file_is_left_out(s: Scene) -> None:
+    before = contents(s.cli)
+    s.cli.call("publish", "jobs", lines=["flipped"])
+    s.cli.call("backup", "run", s.work / "archive")
+    file = max((s.work / "archive").glob("*/*.wb"))
+    file.write_bytes(file.read_bytes().replace(b"flipped", b"flopped"))
+    into = ("restore", s.work / "archive", "--into", s.work / "partial")
+    s.refused("move it away and use --partial", *into)
+    s.node_refuses(s.work / "partial", "run it again")
+    file.unlink()
+    s.refused(f"{file.name}` is missing", *into)
+    time = now()
+    report = s.cli.objects(*into, "--partial", "--until", time)[0]
+    must("it claims only the time that the other files reach", report["reached"] < time[:23], report)
+    with s.serving(s.work / "partial") as spare:
+        must("they are restored", contents(spare) == before, contents(spare))
+    say("a faulty file is named, and --partial restores the files before it")
+
+
 def main() -> None:
     with a_scene(__doc__) as scene:
         everything_comes_back(scene)
@@ -115,6 +153,7 @@ def main() -> None:
         a_deleted_topic_comes_back(scene)
         transfers_without_their_batch_are_named(scene)
         no_restore_ends_in_a_gap(scene)
+        a_faulty_file_is_left_out(scene)
 
 
 if __name__ == "__main__":

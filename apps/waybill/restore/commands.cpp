@@ -86,17 +86,15 @@ void add_restore_command(command_spec& app, context& c) {
   auto* cluster =
       command->add_option("--from-cluster", options.cluster, "Be a standby of these nodes")
           ->type_name("HOST");
-  auto* until = add_when(*command, "--until", s->until, "Restore the state as of this time");
-  until->excludes(cluster);
-  command->add_option("--topic", options.topics, "Restore only this topic")
+  add_when(*command, "--until", s->until, "Restore the state as of this time")->excludes(cluster);
+  command->add_option("--topic", options.topics, "Restore only this topic, even a deleted one")
       ->type_name("TOPIC")
       ->check(name_of_something())
       ->excludes(cluster);
   command
       ->add_flag("--partial", options.is_partial,
-                 "Restore what there is of an unfinished base, or up to a faulty file")
-      ->excludes(cluster)
-      ->excludes(until);
+                 "Restore what there is if the backup is incomplete, or a file is faulty")
+      ->excludes(cluster);
   auto* follow =
       command->add_flag("-f,--follow", options.follows, "Keep following the cluster until Ctrl-C")
           ->needs(cluster);

@@ -1,14 +1,18 @@
 // `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
 #include "apps/waybill/backup/archive_reader.hpp"
+#include "apps/waybill/backup/archive_upkeep.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/restore/commands.hpp"
 #include "apps/waybill/restore/report.hpp"
+#include "config/wrap.hpp"
 
 #include <atomic>
 
 namespace waybill::cli::restoring {
 
 namespace {
+
+constexpr std::size_t deleted_names_max = 10;
 
 using base_ptr = std::unique_ptr<base_reader>;
 
@@ -21,15 +25,14 @@ void check_loaded(context& c, const restore_options& options, const base_reader&
                   const result<void>& loaded) {
   if (loaded)
     return;
-  const auto reached = base.index().reached;
   if (options.is_partial)
     return c.err.note(sentence(loaded.error().detail) + " Only the files before it are restored.");
   refuse_restore(loaded.error().code,
                  sentence(loaded.error().detail) +
-                     (reached == wall_time{}
+                     (base.index().reached == wall_time{}
                           ? " Replace the file, or name the folder of an older base."
-                          : " Replace the file, or restore the files before it with --until " +
-                                iso_time(reached) + "."));
+                          : " Replace the file, or use --partial: the files before it reach " +
+                                iso_time(base.index().reached) + "."));
 }
 
 base_ptr newest_base(context& c, const restore_options& options) {
@@ -59,41 +62,50 @@ base_ptr base_covering(context& c, const restore_options& options, wall_time unt
     auto base = std::make_unique<base_reader>(*each);
     check_loaded(c, options, *base, base->load_until(until));
     reached = std::max(reached, base->index().reached);
-    if (reached >= until)
+    if (reached >= until || (options.is_partial && std::next(each) == folders.end()))
       return base;
   }
   refuse_restore(ec::bad_argument,
                  "The archive does not reach " + told_time(until) +
                      (reached == wall_time{} ? "" : "; it ends at " + told_time(reached)) +
-                     ". Name an earlier time, or leave out --until.");
+                     ". Name an earlier time, leave out --until, or add --partial.");
 }
 
-/// Of topics that had the same name, the one that was created last before the time.
+bool is_deleted_at(const archived_topic& topic, std::optional<wall_time> until) {
+  return topic.deleted != wall_time{} && (!until || topic.deleted <= *until);
+}
+
+/// Of topics that had the same name, the one that still existed, or else was created last.
 std::map<std::string, topic_id> topics_at(const base_index& index, std::optional<wall_time> until) {
+  const auto rank = [until](const archived_topic& topic) {
+    return std::pair{!is_deleted_at(topic, until), topic.created};
+  };
   std::map<std::string, topic_id> found;
   for (const auto& [id, topic] : index.topics) {
-    const bool is_deleted = topic.deleted != wall_time{} && (!until || topic.deleted <= *until);
-    if (is_deleted || (until && topic.created > *until))
+    if (until && topic.created > *until)
       continue;
     auto& chosen = found.try_emplace(topic.name, id).first->second;
-    if (index.topics.at(chosen).created < topic.created)
+    if (rank(index.topics.at(chosen)) < rank(topic))
       chosen = id;
   }
   return found;
 }
 
+/// A deleted topic is restored only by name.
 std::set<topic_id> chosen_topics(const base_index& index, const restore_options& options) {
   const auto present = topics_at(index, options.until);
   std::set<topic_id> chosen;
   for (const auto& [name, id] : present)
-    if (options.topics.empty() || contains(options.topics, name))
+    if (options.topics.empty() ? !is_deleted_at(index.topics.at(id), options.until)
+                               : contains(options.topics, name))
       chosen.insert(id);
   for (const auto& name : options.topics)
     if (!present.contains(name))
       refuse_restore(ec::unknown_topic,
-                     "The archive has no topic \"" + name + "\" " +
-                         (options.until ? "as of " + told_time(*options.until) : "at its end") +
-                         ". For a deleted topic, name a time before the deletion with --until.");
+                     "The base that begins at " + told_time(index.started) + " has no topic \"" +
+                         name + "\"" +
+                         (options.until ? " as of " + told_time(*options.until) : "") +
+                         ". If it was deleted before then, name the folder of an older base.");
   if (chosen.empty() && options.until)
     refuse_restore(ec::not_found, "The archive has no topic as of " + told_time(*options.until) +
                                       "; its base begins at " + told_time(index.started) + ".");
@@ -159,6 +171,46 @@ void refuse_gaps(const std::vector<restore_gap>& gaps, const definitions& catalo
           ", or choose other topics with --topic.");
 }
 
+/// What the base's claim does not cover.
+std::vector<std::string> exceptions_of(const base_reader& base, const definitions& catalog,
+                                       const restore_options& options) {
+  std::vector<std::string> all;
+  for (const auto& [id, each] : catalog.topics)
+    if (const auto noticed = base.index().topics.at(id).deleted; noticed != wall_time{})
+      all.push_back("Topic " + each.name + " was found deleted at " + told_time(noticed) +
+                    ". It lacks what came after the backup last read it.");
+  for (const auto& older : value_of(bases_to_read(options.archive)))
+    if (older < base.folder() && read_marker(older, diverged_marker) > 0)
+      all.push_back("The cluster itself had lost entries, which only `" + older.string() +
+                    "` still has.");
+  return all;
+}
+
+/// A backup of a cluster that came back empty ends with all its topics deleted.
+void note_deleted(context& c, const base_index& index, const definitions& catalog,
+                  const restore_options& options) {
+  std::vector<std::string> names;
+  for (const auto& [id, topic] : index.topics)
+    if (options.topics.empty() && is_deleted_at(topic, options.until) &&
+        !catalog.topics.contains(id))
+      names.push_back(topic.name);
+  if (names.empty())
+    return;
+  const auto count = names.size();
+  names.resize(std::min(count, deleted_names_max));
+  c.err.note("Left out " + counted(count, "deleted topic") + ": " + joined(names, ", ") +
+             (count > names.size() ? " and more" : "") + ". Use --topic or --until to get them.");
+}
+
+/// Only reading a section finds a flipped bit, so `--partial` cannot know of it beforehand.
+void require_sound_files(const base_reader& base, const result<void>& outcome) {
+  if (!outcome && outcome.error().detail.starts_with("`" + base.folder().string()))
+    refuse_restore(outcome.error().code,
+                   sentence(outcome.error().detail) +
+                       " Replace the file, or move it away and use --partial.");
+  require(outcome);
+}
+
 } // namespace
 
 status restore_archive(context& c, const restore_options& options) {
@@ -179,7 +231,7 @@ status restore_archive(context& c, const restore_options& options) {
                                {done >> 20, "megabyte", took.count(),
                                 static_cast<double>(done) / static_cast<double>(work.bytes() + 1)});
                          }};
-    require(work.write(into.data(), into.builder(), started, [&](std::size_t bytes) {
+    const auto written = work.write(into.data(), into.builder(), started, [&](std::size_t bytes) {
       done += bytes;
       if (steady_now() - tidied >= std::chrono::seconds{1}) {
         into.tidy(replica_builder::which::due);
@@ -189,21 +241,21 @@ status restore_archive(context& c, const restore_options& options) {
       return stop_signal::requested()
                  ? failure{ec::stopping, "Interrupted: run the command again to start over."}
                  : result<void>{};
-    }));
+    });
+    require_sound_files(*base, written);
   }
   into.tidy(replica_builder::which::changed);
   catalog.write(into.data());
   into.mark(target::marker::none);
-  auto said = describe(into, catalog, until.value_or(base->index().reached), transfers, {});
+  note_deleted(c, base->index(), catalog, options);
+  const auto reached = std::min(until.value_or(wall_time::max()), base->index().reached);
+  auto said = describe(into, catalog, reached, transfers, exceptions_of(*base, catalog, options));
   said.object["base"] = base->folder().string();
-  for (const auto& [id, each] : catalog.topics)
-    if (const auto noticed = base->index().topics.at(id).deleted; noticed != wall_time{})
-      said.text += "Topic " + each.name + " was deleted before " + iso_time(noticed) +
-                   "; it ends where the backup last read it.\n";
-  answer(c, said.object,
-         said.text + "Restored " + counted(catalog.topics.size(), "topic") + " into " +
-             options.into +
-             ". Start a node on it; in a cluster, then run `waybill cluster adopt`.\n");
+  said.text +=
+      paragraph("Restored " + counted(catalog.topics.size(), "topic") + " into `" + options.into +
+                "`. Start a node on it. A cluster needs an unused coordinator.root, and then "
+                "`waybill cluster adopt`.");
+  answer(c, said.object, said.text);
   return status::done;
 }
 
