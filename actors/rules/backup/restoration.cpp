@@ -96,6 +96,12 @@ result<std::vector<restore_gap>> restoration::plan(std::span<const partition_id>
 
 // ---- Writing ------------------------------------------------------------------------------------
 
+bool restoration::reads(const archive_section& section) const {
+  const auto each = plans_.find(section.partition);
+  return section.kind == section_kind::entries && each != plans_.end() &&
+         each->second.reads(section.run);
+}
+
 result<void> restoration::write(store& data, replica_builder& builder, milliseconds now,
                                 const progress_handler& progress) {
   const output to{data, builder, now};
@@ -103,9 +109,7 @@ result<void> restoration::write(store& data, replica_builder& builder, milliseco
     if (auto begun = begin(id, each, to); !begun)
       return begun;
   auto read = from_.for_each_section([&](const archive_section& section, const section_ref& where) {
-    const auto each = plans_.find(section.partition);
-    if (section.kind != section_kind::entries || each == plans_.end() ||
-        !each->second.reads(section.run))
+    if (!reads(section))
       return result<void>{};
     const auto taken = take(section, where, to);
     return taken ? progress(section.bytes) : taken;

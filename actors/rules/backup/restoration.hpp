@@ -42,6 +42,8 @@ public:
   [[nodiscard]] result<std::vector<restore_gap>> plan(std::span<const partition_id> partitions);
   /// That `write` will read.
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+  /// Whether `write` will read that section's entries.
+  [[nodiscard]] bool reads(const archive_section& section) const;
 
   /// Called after each section with its size. An error ends the writing.
   using progress_handler = std::function<result<void>(std::size_t bytes)>;

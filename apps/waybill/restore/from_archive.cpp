@@ -3,6 +3,7 @@
 #include "apps/waybill/backup/archive_upkeep.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/restore/commands.hpp"
+#include "apps/waybill/restore/read_ahead.hpp"
 #include "apps/waybill/restore/report.hpp"
 #include "config/wrap.hpp"
 
@@ -217,8 +218,10 @@ status restore_archive(context& c, const restore_options& options) {
   const auto until = options.until;
   const auto base = until ? base_covering(c, options, *until) : newest_base(c, options);
   const auto catalog = catalog_for(*base, chosen_topics(base->index(), options), until);
-  restoration work{*base, until};
+  read_ahead source{*base};
+  restoration work{source, until};
   refuse_gaps(value_of(work.plan(catalog.partitions())), catalog, until.value_or(wall_time{}));
+  source.is_wanted = [&work](const archive_section& section) { return work.reads(section); };
   transfer_watch transfers;
   target into{options.into, target::writer::restore, options.bounds, transfers.observer()};
   std::atomic<std::uint64_t> done = 0;
