@@ -1,58 +1,45 @@
 #!/usr/bin/env python3
-"""How fast a restore is beside `cp`, how much memory it takes, and how far a standby lags at half the top rate.
+"""Time and memory of a backup and a restore beside `cp`, and a standby's lag at half the top rate.
 
-Example: tests/system/restore_speed.py --bin build/release/apps --megabytes 10000
-It needs three times that much disk space.
+Example: tests/system/restore_speed.py --bin build/release/apps --gigabytes 10
+It needs twice that much free in TMPDIR.
 """
 import argparse
 import contextlib
+import json
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
+import tempfile
 import threading
-import time
 from typing import Any
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
+from support.speed import feed, timed, timed_cp  # noqa: E402
 
 
-def measure(*command: Any) -> tuple[float, float]:
-    """@returns its seconds, and its peak memory in MiB"""
-    os.sync()
-    began = time.monotonic()
-    process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
-    _, status, usage = os.wait4(process.pid, 0)
-    must(f"{command} succeeds", status == 0)
-    return time.monotonic() - began, usage.ru_maxrss / 1024
+def restore(binaries: pathlib.Path, source: float | pathlib.Path) -> dict[str, Any]:
+    """@param source an archive, or the gigabytes of one to make first"""
+    row: dict[str, Any] = {"source": str(source)}
+    with tempfile.TemporaryDirectory(prefix="waybill-restore-speed-") as folder:
+        archive = source if isinstance(source, pathlib.Path) else pathlib.Path(folder, "archive")
+        if not isinstance(source, pathlib.Path):
+            with programs.a_node(binaries, "restore-speed") as (cli, work):
+                feed(cli, source)
+                row["backup"] = timed(cli, work / "data", cli.program, "backup", "run", archive)
+        cli, into = programs.CommandLine(binaries, programs.free_port()), pathlib.Path(folder, "into")
+        row["cp"] = timed_cp(cli, archive, into)
+        row["restore"] = timed(cli, archive, cli.program, "restore", archive, "--into", into)
+    say(json.dumps(row))
+    return row
 
 
-def restore(binaries: pathlib.Path, megabytes: int) -> float:
-    """@returns its seconds"""
-    with programs.a_node(binaries, "restore-speed") as (cli, work):
-        cli.call("topic", "create", "orders", "--partitions", "4")
-        publisher = cli.begin("publish", "orders", stdin=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        assert publisher.stdin
-        for _ in range(megabytes):
-            publisher.stdin.write(1_000 * (999 * b"x" + b"\n"))
-        publisher.stdin.close()
-        must("the messages are published", publisher.wait() == 0)
-        cli.call("backup", "run", work / "archive")
-        copied, _ = measure("sh", "-c", 'cp -r --reflink=never "$0" "$1" && sync -f "$1"', work / "archive", work / "copy")
-        shutil.rmtree(work / "copy")
-        seconds, memory = measure(cli.program, "restore", work / "archive", "--into", work / "restored")
-    say(f"{megabytes:,} MB: restore {seconds:.2f} s in {memory:.0f} MiB; cp and sync {copied:.2f} s")
-    must("a restore takes less than 256 MiB", memory < 256)
-    must("and has half the speed of cp", seconds < 2 * copied + 0.5)
-    return seconds
-
-
-def standby_lag(binaries: pathlib.Path, seconds: int) -> None:
-    """As its progress line shows it, five times a second."""
+def standby_lag(binaries: pathlib.Path, seconds: int) -> float:
+    """@returns the highest, as its progress line shows it, five times a second."""
     lags: list[float] = []
 
     def read(terminal: int) -> None:
@@ -75,18 +62,25 @@ def standby_lag(binaries: pathlib.Path, seconds: int) -> None:
             standby.kill()
             standby.wait()
     say(f"at {reached:,.0f} of {2 * rate:,} messages a second, a standby lags by at most {max(lags)} s")
-    must("that is less than 2 s", max(lags) < 2)
+    return max(lags)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
-    parser.add_argument("--megabytes", type=int, default=10_000, help="of the larger archive")
+    parser.add_argument("--gigabytes", type=float, default=10, help="of the larger archive")
+    parser.add_argument("--archives", type=pathlib.Path, nargs=2, metavar=("SMALL", "LARGE"),
+                        help="use these instead of making two")
     parser.add_argument("--seconds", type=int, default=20, help="of load for the standby")
     options = parser.parse_args()
-    small, large = (restore(options.bin, size) for size in (options.megabytes // 10, options.megabytes))
-    must("ten times the data takes at most twelve times as long", large <= 12 * small)
-    standby_lag(options.bin, options.seconds)
+    small, large = (restore(options.bin, each) for each in options.archives or (options.gigabytes / 10, options.gigabytes))
+    lag = standby_lag(options.bin, options.seconds)
+    for name in sorted(large.keys() & {"backup", "restore"}):
+        must(f"a {name} takes less than 256 MiB", large[name]["peak_mib"] < 256)
+        must(f"a {name} has half the speed of cp", large[name]["seconds"] <= 2 * large["cp"]["seconds"])
+        must(f"a {name} of ten times the data takes at most twelve times as long",
+             large[name]["seconds"] <= 12 * small[name]["seconds"])
+    must("a standby lags by less than 2 s", lag < 2)
 
 
 if __name__ == "__main__":
