@@ -1,6 +1,6 @@
 // Prints the TypeScript types of the API, from the OpenAPI document on standard input.
-import fs from "node:fs";
+import { json } from "node:stream/consumers";
 import openapiTS, { astToString } from "openapi-typescript";
 
-const document = JSON.parse(fs.readFileSync(0, "utf8"));
+const document = await json(process.stdin);
 process.stdout.write(astToString(await openapiTS(document, { defaultNonNullable: false })));
