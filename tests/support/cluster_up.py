@@ -35,6 +35,7 @@ class Cluster:
         """Returns once it has said where its servers are."""
         self.process = self.cli.begin("cluster", "up", "--dir", self.directory, "--set", "storage.disk-free-min=0",
                                       *words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        assert self.process.stdout
         line = self.process.stdout.readline()
         found = re.fullmatch(r"servers: (127\.0\.0\.1:\d+(?:,127\.0\.0\.1:\d+)*)\n", line)
         must("it says where its servers are", found,

@@ -122,6 +122,7 @@ def changes(broker: Broker) -> None:
                          ({"topic": "x", "partition": 2}, "`topics[1].partition` is not known"),
                          ({"topic": "x", "keep": "soon"}, "`topics[1].keep`"), (new, "`topics[1]` defines the same")):
         expect(broker.apply({"topics": [new, wrong]}), 1, words)
+    lists: Any
     for lists, words in (({"groups": [{"topic": "absent", "group": "g"}]}, "`groups[0]`: there is no topic absent"),
                          ({"groups": [{"topic": "orders", "group": "g", "from": "latest"}]}, "--yes"),
                          ({"groups": [{"topic": "new", "group": "g", "lease": "0s"}]}, "`groups[0]`: The policy's lease"),
