@@ -114,7 +114,6 @@ def changes(broker: Broker) -> None:
     before = broker.export()
     new = {"topic": "new"}
     (broker.work / "short.password").write_text("secret")
-    lists: Any
     for wrong, words in (({"topic": "orders", "partitions": 3}, "`topics[1]`: topic orders exists, and this cannot be changed"),
                          ({"topic": "orders", "retain_age": "1d"}, "--yes"), ({"topic": "mail", "keep": "1m"}, "--yes"),
                          ({"topic": "orders", "retain_bytes": "1GB"}, "--yes"), ({"topic": "x", "replicas": 3}, "single node"),
