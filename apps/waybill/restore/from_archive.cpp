@@ -1,6 +1,7 @@
 // `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/backup/archive_upkeep.hpp"
+#include "apps/waybill/backup/archive_writer.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/restore/commands.hpp"
 #include "apps/waybill/restore/read_ahead.hpp"
