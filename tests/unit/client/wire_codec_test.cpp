@@ -1,4 +1,5 @@
 // The table-driven codec against Cap'n Proto's generated code, which 0.1.0 and other clients use.
+#include "net/model/amqp_definitions.hpp"
 #include "net/model/backups.hpp"
 #include "net/model/tables.hpp"
 #include "net/wire_codec.hpp"
@@ -102,7 +103,9 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &list_users_request::call,
                                  &change_user_request::call,
                                  &ban_node_request::call,
-                                 &describe_amqp_request::call})
+                                 &describe_amqp_request::call,
+                                 &list_amqp_definitions_request::call,
+                                 &declare_amqp_request::call})
     CHECK(left.erase(wire::method_of(*call).getProto().getName().cStr()) == 1);
   CHECK(left ==
         std::set<std::string>{"close", "openProducer", "openProducerWithin", "ping", "subscribe"});
