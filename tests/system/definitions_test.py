@@ -26,7 +26,8 @@ SHOP: dict[str, Any] = {
     "groups": [{"topic": "orders", "group": "billing", "attempts": 3, "jitter": 0.25},
                {"topic": "orders", "group": "shipping"}, {"topic": "mail", "group": "archive"}],
     "users": [{"user": "shop", "grant": ["publish orders", "monitor orders"], "limits": {"connections": 5},
-               "password_file": "shop.password"}],
+               "password_file": "shop.password"},
+              {"user": "mailer", "grant": ["publish *", "consume */*", "manage *"], "password_file": "shop.password"}],
     "amqp": {"exchanges": [{"name": "events", "type": "topic"}, {"name": "by-kind", "type": "headers"}],
              "queues": [{"name": "mail", "arguments": {"x-message-ttl": 600000}}, {"name": "größe/1"}],
              "bindings": [{"source": "events", "destination": "mail", "routing_key": "user.*"},
@@ -78,7 +79,7 @@ class Broker:
 
 
 def expect(outcome: tuple[int, Any], status: int, *words: str) -> None:
-    has_words = all(each in str(outcome[1]) for each in words)
+    has_words = all(each in programs.in_one_line(str(outcome[1])) for each in words)
     must(f"the status is {status}, with {words}", outcome[0] == status and has_words, outcome)
 
 
@@ -91,9 +92,8 @@ def round_trip(first: Broker, second: Broker) -> None:
     must("the topic keeps nothing once its groups exist", first.keep_of("orders") == 0)
     for line in ("topic create orders", "user add shop", "amqp exchange declare events", "amqp bind events to mail by user.*"):
         until(f"the access log has {line}", lambda: f'"what":"{line}' in first.log.read_text())
-    credentials = pika.PlainCredentials("shop", PASSWORD)
-    pika.BlockingConnection(pika.ConnectionParameters(*first.amqp.split(":"), credentials=credentials)).close()
-    with pika.BlockingConnection(pika.URLParameters(f"amqp://{first.amqp}")) as connection:
+    credentials = pika.PlainCredentials("mailer", PASSWORD)
+    with pika.BlockingConnection(pika.ConnectionParameters(*first.amqp.split(":"), credentials=credentials)) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         channel.basic_publish("events", "user.created", "hello", mandatory=True)
@@ -198,7 +198,7 @@ def repeated_requests(broker: Broker) -> None:
 
 
 def grants_apply(broker: Broker) -> None:
-    token = broker.cli.objects("user", "add", "team", "--manage", "team.*")[0]["token"]
+    token = broker.cli.objects("user", "add", "team", "--token", "--manage", "team.*")[0]["token"]
     owner = dict(broker.cli.environment)
     broker.cli.environment["WAYBILL_SECRET"] = token
     expect(broker.apply({"topics": [{"topic": "team.jobs"}]}), 0, "create topic team.jobs")
