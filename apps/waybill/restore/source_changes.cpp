@@ -7,9 +7,10 @@ namespace waybill::cli::restoring {
 
 namespace {
 
-/// The same on every standby, and at most 128 characters.
+/// The same on every standby, and at most 128 characters. Ids are random, so a part suffices.
 std::string name_when_deleted(const known_topic& topic) {
-  return topic.name.substr(0, 96) + ".deleted-" + std::to_string(topic.record.id.value);
+  return topic.name.substr(0, 96) + ".deleted-" +
+         std::to_string(topic.record.id.value % 1'000'000'000);
 }
 
 } // namespace
@@ -18,22 +19,20 @@ result<definitions> follow_source(const definitions& own, definitions source, wa
                                   const std::function<bool(const known_topic&)>& holds_messages) {
   const bool shares_topic = std::ranges::any_of(
       own.topics, [&source](const auto& each) { return source.topics.contains(each.first); });
-  std::size_t vanished = 0; // with something to lose
+  if (!shares_topic && own.topics.size() - own.deleted.size() > 1) // empty ones have groups
+    return failure{ec::not_allowed,
+                   "the source has none of the standby's topics, so it may be another cluster, or "
+                   "have lost its data; to follow it anyway, use an empty directory"};
   for (const auto& [id, each] : own.topics) {
     const auto expiry = own.deleted.find(id);
     const bool is_news = expiry == own.deleted.end();
     if (source.topics.contains(id) || (is_news ? !holds_messages(each) : expiry->second <= now))
       continue;
-    vanished += is_news ? 1 : 0;
     // Without a common topic nothing says that this is still the same cluster.
     const auto expires = shares_topic ? now + deleted_topic_retention : wall_time::max();
     source.deleted[id] = is_news ? expires : expiry->second;
     source.topics[id] = {is_news ? name_when_deleted(each) : each.name, each.record};
   }
-  if (!shares_topic && vanished > 1)
-    return failure{ec::not_allowed,
-                   "the source has none of the standby's topics, so it may be another cluster, or "
-                   "have lost its data; to follow it anyway, use an empty directory"};
   source.security.insert(own.security.begin(), own.security.end()); // a removal leaves a record
   return source;
 }
