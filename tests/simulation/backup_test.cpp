@@ -169,6 +169,7 @@ private:
     }
     model_store restored, model;
     const auto draw_id = [this] { return copy_id{random_()}; };
+    sound(restored.begin_copy(s_.partition, draw_id())); // the model takes no promise without one
     replica_builder builder{restored, s_.bounds, draw_id};
     sound(work.write(restored, builder, {}, [](std::size_t) { return result<void>{}; }));
     const auto& state = *builder.state(s_.partition);

@@ -56,10 +56,21 @@ def has_on_disk(directory: pathlib.Path, body: str) -> bool:
     return any(body.encode() in each.read_bytes() for each in directory.glob("journal/*/entries/*"))
 
 
-def take_over(site: Cluster) -> None:
+def take_over(site: Cluster, has_early_client: bool) -> None:
+    def has_access_log() -> bool:
+        with contextlib.suppress(pika.exceptions.AMQPError):
+            pika.BlockingConnection(pika.URLParameters(f"amqp://shop:wrong@{site.amqp[0]}"))
+        return site.cli.try_call("topic", "describe", "waybill.access")[0] == 0
     site.up("--nodes", "3")
-    site.cli.call("cluster", "adopt", "--yes")
+    if has_early_client:
+        until("a refused login begins a new access log", has_access_log)
+    site.cli.call("cluster", "adopt", "--yes", *(["--as", "waybill.access=waybill.access-old"] if has_early_client else []))
     await_replicas(site)
+
+
+def of_users(site: Cluster) -> Any:
+    """Without the access log, which a takeover adds to."""
+    return {place: each for place, each in contents(site.cli).items() if place[0] != "waybill.access"}
 
 
 def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
@@ -84,8 +95,9 @@ def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> N
         (work / "input").write_text("".join(f"{line}\n" for line in lines_of("till", 10)))
         cli.call("publish", "orders", work / "input", "--producer", "till", "--receipts", work / "failover")
         cli.call("topic", "create", "last", "--partitions", "1")
-        until("the standby has caught up", lambda: "Caught up: 3 topics" in (work / "standby.log").read_text(),
-              details=(work / "standby.log").read_text)
+        cli.call("publish", "last", lines=["with ZooKeeper"])
+        until("the standby has caught up", lambda: all(has_on_disk(second.directory / "node-1", each) for each in
+                                                       ("till 9 ", "with ZooKeeper")), details=(work / "standby.log").read_text)
         await_replicas(first)
         first.do("pause", "zookeeper")
         until("the standby misses the coordinator", lambda: "needs its coordinator" in (work / "standby.log").read_text(),
@@ -106,7 +118,7 @@ def disaster(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
     first.cli.call("publish", "orders", "--receipts", work / "late", lines=["late"])
     users = first.cli.objects("user", "list")
     first.end()
-    take_over(second)
+    take_over(second, has_early_client=True)
     cli = second.cli
     must("acks and dead letters are there", contents(cli)["orders", 0] == (110, [("billing", 40, 3)]), contents(cli))
     proves(cli, work / "first", work / "failover", work / "outage")
@@ -126,12 +138,12 @@ def way_back(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
     status, said = second.cli.try_call(*standby(second, first, 1))
     must("an old directory is no standby", status == 1 and "A node has run" in programs.in_one_line(said), said)
     shutil.rmtree(first.directory)
-    before = contents(second.cli)
+    before = of_users(second)
     report = second.cli.objects(*standby(second, first, 1))[0]
     must("the standby says that it has everything", report["caught_up"], report)
     second.end()
-    take_over(first)
-    must("nothing is lost on the way back", contents(first.cli) == before, (before, contents(first.cli)))
+    take_over(first, has_early_client=False)
+    must("nothing is lost on the way back", of_users(first) == before, (before, of_users(first)))
     proves(first.cli, work / "first", work / "failover", work / "second")
     route(first, b"back")
     with channel_to(first) as channel:
