@@ -19,7 +19,8 @@ log_point point_of(const partition_snapshot& state) {
 }
 
 std::string shipped_log::objection_to(const log_run& run) const {
-  const auto& [from, to] = run;
+  const auto& from = run.from; // clang 14, which builds the fuzzer, captures no structured binding
+  const auto& to = run.to;
   const auto objection = [&](const char* text) {
     return "the log after entry " + std::to_string(from.at.index.value) + " " + text + " entry " +
            std::to_string(end_.at.index.value);
