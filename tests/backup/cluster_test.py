@@ -5,12 +5,13 @@ leader has lost.
 Example: tests/backup/cluster_test.py --bin build/release/apps
 """
 import json
+import signal
 import sys
 import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from archives import bases_of, following, has_alarm, must_hold, publish, read_again, verdicts  # noqa: E402
+from archives import bases_of, following, has_alarm, must_hold, publish, read_again, verdicts, verify  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.local_cluster import LocalCluster  # noqa: E402
@@ -19,16 +20,29 @@ from zookeeper_records import ZooKeeperRecords  # noqa: E402
 
 def a_replaced_leader_proves_nothing(cluster: LocalCluster, work: Path) -> None:
     """An idle leader does not read its record, so it is in the state of one that has missed an election."""
-    cluster.call("topic", "create", "idle")
-    cluster.await_in_sync()
     records = ZooKeeperRecords(cluster)
-    key = f"partitions/{json.loads(records.get('topics/idle'))['id']}/0"
-    record = json.loads(records.get(key))
-    records.put(key, json.dumps(dict(record, epoch=record["epoch"] + 1)))
-    status, said = cluster.try_call("--timeout", "2s", "backup", "run", work / "doubted")
-    must("the backup claims nothing", status == 1 and "has every message" not in said, said)
-    cluster.call("topic", "delete", "idle", "--yes")
-    say("a leader that has been replaced proves nothing")
+
+    def move_epoch(topic: str, by: int) -> None:
+        key = f"partitions/{json.loads(records.get(f'topics/{topic}'))['id']}/0"
+        record = json.loads(records.get(key))
+        records.put(key, json.dumps(dict(record, epoch=record["epoch"] + by)))
+    for topic in ("early", "late"):
+        cluster.call("topic", "create", topic)
+    cluster.await_in_sync()
+    archive = work / "doubted"
+    move_epoch("early", 1)
+    with following(cluster, archive, "--every", "200ms") as backup:
+        until("the partition is named", lambda: "early/0 is changing its leader" in archive.with_suffix(".log").read_text())
+        must("the backup claims nothing", verify(cluster, archive)[0] == 1)
+        say("a leader that has been replaced proves nothing")
+        backup.send_signal(signal.SIGSTOP)
+        move_epoch("early", -1)
+        move_epoch("late", 1)
+        backup.send_signal(signal.SIGCONT)
+        until("the earlier time counts", lambda: verify(cluster, archive)[0] == 0)
+        say("topics that are unfinished by turns do not hold a backup back")
+    for topic in ("early", "late"):
+        cluster.call("topic", "delete", topic, "--yes")
 
 
 def main() -> None:

@@ -177,8 +177,7 @@ private:
   bool copy_into_base() {
     if (stop_signal::requested())
       return false;
-    const auto began = backup_time();
-    auto outcome = copier_->copy_round(began, progress_);
+    auto outcome = copier_->copy_round(backup_time(), progress_);
     if (!outcome && outcome.error().code == ec::stopping)
       return false;
     if (!outcome)
@@ -189,9 +188,9 @@ private:
       leave_diverged_base(outcome->diverged);
       outcome->problems = {"the new base is not complete yet"};
     }
-    const bool is_complete = outcome->is_complete();
+    const bool is_complete = outcome->reached != wall_time{};
     if (is_complete)
-      copied_ = began;
+      copied_ = outcome->reached;
     problems_ = std::move(outcome->problems);
     return is_complete;
   }

@@ -39,6 +39,7 @@ base_copier::base_copier(cluster_source& source, std::filesystem::path folder,
 
 result<round_outcome> base_copier::copy_round(wall_time now, round_progress& progress) {
   round_ = {};
+  current_ = {};
   auto listed = source_.topics();
   if (!listed) {
     if (const auto noted = unless_fatal("the topics cannot be listed", listed.error()); !noted)
@@ -69,10 +70,30 @@ result<round_outcome> base_copier::copy_round(wall_time now, round_progress& pro
       if (const auto& described = topic.partitions[number];
           described.unavailable.empty() &&
           epochs_.is_outdated({topic.id, number}, described.commit))
-        round_.problems.push_back(partition_text(topic.name, number) + " is changing its leader");
+        add_problem(topic.id, partition_text(topic.name, number) + " is changing its leader");
       progress.done = done_after;
     }
+  if (current_.began != wall_time{})
+    conclude();
   return round_;
+}
+
+void base_copier::add_problem(topic_id topic, std::string text) {
+  current_.unfinished.insert(topic);
+  round_.problems.push_back(std::move(text));
+}
+
+/// Where clients create and delete queues all the time, some topic is without a leader in every
+/// round. A round therefore also counts once the next has finished the topics that it left.
+void base_copier::conclude() {
+  const auto is_left = [this](topic_id id) { return current_.unfinished.contains(id); };
+  if (current_.unfinished.empty())
+    round_.reached = current_.began;
+  else if (std::ranges::none_of(previous_.unfinished, is_left))
+    round_.reached = previous_.began;
+  if (round_.reached != wall_time{})
+    round_.problems.clear();
+  previous_ = current_;
 }
 
 result<void> base_copier::unless_fatal(const char* doing, const failure& why) {
@@ -84,9 +105,10 @@ result<void> base_copier::unless_fatal(const char* doing, const failure& why) {
 
 result<void> base_copier::update_catalog(topic_list& listed, wall_time now) {
   const auto catalog = source_.read_catalog(&epochs_);
-  round_.has_read_catalog = is_catalog_fresh_ = static_cast<bool>(catalog);
+  is_catalog_fresh_ = static_cast<bool>(catalog);
   if (!catalog)
     return unless_fatal("the definitions of topics and users cannot be read", catalog.error());
+  current_.began = now;
   catalog_topics_ = names_by_id(*catalog);
   if (names_by_id(listed) != catalog_topics_)
     reconcile(listed);
@@ -108,10 +130,10 @@ void base_copier::reconcile(topic_list& listed) {
   const auto second = names_by_id(listed);
   for (const auto& [id, name] : second)
     if (!catalog_topics_.contains(id))
-      round_.problems.push_back("the coordinator has no record of topic " + name);
+      add_problem(id, "the coordinator has no record of topic " + name);
   for (const auto& [id, name] : catalog_topics_)
     if (!first.contains(id) && !second.contains(id))
-      round_.problems.push_back("the node does not know topic " + name + " yet");
+      add_problem(id, "the node does not know topic " + name + " yet");
 }
 
 result<void> base_copier::update_topics(const topic_list& listed, wall_time now) {
@@ -142,7 +164,7 @@ result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_
   const auto name = partition_text(topic.name, number);
   const auto& [commit, unavailable, uncommitted] = topic.partitions[number];
   if (!unavailable.empty()) {
-    round_.problems.push_back(name + " has no leader: " + unavailable);
+    add_problem(topic.id, name + " has no leader: " + unavailable);
     return {};
   }
   const partition_id id{topic.id, number};
@@ -162,9 +184,9 @@ result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_
   if (outcome->what == shipping_outcome::kind::diverged)
     round_.diverged = name + ": " + outcome->detail;
   else if (outcome->what != shipping_outcome::kind::complete)
-    round_.problems.push_back(name + ": " + outcome->detail);
+    add_problem(topic.id, name + ": " + outcome->detail);
   else if (!uncommitted.empty())
-    round_.problems.push_back(name + ": " + uncommitted);
+    add_problem(topic.id, name + ": " + uncommitted);
   return {};
 }
 

@@ -14,13 +14,9 @@ struct round_outcome {
   std::vector<std::string> problems{};
   std::vector<std::string> events{}; ///< gaps and deleted topics, for people
   std::string diverged{};            ///< not empty: this base cannot be continued
-  bool has_read_catalog = false;
-
-  /// The base has all that was committed before the round. Only the coordinator can confirm that
-  /// the node has listed all topics and their current leaders.
-  [[nodiscard]] bool is_complete() const {
-    return has_read_catalog && problems.empty() && diverged.empty();
-  }
+  /// The base has all that was committed before this time; the clock's epoch: this round cannot
+  /// tell. Only the catalog confirms that the node has listed all topics and their current leaders.
+  wall_time reached{};
 };
 
 /// Entries of the current round, for a progress line. Any thread.
@@ -48,9 +44,16 @@ private:
     shipped_log log;
     wall_time state_asked{};
   };
+  /// What a round that has read the catalog could not finish.
+  struct round_record {
+    wall_time began{}; ///< the clock's epoch: it has not read the catalog
+    std::set<topic_id> unfinished{};
+  };
   using topic_list = std::vector<source_topic>;
 
   [[nodiscard]] result<void> unless_fatal(const char* doing, const failure& why);
+  void add_problem(topic_id topic, std::string text);
+  void conclude();
   [[nodiscard]] result<void> update_catalog(topic_list& listed, wall_time now);
   void reconcile(topic_list& listed);
   [[nodiscard]] result<void> update_topics(const topic_list& listed, wall_time now);
@@ -66,6 +69,7 @@ private:
   recorded_epochs epochs_;
   bool is_catalog_fresh_ = false;
   round_outcome round_;
+  round_record current_, previous_;
 };
 
 } // namespace waybill::cli
