@@ -33,6 +33,7 @@ void catalog::open_replica() {
   if (!has_served_in_cluster(*node.data))
     if (const auto own = node.data->records(std::string{topology_replica::single_node_prefix}))
       sync_->replica().inherit(*own);
+  recovering_at_ = bridge_.on().now(); // it may be in step before the first tick
   status_ = {.may_lack_routes = true, .is_alone = sync_->is_alone()};
 }
 

@@ -8,6 +8,7 @@ import pathlib
 import shutil
 import sys
 import tempfile
+import time
 from typing import Any, Callable, Iterable
 
 import pika  # type: ignore[import]
@@ -147,12 +148,30 @@ def a_wiped_node_takes_no_empty_zookeeper_at_its_word(cluster: LocalCluster, add
     must("it knows their exchanges", succeeds(addresses["3"], lambda c: c.exchange_declare("events", passive=True)))
 
 
+def a_starting_node_gives_the_others_time(cluster: LocalCluster, addresses: dict[str, str], _: pathlib.Path) -> None:
+    """Clients reconnect at once, and many give up at a nack."""
+    def try_connect() -> Any:
+        try:
+            return connect(addresses["3"])
+        except pika.exceptions.AMQPConnectionError:
+            return None
+
+    crash(cluster, "1", "2", "3")
+    started_at = time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        pool.submit(cluster.act, "start", "3")
+        until("the node listens", try_connect).close()
+        must("alone it confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
+        must("it has waited for the others first", time.monotonic() - started_at >= 2)
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
         addresses = cluster.amqp_addresses()
         for scene in (running_nodes_restore_what_a_backup_lacks, stopped_nodes_restore_all_and_wait_for_the_adoption,
-                      a_wiped_node_takes_no_backup_at_its_word, a_wiped_node_takes_no_empty_zookeeper_at_its_word):
+                      a_wiped_node_takes_no_backup_at_its_word, a_wiped_node_takes_no_empty_zookeeper_at_its_word,
+                      a_starting_node_gives_the_others_time):
             scene(cluster, addresses, cluster.directory / ZOOKEEPER / "data" / "version-2")
             say(scene.__name__.replace("_", " "))
 
