@@ -216,7 +216,7 @@ def at_the_start(binaries: pathlib.Path, work: pathlib.Path) -> None:
     file = work / "start.json"
     file.write_text('{"topics": [{"name": "orders"}]}')
     expect(programs.try_run(*Broker(binaries, work, "refused", f"--node.definitions={file}").node.command), 1, "`topics[0].name`")
-    file.write_text(json.dumps(SHOP))
+    file.write_text(json.dumps(dict(SHOP, users=SHOP["users"][:1])))  # each node hashes each password
     cluster = Cluster(binaries, work / "cluster")
     try:
         cluster.up("--set", f"node.definitions={file}")
