@@ -227,6 +227,32 @@ def databases(r: Recorder) -> None:
     r.add("waybill relay shop.db", relay.returncode, [json.loads(each) for each in lines])
 
 
+def definitions(r: Recorder) -> None:
+    wanted = r.run("definitions export")[0]
+    r.ask("GET /v1/definitions")
+    wanted["topics"].append({"topic": "refunds"})
+    r.run("apply - --dry-run", json.dumps(wanted))
+    r.run("apply -", json.dumps(wanted))
+    r.run("apply -", '{"unknown": []}', "with an unknown field")
+    r.ask("PUT /v1/definitions", {"topics": [{"topic": "refunds", "keep": "1h"}]})
+
+
+def backups(r: Recorder) -> None:
+    r.run_all("""
+        backup run archive --name nightly
+        backup verify archive
+        backup verify archive --receipts receipts
+        backup verify missing
+        backup list""")
+    r.ask("GET /v1/backups")
+    r.run_all("""
+        restore archive --into restored
+        restore missing --into other
+        restore --from-cluster {server} --into standby
+        backup forget nightly
+        backup forget unknown""")
+
+
 def tools(r: Recorder) -> None:
     r.run_all("""
         certs new certs one=127.0.0.1
@@ -274,7 +300,7 @@ def main() -> None:
         consumer = bare_amqp.Connection(amqp_port)
         consumer.declare("jobs")
         consumer.subscribe()
-        for cases in (topics, messages, views, removals, users, databases, tools):
+        for cases in (topics, messages, views, backups, removals, users, definitions, databases, tools):
             cases(r)
         consumer.close()
         lost_messages(r, s)
