@@ -152,6 +152,12 @@ def lone_node_routes_nothing(cluster: Cluster) -> None:
     await_whole(cluster)
 
 
+def awaiting_finalize(cluster: Cluster) -> list[bool]:
+    """@returns for each node, whether the console offers to finalize"""
+    status, text = programs.ask_http(protocol_traffic.http_addresses(cluster)[0], "/v1/nodes")
+    return [each["awaits_finalize"] for each in json.loads(text)["items"]] if status == 200 else []
+
+
 def check_mixed(cluster: Cluster) -> None:
     """Each node gets the others' metrics and alarms, and reaches their leaders, whichever release they run."""
     for address in protocol_traffic.http_addresses(cluster):
@@ -197,9 +203,11 @@ def finalize(cluster: Cluster, clients: Clients) -> None:
     until("the preferred leaders lead again", lambda: all(
         each["state"] == "leading" and each["leader"] == each["replicas"][0] for each in cli.objects("partition", "list")))
     epochs = [each["epoch"] for each in cli.objects("partition", "list")]
+    until("the console offers it", lambda: awaiting_finalize(cluster) == [True] * 3)
     cli.call("cluster", "finalize")
     must("every directory has the new format", {*map(format_of, directories)} == {3})
     until("every node has the new version", lambda: versions(cli) == [(10, 3)] * 3)
+    until("the console no longer offers it", lambda: awaiting_finalize(cluster) == [False] * 3)
     await_confirms(clients)
     must("no leader has changed", epochs == [each["epoch"] for each in cli.objects("partition", "list")])
     check_sample(cli, "cluster-2", cluster.amqp[0])
