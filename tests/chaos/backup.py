@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 
 from cluster import Cluster, Process
+from support.checks import say
 from support.programs import CommandLine, Node, free_port
 
 
@@ -35,7 +36,8 @@ class Backup:
             done = subprocess.run([waybill, *words], capture_output=True, text=True)
             if done.returncode != 0:
                 return [f"waybill {' '.join(words[:2])} has failed: {done.stdout[-500:]}{done.stderr[-500:]}"]
-        wrong = [f"the restore lacks a transfer: {each}" for each in json.loads(done.stdout)["transfers"]]
+        report = json.loads(done.stdout)
+        wrong = [f"the restore is incomplete: {each}" for each in report["exceptions"]]
         port, socket = free_port(), work / "restored.sock"
         node = Node(waybill.parents[1], work / "restored", port, work / "restored.log", f"--net.socket={socket}")
         cli = CommandLine(waybill.parents[1], port)
@@ -48,4 +50,7 @@ class Backup:
                     wrong.append(f"waybill {check[0]} fails on the restored directory: {said[-1000:]}")
         finally:
             node.kill_if_alive()
+        if not wrong:
+            count = len(receipts.read_text().splitlines())
+            say(f"The backup is restored up to {report['reached']}; all {count:,} receipts are valid in both.")
         return wrong

@@ -94,7 +94,7 @@ class Run:
             self.cluster.stop()
             progress.show(doing="comparing replicas, reading the history")
             self.compare_replicas()
-            progress.show(doing="restoring the backup")
+            progress.clear()
             for each in backup.restore(load.receipts):
                 self.findings.wrong(each)
         finally:
