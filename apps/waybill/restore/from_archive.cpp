@@ -255,6 +255,9 @@ status restore_archive(context& c, const restore_options& options) {
   const auto reached = std::min(until.value_or(wall_time::max()), base->index().reached);
   auto said = describe(into, catalog, reached, transfers, exceptions_of(*base, catalog, options));
   said.object["base"] = base->folder().string();
+  if (until)
+    said.text += paragraph("That time is by each partition's leader: a clock that was ahead, even "
+                           "briefly, makes its partition end too early.");
   said.text +=
       paragraph("Restored " + counted(catalog.topics.size(), "topic") + " into `" + options.into +
                 "`. Start a node on it. A cluster needs an unused coordinator.root, and then "
