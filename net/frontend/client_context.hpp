@@ -32,8 +32,6 @@ struct client_options {
   std::string protocol; ///< for lists of connections
   std::string name;     ///< as the client describes itself
   client_kind kind = client_kind::connection;
-  /// For the edge counts of its producers' confirms; none: the protocol counts them.
-  std::optional<edge_protocol> counted_as = edge_protocol::native;
   /// For `ask`; null: the loop's. Its owner closes it.
   std::shared_ptr<admin_client> admin{};
 };
@@ -97,7 +95,6 @@ public:
   [[nodiscard]] node_services& node() const { return loop_.node(); }
   [[nodiscard]] const identity& who() const { return login_.who; }
   [[nodiscard]] const std::string& address() const { return login_.address; }
-  [[nodiscard]] std::optional<edge_protocol> counted_as() const { return options_.counted_as; }
   /// Of the messages that wait for their answers.
   [[nodiscard]] const memory_account& publishes() const { return publishes_; }
   /// Whether the user has a record, and is neither the owner nor anonymous.

@@ -1,8 +1,7 @@
-// A batch's way to its session: the memory bound, the user's quota, and the edge counts.
+// A batch's way to its session: the memory bound, and the user's quota.
 #include "net/frontend/producer.hpp"
 
 #include "actors/access/reserved_producers.hpp"
-#include "actors/figures/edge_counters.hpp"
 #include "config/lent_thread.hpp"
 #include "net/frontend/client_context.hpp"
 #include "storage/model/compression.hpp"
@@ -15,8 +14,6 @@ namespace {
 struct batch_in_flight {
   callback<result<publish_outcome>> then;
   memory_reservation memory;
-  /// None: the batch is compressed, so only its session has counted its messages.
-  std::optional<std::uint32_t> messages;
   milliseconds answer_at{}; ///< not earlier, for the quota
   bool is_sent = false;     ///< to a session that was open
 };
@@ -56,16 +53,11 @@ producer::~producer() { session_->abandon(); }
 
 void producer::publish(numbered_batch batch, callback<result<publish_outcome>> then) {
   const auto bytes = batch.bytes.view();
-  const auto sent = std::make_shared<batch_in_flight>(batch_in_flight{
-      std::move(then), memory_reservation{client_->publishes()}, messages_in_batch(bytes)});
+  const auto sent = std::make_shared<batch_in_flight>(
+      batch_in_flight{std::move(then), memory_reservation{client_->publishes()}});
   session::reply answered = [this, sent](client_answer&& answer) {
     sent->memory.resize(0);
     auto* const outcome = std::get_if<publish_outcome>(&answer);
-    if (outcome && outcome->why.code == ec::none && client_->counted_as())
-      client_->node().context->figures->edges->count(
-          *client_->counted_as(),
-          {.confirmed = sent->messages.value_or(std::max(outcome->messages, 1U)),
-           .stored = outcome->messages});
     auto told = outcome ? result<publish_outcome>{std::move(*outcome)}
                         : failure_of(*sent, std::get<failure>(answer));
     auto& on = client_->on();

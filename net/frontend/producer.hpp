@@ -33,7 +33,8 @@ public:
            producer_options options, callback<result<producer_info>> then);
   ~producer();
 
-  /// A user beyond its quota gets the answer later.
+  /// A user beyond its quota gets the answer later. The protocol adds its confirms to the edge
+  /// counts, because only it knows what its client has sent.
   /// @param then gets the leader's verdict in `publish_outcome::why`, or else a failure of the
   /// node: `overloaded` at the memory bound, the session's refusal, or its end
   void publish(numbered_batch batch, callback<result<publish_outcome>> then);

@@ -1,9 +1,11 @@
 // The capabilities of an open producer and of a subscription.
 #include "net/rpc/opened_services.hpp"
 
+#include "actors/figures/edge_counters.hpp"
 #include "net/rpc/convert.hpp"
 #include "net/rpc/pending_reply.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <kj/debug.h>
 
@@ -44,8 +46,19 @@ void write_places(wire::OpenProducerOutcome::Ok::Builder to,
   }
 }
 
+/// @param sent as the client sent them; none: the batch is compressed, so only its session has
+/// counted it
+void count_confirm(edge_counters& edges, std::optional<std::uint32_t> sent,
+                   const result<publish_outcome>& outcome) {
+  if (outcome && outcome->why.code == ec::none)
+    edges.count(edge_protocol::native, {.confirmed = sent.value_or(std::max(outcome->messages, 1U)),
+                                        .stored = outcome->messages});
+}
+
 class producer_service final : public wire::Producer::Server {
 public:
+  explicit producer_service(edge_counters& edges) : edges_{edges} {}
+
   kj::Promise<void> open(frontend::client_context& client, open_producer_call request,
                          std::function<wire::OpenProducerOutcome::Builder()> outcome) {
     pending_reply reply;
@@ -64,13 +77,15 @@ public:
 
   kj::Promise<void> publish(PublishContext context) override {
     const auto params = context.getParams();
-    const auto batch = params.getBatch().asChars();
+    const auto chars = params.getBatch().asChars();
+    const std::string_view batch{chars.begin(), chars.size()};
     pending_reply reply;
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
     producer_->publish({params.getPartition(), batch_number{params.getNumber()},
-                        batch_number{params.getPrevious()},
-                        batch_with_room({batch.begin(), batch.size()})},
-                       reply.with([context](result<publish_outcome>&& outcome) mutable {
+                        batch_number{params.getPrevious()}, batch_with_room(batch)},
+                       reply.with([this, context, sent = messages_in_batch(batch)](
+                                      result<publish_outcome>&& outcome) mutable {
+                         count_confirm(edges_, sent, outcome);
                          write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(),
                                as_answer(std::move(outcome)));
                        }));
@@ -85,6 +100,7 @@ public:
   }
 
 private:
+  edge_counters& edges_;
   std::unique_ptr<frontend::producer> producer_;
 };
 
@@ -252,7 +268,7 @@ private:
 
 kj::Promise<void> serve_producer(frontend::client_context& client, open_producer_call request,
                                  std::function<wire::OpenProducerOutcome::Builder()> outcome) {
-  auto service = kj::heap<producer_service>();
+  auto service = kj::heap<producer_service>(*client.node().context->figures->edges);
   auto opening = service->open(client, std::move(request), std::move(outcome));
   return opening.attach(wire::Producer::Client{kj::mv(service)});
 }
