@@ -33,7 +33,7 @@ def partition_of(w: World) -> Any:
 
 def await_in_sync(w: World, nodes: list[str], megabytes: int = 0) -> None:
     until(f"{nodes} are in sync", lambda: sorted(partition_of(w).get("in_sync", [])) == nodes,
-          PATIENCE + 2 * megabytes)
+          timeout=PATIENCE + 2 * megabytes)
 
 
 def links_of_third(w: World) -> set[str]:
