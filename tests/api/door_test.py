@@ -68,7 +68,7 @@ def a_wrong_request_says_what_is_wrong(s: Served) -> None:
     must("a parameter is named", "`limmit`" in detail("GET", "/v1/topics?limmit=1"))
     must("a field is named", "`partitons`" in detail("PUT", "/v1/topics/new", body={"partitons": 2}))
     must("twice is too often", "twice" in detail("GET", "/v1/topics?limit=1&limit=2"))
-    must("a range is told", "1 to 1000" in detail("GET", "/v1/topics?limit=1001"))
+    must("a range is told", "1 to 1,000" in detail("GET", "/v1/topics?limit=1001"))
     must("a bad escape is told", "%25" in detail("GET", "/v1/topics?match=100%"))
     must("deep JSON is refused", "nested" in detail("PUT", "/v1/topics/new", body="[" * 1_000_000))
     must("a wide object is refused", "256 fields" in detail("PUT", "/v1/topics/new", body={str(n): 0 for n in range(250_000)}))
