@@ -15,7 +15,7 @@ import threading
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
-from support.checks import must, say  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
 COUNTER = re.compile(r"\x1b\[K|\d/s")
 
@@ -54,7 +54,9 @@ class Terminal:
 
 def nobody_is_there(cli: programs.CommandLine) -> None:
     """Before the node is started."""
-    status, told = cli.try_call("topic", "list")
+    # The command waits for any node that is starting on this machine, and that may be another test's.
+    status, told = until("no other node is starting", lambda: "just started" not in (now := cli.try_call("topic", "list"))[1]
+                         and now, timeout=180)
     must("who finds nobody is asked for waybilld", status == 1 and "is waybilld running?" in told, told)
     must("and hears of no system call", "()" not in told, told)
     status, told = cli.try_call("topic", "list", "--json")
