@@ -238,6 +238,13 @@ def users(s: Served) -> None:
     alike(s, "user remove @ --yes", "DELETE", "users/@", confirm="twin-b")
 
 
+def definitions_and_backups(s: Served) -> None:
+    exported = s.api.get("/v1/definitions")
+    same("the export", [exported], s.waybill.objects("definitions", "export"))
+    same("applying it changes nothing", s.api.call("PUT", "/v1/definitions", body=exported)["changes"], [])
+    same("the backups", [{"backups": s.api.items("/v1/backups")}], s.waybill.objects("backup", "list"))
+
+
 def a_node_alone(s: Served) -> None:
     alike(s, "node ban @", "PUT", "nodes/@/ban")
     alike(s, "node unban @", "DELETE", "nodes/@/ban")
@@ -343,7 +350,7 @@ def main() -> None:
     with a_node(binaries) as s:
         s.api.description = Noting(s.api.description.whole)
         for test in (topics_and_groups, listed_letters, wrong_choices, moved_letters, slow_jobs, proofs, browsing, users,
-                     a_node_alone, grants):
+                     definitions_and_backups, a_node_alone, grants):
             test(s)
             say(f"ok: {test.__name__}")
     described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()
