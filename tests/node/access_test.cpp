@@ -91,6 +91,12 @@ TEST_CASE(
     for (const auto field : method.getParamType().getFields())
       if (field.getType().isText())
         request.set(field, field.getProto().getName() == "group" ? "billing" : "orders");
+    if (method.getProto().getName() == "declareAmqp") { // each item is checked, so it needs one
+      auto definitions = request.init("definitions").as<wire::AmqpDefinitions>();
+      auto exchange = definitions.initExchanges(1)[0];
+      exchange.setName(kj::StringPtr{"orders"}.asBytes());
+      exchange.setType("direct");
+    }
     const auto response = request.send().wait(rpc.getWaitScope());
     const std::string name = method.getProto().getName().cStr(), told = kj::str(response).cStr();
     if (told.find("code = notAllowed") == std::string::npos)
