@@ -5,6 +5,7 @@ leader has lost.
 Example: tests/backup/cluster_test.py --bin build/release/apps
 """
 import json
+import shutil
 import signal
 import sys
 import tempfile
@@ -79,6 +80,7 @@ def main() -> None:
         until("a leader is forced", lambda: cluster.try_call("partition", "force-leader", "risky", "0", first,
                                                              "--yes-lose-data")[0] == 0)
         new = publish(cluster, "risky", 10, work / "new")
+        unaware = shutil.copytree(archive, work / "unaware")
         cluster.call("backup", "run", archive, "--name", "site", "--keep", "1", "--base-every", "1s")
         must("the old base stays beside a new one, although it was due to be replaced",
              len(bases_of(archive)) == 2, bases_of(archive))
@@ -88,6 +90,14 @@ def main() -> None:
         must("the second reader finds no fault", not read_again(archive)["faults"], read_again(archive))
         until("backup-diverged is raised", lambda: has_alarm(cluster, "backup-diverged", "site"))
         say("a forced leader starts a new base")
+
+        # As if the leader had been forced after the new base began, and before that partition was read.
+        shutil.copytree(bases_of(archive)[1], unaware / bases_of(archive)[1].name)
+        cluster.call("backup", "run", unaware, "--name", "unaware", "--keep", "1")
+        must("--keep asks the cluster before it removes a base", len(bases_of(unaware)) == 2, bases_of(unaware))
+        must_hold(cluster, bases_of(unaware)[0], lost)
+        until("backup-diverged is raised for it", lambda: has_alarm(cluster, "backup-diverged", "unaware"))
+        say("an old base that alone has the lost messages stays")
 
 
 if __name__ == "__main__":

@@ -50,14 +50,14 @@ result<void> run_after_each(const std::filesystem::path& archive, const shell_co
   return {};
 }
 
-result<std::vector<std::filesystem::path>> remove_old_bases(const std::filesystem::path& archive,
-                                                            std::size_t keep) {
+result<std::vector<std::filesystem::path>> expired_bases(const std::filesystem::path& archive,
+                                                         std::size_t keep) {
   auto bases = list_bases(archive);
   if (!bases)
     return bases;
-  std::vector<std::filesystem::path> removed;
+  std::vector<std::filesystem::path> expired;
   if (bases->size() <= keep)
-    return removed;
+    return expired;
   std::size_t complete = 0;
   for (auto base = bases->rbegin(); base != bases->rend(); ++base) {
     if (read_marker(*base, diverged_marker) > 0)
@@ -67,11 +67,30 @@ result<std::vector<std::filesystem::path>> remove_old_bases(const std::filesyste
       complete += reader.load() && reader.index().reached != wall_time{} ? 1 : 0;
       continue;
     }
-    if (const auto gone = remove_base(*base); !gone)
-      return gone.error();
-    removed.push_back(*base);
+    expired.push_back(*base);
   }
-  return removed;
+  return expired;
+}
+
+result<std::string> check_divergence(const std::filesystem::path& base, shipping_source& cluster) {
+  base_reader reader{base};
+  if (!reader.load())
+    return std::string{};
+  const auto& index = reader.index();
+  for (const auto& [id, partition] : index.partitions) {
+    const auto& topic = index.topics.at(id.topic);
+    if (topic.deleted != wall_time{})
+      continue;
+    const auto slice = cluster.read_log({topic.name, id}, partition.log.end().at);
+    if (!slice && slice.error().code != ec::unknown_topic)
+      return slice.error();
+    if (!slice || slice->diverged.empty())
+      continue;
+    if (const auto marked = mark_diverged(base, index.last.number); !marked)
+      return marked.error();
+    return partition_text(topic.name, id.number) + ": " + slice->diverged;
+  }
+  return std::string{};
 }
 
 } // namespace waybill::cli

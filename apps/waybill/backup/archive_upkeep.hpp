@@ -1,7 +1,8 @@
 // What happens to an archive's files after they are written: the user's command gets each of them,
-// and old bases are removed. The caller holds the archive's lock.
+// and old bases expire. The caller holds the archive's lock.
 #pragma once
 
+#include "actors/rules/backup/shipping.hpp"
 #include "apps/waybill/work/shell_command.hpp"
 #include "storage/model/error.hpp"
 
@@ -16,9 +17,16 @@ namespace waybill::cli {
 [[nodiscard]] result<void> run_after_each(const std::filesystem::path& archive,
                                           const shell_command& command);
 
-/// Removes the bases that are older than the newest `keep` complete and readable ones, except those
-/// that diverged. @pre `keep` > 0 @returns the removed bases
+/// The bases that are older than the newest `keep` complete and readable ones, except those that
+/// are marked as diverged. @pre `keep` > 0
 [[nodiscard]] result<std::vector<std::filesystem::path>>
-remove_old_bases(const std::filesystem::path& archive, std::size_t keep);
+expired_bases(const std::filesystem::path& archive, std::size_t keep);
+
+/// Asks the cluster whether its logs still pass through the end of each of the base's partitions.
+/// If one does not, the base is marked as diverged.
+/// @returns how the base has diverged; empty: it has not, or it cannot be read
+/// @errors the cluster cannot tell now; those of writing the marker
+[[nodiscard]] result<std::string> check_divergence(const std::filesystem::path& base,
+                                                   shipping_source& cluster);
 
 } // namespace waybill::cli

@@ -160,8 +160,7 @@ private:
     return !stop_signal::requested();
   }
 
-  /// A base is brought up to date before the next begins. Only that shows whether it has entries
-  /// which the cluster has lost, and which --keep must not remove.
+  /// A base is brought up to date before the next begins, so that no time lies between them.
   void copy_round() {
     const bool is_complete = copy_into_base();
     const bool is_old = in_base_ != wall_time{} &&
@@ -254,11 +253,23 @@ private:
   void remove_old() {
     if (options_.keep == 0)
       return;
-    const auto removed = remove_old_bases(archive_, options_.keep);
-    if (!removed)
-      throw client_error{removed.error()};
-    for (const auto& base : *removed)
-      c_.err.note("Removed the old base `" + base.string() + "`.");
+    const auto expired = expired_bases(archive_, options_.keep);
+    if (!expired)
+      throw client_error{expired.error()};
+    // A leader that was forced while a newer base was being written has left no trace in that base.
+    for (const auto& base : *expired) {
+      const auto diverged = check_divergence(base, source_);
+      if (diverged && diverged->empty()) {
+        must_succeed(remove_base(base));
+        c_.err.note("Removed the old base `" + base.string() + "`.");
+        continue;
+      }
+      c_.err.note("The old base `" + base.string() +
+                  "` stays, because it may hold messages that the cluster has lost. " +
+                  sentence(diverged ? *diverged : diverged.error().detail));
+      if (diverged)
+        diverged_ = *diverged;
+    }
   }
 
   // ---- Reports ----------------------------------------------------------------------------------
