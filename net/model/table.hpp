@@ -85,6 +85,7 @@ struct field {
   const char* wire_detail = nullptr;
   const char* selection = nullptr;
   bool is_excluded = false; ///< `selection` names the rows to leave out
+  bool is_computed = false; ///< under UBSan, g++ cannot test `compute` at compile time
   bool (*is_present)(const void* object) = nullptr;
   if_empty empty = if_empty::shown;
   if_binary binary = if_binary::replaced;
@@ -267,7 +268,8 @@ constexpr field computed(const char* json, const char* help = "") {
                 to.visit(const_cast<value*>(&found));
               },
           .json = json,
-          .help = help};
+          .help = help,
+          .is_computed = true};
 }
 
 constexpr field member(const type& of, std::size_t offset, const char* wire, const char* json,
@@ -292,7 +294,7 @@ constexpr std::size_t members_in(std::span<const field> rows) {
   std::size_t count = 0;
   for (const auto& row : rows)
     for (const auto& other : rows)
-      if (!row.compute && !other.compute && row.offset == other.offset)
+      if (!row.is_computed && !other.is_computed && row.offset == other.offset)
         count += &row == &other ? 1 : 64;
   return count;
 }
