@@ -66,7 +66,7 @@ PARTS = {
     "net/client/": MODEL | SCHEMA | BOTH_ENDS | {"net/wire_codec.hpp", "tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/frontend/loop_queue.hpp", "tls/", "config/"},
-    "net/rpc/": MODEL | SCHEMA | BOTH_ENDS | {"net/frontend/", "net/wire_codec.hpp"},
+    "net/rpc/": MODEL | SCHEMA | BOTH_ENDS | {"net/frontend/", "net/wire_codec.hpp", "actors/figures/edge_counters.hpp"},
     "net/model/": NOUNS,
     "net/wire_": MODEL | SCHEMA,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
