@@ -20,7 +20,7 @@ NO_SOURCES = ("build*", "*-data", "waybill-cluster")
 # Programs in other folders import from these.
 IMPORTED = ["tests/system", "tests/chaos", "tests/architecture", "tests/api"]
 # What clang-tidy reads in a tree whose history does not show the last change.
-WITHOUT_HISTORY = ("actors/rules/replication/", "net/rpc/convert_edges.cpp")
+WITHOUT_HISTORY = ("actors/rules/replication/", "net/model/topics.cpp")
 CPP = "*.[ch]pp"
 CAPNP_BLOB = Path("/usr/include/capnp/blob.h")
 # For each file the first and last line of each range; no range means the whole file, as it does to clang-tidy.

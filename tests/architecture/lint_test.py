@@ -8,7 +8,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-choose_for_tidy = runpy.run_path(str(Path(__file__).resolve().parents[2] / "scripts/lint.py"))["choose_for_tidy"]
+ROOT = Path(__file__).resolve().parents[2]
+LINT = runpy.run_path(str(ROOT / "scripts/lint.py"))
+choose_for_tidy = LINT["choose_for_tidy"]
 RULE = "actors/rules/replication/leader.cpp"
 COMPILED = [RULE, "net/a.cpp", "net/b.cpp", "net/new.cpp"]
 
@@ -51,6 +53,9 @@ class ChoiceTest(unittest.TestCase):
         git("clone", "--depth=2", Path.cwd().as_uri(), "shallow")
         with contextlib.chdir("shallow"):
             self.assertEqual(choose_for_tidy(COMPILED, None), ([RULE], None))
+
+    def test_the_sources_for_a_shallow_clone_exist(self) -> None:
+        self.assertEqual([path for path in LINT["WITHOUT_HISTORY"] if not (ROOT / path).exists()], [])
 
 
 if __name__ == "__main__":
