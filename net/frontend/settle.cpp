@@ -88,7 +88,8 @@ void client_context::settle(std::string topic, std::string group,
       if (const auto self = weak.lock(); self && !self->is_closed_)
         then(std::move(told));
     });
-    node().system.spawn([work](caf::event_based_actor* self) { lease_settler(self, work); });
+    // Not a lambda: CAF 0.17 binds a null reference for a function without arguments.
+    node().system.spawn(lease_settler, work);
   };
   if_granted({grant}, start, then);
 }
