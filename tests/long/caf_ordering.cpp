@@ -35,6 +35,7 @@ void scheduled_actor::enqueue(mailbox_element_ptr message, execution_unit* unit)
   static auto* const original =
       original_of<void(scheduled_actor*, mailbox_element_ptr, execution_unit*)>(here());
   __tsan_release(message.get());
+  __tsan_release(&mailbox());
   original(this, std::move(message), unit);
 }
 
@@ -62,6 +63,14 @@ scheduled_actor::activation_result scheduled_actor::reactivate(mailbox_element& 
       original_of<activation_result(scheduled_actor*, mailbox_element&)>(here());
   __tsan_acquire(&message);
   return as_step_of(this, [&] { return original(this, message); });
+}
+
+/// Destroys the messages that were never handled.
+bool scheduled_actor::cleanup(error&& reason, execution_unit* unit) {
+  static auto* const original =
+      original_of<bool(scheduled_actor*, error&&, execution_unit*)>(here());
+  __tsan_acquire(&mailbox());
+  return original(this, std::move(reason), unit);
 }
 
 intrusive::task_result blocking_actor::mailbox_visitor::operator()(mailbox_element& message) {
