@@ -90,6 +90,13 @@ struct field {
   if_empty empty = if_empty::shown;
   if_binary binary = if_binary::replaced;
 
+  /// Comes before its callers, because clang needs it defined there.
+  template <class Value>
+  [[nodiscard]] constexpr field with(Value field::*member, Value value) const {
+    auto changed = *this;
+    changed.*member = value;
+    return changed;
+  }
   [[nodiscard]] constexpr field or_null() const { return with(&field::empty, if_empty::null); }
   [[nodiscard]] constexpr field or_absent() const { return with(&field::empty, if_empty::absent); }
   /// The value counts as empty exactly if `Test` is false of the struct.
@@ -127,14 +134,6 @@ struct field {
   static Owner owner_of(Value Owner::*);
   template <class Value, class Owner>
   static Owner owner_of(Value (*)(const Owner&));
-
-private:
-  template <class Value>
-  [[nodiscard]] constexpr field with(Value field::*member, Value value) const {
-    auto changed = *this;
-    changed.*member = value;
-    return changed;
-  }
 };
 
 struct table {
