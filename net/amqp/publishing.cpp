@@ -265,9 +265,10 @@ bool publishing::send_at_once(frame_place place) {
   if (scope_.client.declarations.has_open_before(place.declarations) || !is_permitted())
     return false;
   auto to = sure_way(place.read);
-  if (to)
-    ship(*std::move(to));
-  return to.has_value();
+  if (!to)
+    return false;
+  ship(*std::move(to));
+  return true;
 }
 
 /// A mistyped topic is an error, where a mistyped routing key is none.

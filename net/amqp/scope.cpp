@@ -25,7 +25,7 @@ void client_scope::note(const std::string& what, const verdict& outcome) const {
 queue_desk::topic_maker client_scope::topic_maker() const {
   return [weak = user().weak_from_this(), &here = all.on(),
           &home = all.at_home.get()](const admin_call& request) {
-    const pending<client_answer> told{home};
+    pending<client_answer> told{home};
     here.post([weak, &home, request, told] {
       if (const auto client = weak.lock())
         client->ask(request, [&home, told](const client_answer& answer) {

@@ -36,7 +36,7 @@ std::string subscription::consumer_name() const {
 pending<result<frontend::subscription_info>> subscription::subscribe() {
   const auto asked = wanted();
   granted_ = is_paused_ ? credit{} : asked;
-  const pending<result<frontend::subscription_info>> answer{bridge_.on()};
+  pending<result<frontend::subscription_info>> answer{bridge_.on()};
   source_ = scope_.client.user().subscribe(
       {id_, terms_.queue->topic, terms_.queue->group, consumer_name(), asked.messages, asked.bytes,
        false, is_paused_, terms_.exclusive},

@@ -148,9 +148,11 @@ kj::Promise<received_answer> send_request(wire::Session::Client session,
                                           const model::any_request& request) {
   auto call =
       capnp::DynamicCapability::Client{kj::mv(session)}.newRequest(wire::method_of(*request.call));
-  wire::write_request(capnp::DynamicStruct::Builder{call}, request);
+  capnp::DynamicStruct::Builder& parameters = call;
+  wire::write_request(parameters, request);
   return call.send().then([request](capnp::Response<capnp::DynamicStruct>&& response) {
-    auto answer = wire::read_answer(*request.call, capnp::DynamicStruct::Reader{response});
+    const capnp::DynamicStruct::Reader& results = response;
+    auto answer = wire::read_answer(*request.call, results);
     if (!answer.value)
       request.refused(answer.value.error().code);
     return answer;

@@ -217,7 +217,7 @@ std::shared_ptr<void> loop::start_timer(milliseconds delay, work what) {
 }
 
 pending<bool> loop::sleep(milliseconds duration) {
-  const pending<bool> over{*this};
+  pending<bool> over{*this};
   after(duration, [over] { over.give(true); });
   return over;
 }

@@ -104,7 +104,7 @@ record_relay::record_relay(loop& on, std::string prefix, record_news told) : loo
 record_relay::~record_relay() { caf::anon_send_exit(actor_, caf::exit_reason::user_shutdown); }
 
 pending<result<versioned_record>> record_relay::run(record_errand errand) {
-  const pending<result<versioned_record>> told{loop_};
+  pending<result<versioned_record>> told{loop_};
   const auto then = [told, post = loop_.make_poster()](result<versioned_record> answer) {
     post([told, answer = std::move(answer)] { told.give(answer); });
   };

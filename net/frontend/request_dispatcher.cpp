@@ -59,7 +59,7 @@ struct request_dispatcher::impl {
 request_dispatcher::request_dispatcher(const server& frontend, std::string protocol)
     : impl_{std::make_unique<impl>(frontend.node().system)} {
   const client_options options{
-      .protocol = protocol, .name = std::move(protocol), .kind = client_kind::request};
+      .protocol = protocol, .name = protocol, .kind = client_kind::request};
   for (auto* const each : frontend.loops()) {
     impl_->posters.push_back(each->make_poster());
     impl_->scopes.push_back({*each, options, impl_->is_stopping});

@@ -84,7 +84,7 @@ private:
   }
 
   pending<result<subscription_info>> subscribe() {
-    const pending<result<subscription_info>> joined{on_};
+    pending<result<subscription_info>> joined{on_};
     subscription_ =
         client_->subscribe({.subscription = {},
                             .topic = request_.topic,

@@ -213,6 +213,9 @@ template <class Tag>
 inline constexpr bool is_tagged<tagged<Tag>> = true;
 
 template <class T>
+concept is_small_enum = std::is_enum_v<T> && sizeof(std::underlying_type_t<T>) == 1;
+
+template <class T>
 constexpr type describe() {
   if constexpr (std::is_same_v<T, none>)
     return {kind::none};
@@ -220,7 +223,7 @@ constexpr type describe() {
     return {kind::boolean, 1};
   else if constexpr (std::is_unsigned_v<T> || is_tagged<T>)
     return {kind::unsigned_integer, sizeof(T)};
-  else if constexpr (std::is_integral_v<T> && sizeof(T) == 8)
+  else if constexpr (std::is_same_v<T, std::int64_t>)
     return {kind::signed_integer, sizeof(T)};
   else if constexpr (std::is_same_v<T, double>)
     return {kind::real, sizeof(T)};
@@ -236,7 +239,7 @@ constexpr type describe() {
     return {kind::milliseconds, sizeof(T)};
   else if constexpr (std::is_same_v<T, std::chrono::microseconds>)
     return {kind::microseconds, sizeof(T)};
-  else if constexpr (std::is_enum_v<T> && sizeof(T) == 1)
+  else if constexpr (is_small_enum<T>)
     return {kind::choice, 1};
   else if constexpr (std::is_same_v<T, failure>)
     return {kind::failure};

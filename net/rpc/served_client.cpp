@@ -44,6 +44,7 @@ struct served_client::rpc_parts {
         stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
                limits.batch_bytes_max + slack_bytes, [&of] { return of.is_established(); }},
         network{stream, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
+        // NOLINTNEXTLINE(cppcoreguidelines-slicing): a typed client adds only a vtable
         rpc{capnp::makeRpcServer(network, make_depot(of.self_))} {
     line.read_from(*input);
     line.serve(network);

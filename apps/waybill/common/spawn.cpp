@@ -34,7 +34,7 @@ bool prepare_child(const spawn_options& options, pid_t parent) {
     ::signal(each, SIG_DFL);
   sigset_t none;
   ::sigemptyset(&none);
-  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
   if (options.death_signal != 0) {
     ::prctl(PR_SET_PDEATHSIG, options.death_signal);
     if (::getppid() != parent)

@@ -147,9 +147,9 @@ sentences compare_lists(const std::string& field, sentences& wanted, const sente
   std::erase_if(surplus, [&wanted](const std::string& each) { return contains(wanted, each); });
   std::erase_if(wanted, [&now](const std::string& each) { return contains(now, each); });
   for (const auto& each : wanted)
-    details.push_back(field + ": add " + each);
+    details.push_back((field + ": add ").append(each));
   for (const auto& each : surplus)
-    details.push_back(field + ": remove " + each);
+    details.push_back((field + ": remove ").append(each));
   return surplus;
 }
 
@@ -169,7 +169,8 @@ planned_change user_update_of(user_definition wanted, const user_info& now) {
     const auto found = now.limits.find(name);
     const auto before = found == now.limits.end() ? "default" : value_text(found->second);
     if (const auto after = value ? value_text(*value) : "default"; after != before)
-      change.details.push_back("limits." + name + ": " + before + " -> " + after);
+      change.details.push_back(
+          ("limits." + name).append(": ").append(before).append(" -> ").append(after));
   }
   // A hash cannot be compared, and people change their passwords.
   if (settings.password && settings.password->empty() == now.has_password)
