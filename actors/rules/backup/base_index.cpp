@@ -35,7 +35,7 @@ std::string add_to_partition(archived_partition& partition, const archive_sectio
   log.add_state(begun->at.at.index);
   if (log.is_restorable() && !late_gaps.empty() && late_gaps.back().until == wall_time{})
     late_gaps.back().until = begun->at.stamped;
-  states.push_back(*std::move(begun));
+  states.push_back(std::move(*begun));
   begun.reset();
   return {};
 }

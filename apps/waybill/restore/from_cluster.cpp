@@ -65,6 +65,7 @@ private:
   [[nodiscard]] std::vector<std::string> exceptions() const {
     std::vector<std::string> all;
     const auto& catalog = standby_.catalog();
+    all.reserve(catalog.deleted.size());
     for (const auto& [id, expires] : catalog.deleted)
       all.push_back("Topic " + catalog.topics.at(id).name +
                     " was deleted at the source, and ends where the standby last read it.");
