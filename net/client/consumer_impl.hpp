@@ -47,6 +47,8 @@ struct consumer::impl final : client_parts::link_user, std::enable_shared_from_t
 
   impl(std::shared_ptr<client_parts::core> owner, std::shared_ptr<client_parts::lifeline> line,
        std::string topic_name, std::string group_name, consume_options chosen);
+  // NOLINTNEXTLINE(modernize-use-equals-default): that would take on KJ's `noexcept(false)`
+  ~impl() noexcept override {}
   /// Blocks until the node has taken the subscription, or the receiver of `begun` has interrupted
   /// it. @throws client_error
   static std::shared_ptr<impl> open(std::shared_ptr<client_parts::core> owner,
