@@ -331,7 +331,8 @@ def only_looking(s: Served) -> None:
 def gaps(s: Served) -> None:
     link = "/v1/topics/logs/messages"
     s.waybill.call("topic", "create", "logs")
-    s.waybill.call("publish", "logs", lines=[200 * "x"] * 4000)
+    for _ in range(2):  # one group commit could put the first and the last message into one generation
+        s.waybill.call("publish", "logs", lines=[200 * "x"] * 2000)
     s.waybill.call("consume", "logs", "--group", "g", "--max", "3999")
     until("what is settled goes", lambda: s.api.get(link, **{"from": "earliest"})["gaps"])
     for start in ("earliest", "newest"):

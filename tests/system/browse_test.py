@@ -187,7 +187,9 @@ def what_is_gone_is_explained(binaries: pathlib.Path) -> None:
             cli = programs.CommandLine(binaries, node.port)
             cli.call("topic", "create", "logs")
             count = 4_000
-            cli.call("publish", "logs", lines=[f"{n} " + 200 * "x" for n in range(count)])
+            # Two calls, because one group commit could put the first and the last message into one generation.
+            for numbers in (range(count // 2), range(count // 2, count)):
+                cli.call("publish", "logs", lines=[f"{n} " + 200 * "x" for n in numbers])
             cli.call("consume", "logs", "--group", "g", "--max", str(count - 1))
             until("what every group has settled goes, and that is said",
                   lambda: "were deleted: every group had settled them"
