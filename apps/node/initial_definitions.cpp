@@ -56,7 +56,9 @@ void create_until_done(const std::stop_token& stop, frontend::request_dispatcher
     } catch (const client_error& e) {
       errors = {e.what()};
     }
-    if (errors.empty() || stop.stop_requested())
+    if (errors.empty())
+      return log.info("node.definitions: nothing is missing");
+    if (stop.stop_requested())
       return;
     if (retry > quiet_definition_retry && errors != logged) {
       log.warning("node.definitions: " + admin::printable(errors.front(), 1'000) + "; retrying " +

@@ -221,12 +221,15 @@ def at_the_start(binaries: pathlib.Path, work: pathlib.Path) -> None:
     try:
         cluster.up("--set", f"node.definitions={file}")
         cli = cluster.cli
-        until("three nodes create it all", lambda: cli.try_call("apply", file, "--dry-run")[0] == 0)
+        logs = [pathlib.Path(cluster.running(node)["log"]) for node in ("1", "2", "3")]
+        until("three nodes create it all", lambda: all("nothing is missing" in log.read_text() for log in logs))
+        cli.call("apply", file, "--dry-run")
         cli.call("group", "set", "orders", "billing", "--attempts", "9")
         cli.call("group", "delete", "mail", "archive", "--yes")
         cluster.do("kill", "1")
         until("a start creates what is missing", lambda: "archive" in cli.try_call("group", "list", "mail")[1])
-        until("and undoes nothing", lambda: "attempts: 9 -> 3" in cli.try_call("apply", file, "--dry-run")[1])
+        until("and undoes nothing", lambda: "attempts: 9 -> 3" in cli.try_call("apply", file, "--dry-run")[1],
+              details=lambda: (cli.try_call("apply", file, "--dry-run"), [log.read_text() for log in logs]))
     finally:
         cluster.end_if_alive(signal.SIGTERM)
     say("node.definitions creates only what is missing")
