@@ -22,7 +22,6 @@ IMPORTED = ["tests/system", "tests/chaos", "tests/architecture", "tests/api"]
 # What clang-tidy reads in a tree whose history does not show the last change.
 WITHOUT_HISTORY = ("actors/rules/replication/", "net/model/topics.cpp")
 CPP = "*.[ch]pp"
-CAPNP_BLOB = Path("/usr/include/capnp/blob.h")
 # For each file the first and last line of each range; no range means the whole file, as it does to clang-tidy.
 LineRanges = dict[str, list[tuple[int, int]]]
 EPILOG = """\
@@ -127,25 +126,10 @@ def compiled_sources(build: Path) -> list[str]:
                   if file.is_relative_to(Path.cwd()) and not file.is_relative_to(build.resolve()))
 
 
-def capnp_overlay(build: Path) -> list[str]:
-    """Options that let clang read Cap'n Proto 0.9 as C++20, where it rejects two comparisons in one header.
-
-    Its other headers include that one by a relative name, so an include path cannot replace it."""
-    text = CAPNP_BLOB.read_text(encoding="utf-8") if CAPNP_BLOB.exists() else ""
-    patched = re.sub(r"return a ([=!]=) b\.asString\(\);", r"return b.asString() \1 a;", text)
-    if patched == text:
-        return []
-    header, overlay = build.resolve() / "capnp-blob.h", build.resolve() / "capnp-overlay.json"
-    header.write_text(patched, encoding="utf-8")
-    replaced = {"type": "file", "name": str(CAPNP_BLOB), "external-contents": str(header)}
-    overlay.write_text(json.dumps({"version": 0, "use-external-names": False, "roots": [replaced]}), encoding="utf-8")
-    return [f"--vfsoverlay={overlay}"]
-
-
 def tidy_command(build: Path, lines: Optional[LineRanges]) -> list[str]:
     # The compiler's own warnings are g++'s to judge.
     command = [shutil.which("clang-tidy-16") or "clang-tidy", "-p", str(build), "--quiet", "--warnings-as-errors=*",
-               "--extra-arg=-w", *capnp_overlay(build)]
+               "--extra-arg=-w", f"--vfsoverlay={build.resolve() / 'clang-overlay.json'}"]
     if lines is not None:
         command.append("--line-filter=" + json.dumps([{"name": "/" + file, "lines": lines[file]} for file in lines]))
     return command

@@ -8,6 +8,9 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # time for actors: -DCMAKE_CXX_FLAGS=-g1 adds them.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2")
 set(CMAKE_CXX_FLAGS_DEBUG "-Og -g1")
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1") # clang's -Og is -O1, which compiles far more slowly
+endif()
 # For sources off the message path (scripts/units.cmake). -O0 is no faster to compile, because every
 # small inline function is then emitted.
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
@@ -22,6 +25,7 @@ if(WAYBILL_CCACHE)
       CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
       CCACHE_NOHASHDIR=1 ${WAYBILL_CCACHE})
   add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fpch-preprocess>
+                      "$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>"
                       -ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 endif()
 
@@ -46,10 +50,14 @@ target_compile_options(waybill_options INTERFACE
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
   target_compile_options(waybill_options INTERFACE $<BUILD_INTERFACE:-Wno-dangling-reference>)
 endif()
+include(clang_overlay)
 if(WAYBILL_SANITIZE)
+  # The checks of every pointer for null, alignment and overflow take a third of the compile time.
+  # ASan reports the use of a null or stray pointer too. Instrumented code deceives the warnings.
   target_compile_options(waybill_options INTERFACE -fsanitize=address,undefined
-                         -fno-sanitize-recover=undefined -fno-omit-frame-pointer
-                         -Wno-maybe-uninitialized) # instrumented code deceives that warning
+                         -fno-sanitize=null,alignment,pointer-overflow
+                         -fno-sanitize-recover=undefined -fno-omit-frame-pointer -w)
+  target_compile_definitions(waybill_options INTERFACE WAYBILL_SANITIZE)
   target_link_options(waybill_options INTERFACE -fsanitize=address,undefined)
 endif()
 if(WAYBILL_SANITIZE_THREADS)

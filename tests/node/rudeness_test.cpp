@@ -26,7 +26,7 @@ namespace {
 
 constexpr std::uint64_t mib = 1u << 20;
 
-#ifdef __SANITIZE_ADDRESS__
+#ifdef WAYBILL_SANITIZE
 /// What was given back is kept for a while, and all is checked: this is not the node's memory.
 constexpr bool memory_counts = false;
 // With its answers in memory that is poisoned and checked, each of 30,000 takes 2 ms to be given
@@ -304,7 +304,7 @@ TEST_CASE("a login that is sent many times over leaves no session behind") {
 
 // To look at an object's type, the sanitizer opens a pipe; where there are no descriptors left, it
 // takes that for an object of another type and ends the process.
-#ifndef __SANITIZE_ADDRESS__
+#ifndef WAYBILL_SANITIZE
 TEST_CASE("a node that has run out of file descriptors serves again when there are some") {
   peaceful_house house;
   rlimit before{};
