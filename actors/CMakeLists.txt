@@ -132,6 +132,7 @@ waybill_units(waybill_actors PRECOMPILED caf
   COLD coordination "^coordination/"
   COLD topics "^partition/supervising/(adoption|move|topic)_"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"
-  COLD admin "^(figures|session)/"
+  COLD figures "^figures/"
+  COLD admin "^session/"
   COLD node "^node/")
 waybill_units(waybill_access PRECOMPILED caf)
