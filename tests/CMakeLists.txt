@@ -27,9 +27,11 @@ waybill_precompile(optimised_catch HEADERS ${common_headers} LIBRARIES waybill_c
 waybill_precompile(caf_catch HEADERS <caf/all.hpp> ${common_headers}
                    LIBRARIES CAF::core waybill_catch OPTIONS ${WAYBILL_UNOPTIMISED})
 
-# What ./check and ./check --sanitize build: the programs of the tests with these labels.
+# What ./check and ./check --sanitize build: the programs of the tests with the labels `quick`,
+# `sanitize` and `sanitize-node`. The last is for tests that need actors or a whole node.
 add_custom_target(quick_tests)
 add_custom_target(sanitized_tests)
+add_custom_target(sanitized_node_tests)
 set(WAYBILL_SANITIZED_FOLDERS nouns rules storage storage_faults fault_env client)
 
 # waybill_label(TEST [SERIAL] [LABELS label…] [TIMEOUT seconds]): what every test of ours has. A
@@ -77,6 +79,8 @@ function(waybill_program_test name)
   endif()
   if("sanitize" IN_LIST T_LABELS)
     add_dependencies(sanitized_tests ${T_PROGRAMS})
+  elseif("sanitize-node" IN_LIST T_LABELS)
+    add_dependencies(sanitized_node_tests ${T_PROGRAMS})
   endif()
   set(options TIMEOUT ${T_TIMEOUT} LABELS ${T_LABELS})
   if(T_SERIAL)

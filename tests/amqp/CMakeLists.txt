@@ -8,7 +8,7 @@ waybill_test(amqp_rules_test
 foreach(subject IN ITEMS queues pitfalls users cluster recovery memory loops)
   set(labels amqp)
   if(subject MATCHES "queues|pitfalls|loops")
-    list(APPEND labels sanitize)
+    list(APPEND labels sanitize-node)
   endif()
   waybill_program_test(amqp_${subject}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps

@@ -4,7 +4,7 @@ foreach(test IN LISTS tests)
   string(REPLACE _test.py "" subject ${test})
   set(labels api)
   if(NOT subject MATCHES "all_protocols|cluster|compatibility|scale|waiting")
-    list(APPEND labels sanitize)
+    list(APPEND labels sanitize-node)
   endif()
   waybill_program_test(api_${subject}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${test} --bin ${PROJECT_BINARY_DIR}/apps

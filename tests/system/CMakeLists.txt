@@ -10,10 +10,10 @@ waybill_program_test(examples
 # Kills: short forms of what `waybill-kill-run --kills 20` and `main_job.py` do at length.
 add_executable(waybill-kill-run kill_run.cpp)
 target_link_libraries(waybill-kill-run PRIVATE waybill_client CLI11::CLI11)
-add_test(NAME kill_run COMMAND waybill-kill-run --waybilld $<TARGET_FILE:waybilld> --kills 4
-         --seed ${WAYBILL_TEST_SEED})
-waybill_label(kill_run LABELS system sanitize)
-add_dependencies(sanitized_tests waybill-kill-run waybilld)
+waybill_program_test(kill_run
+  COMMAND waybill-kill-run --waybilld $<TARGET_FILE:waybilld> --kills 4 --seed ${WAYBILL_TEST_SEED}
+  PROGRAMS waybill-kill-run waybilld
+  LABELS system sanitize-node)
 add_test(NAME main_job COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/main_job.py
          --bin ${PROJECT_BINARY_DIR}/apps --lines 200000 --kills 1)
 waybill_label(main_job LABELS system)

@@ -19,14 +19,14 @@ waybill_test(story_reader_test PROGRAM replica_tests
   SOURCES story_reader_test.cpp browse_reader_test.cpp LIBRARIES waybill_format CapnProto::capnp)
 
 waybill_test(links_test PROGRAM link_tests
-  SOURCES far_actors_test.cpp link_hub_test.cpp link_tls_test.cpp LIBRARIES waybill_actors waybill_tls LABELS sanitize)
-waybill_test(alarm_desk_test PROGRAM link_tests SOURCES alarm_desk_test.cpp LABELS sanitize)
+  SOURCES far_actors_test.cpp link_hub_test.cpp link_tls_test.cpp LIBRARIES waybill_actors waybill_tls LABELS sanitize-node)
+waybill_test(alarm_desk_test PROGRAM link_tests SOURCES alarm_desk_test.cpp LABELS sanitize-node)
 
 # Each actor by itself, under CAF's test scheduler and its clock.
 waybill_test(actors_alone_test PROGRAM single_actor_tests
   SOURCES producer_session_alone_test.cpp consumer_session_alone_test.cpp leader_alone_test.cpp
           supervisor_alone_test.cpp
-  LIBRARIES waybill_actors waybill_fault_env LABELS sanitize)
-waybill_test(crossing_test PROGRAM single_actor_tests SOURCES crossing_test.cpp LABELS sanitize)
+  LIBRARIES waybill_actors waybill_fault_env LABELS sanitize-node)
+waybill_test(crossing_test PROGRAM single_actor_tests SOURCES crossing_test.cpp LABELS sanitize-node)
 target_compile_definitions(single_actor_tests PRIVATE
   WAYBILL_SAMPLES="${PROJECT_SOURCE_DIR}/tests/format/samples")
