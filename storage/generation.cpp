@@ -218,6 +218,18 @@ result<void> generation::write(generation_batch& batch) {
   });
 }
 
+result<void> generation::replace_table(generation_batch& batch) {
+  if (auto written = write(batch); !written)
+    return written;
+  const auto compacted = with_database([](leveldb::DB& database) -> result<void> {
+    const auto key = slice(table_key);
+    database.CompactRange(&key, &key);
+    return {};
+  });
+  generation_batch nothing; // only the next write reports a failed compaction
+  return compacted ? write(nothing) : compacted;
+}
+
 result<std::optional<std::string>> generation::value(std::string_view key, caching how) {
   using answer = result<std::optional<std::string>>;
   return with_database([&](leveldb::DB& database) -> answer {

@@ -105,6 +105,9 @@ public:
   /// Writes to the database and syncs. @errors `storage_failed`: what is on the disk is unknown;
   /// `damaged`, `overloaded`: nothing was written
   [[nodiscard]] result<void> write(generation_batch& batch);
+  /// As `write`, for a batch that replaces the table of contents; it also compacts the old one
+  /// away. LevelDB does not notice when its log loses its end, and would show the old table again.
+  [[nodiscard]] result<void> replace_table(generation_batch& batch);
   /// An entry's bytes. @errors `damaged`: missing or unreadable; `not_found`: the generation was
   /// destroyed, and its entries were moved or dropped
   [[nodiscard]] result<std::string> entry_bytes(const table_entry& which,

@@ -141,7 +141,7 @@ result<void> store_impl::cut_sealed(partition_index& index, std::uint64_t number
   if (pages.empty())
     table.partitions.erase(index.id);
   batch.put_table(encode_table(table));
-  if (auto written = generation.where->write(batch); !written)
+  if (auto written = generation.where->replace_table(batch); !written)
     return written;
   std::lock_guard lock{mutex_};
   generation.bytes -= bytes_cut;

@@ -46,6 +46,37 @@ TEST_CASE("a tail is replaced, wherever it begins", "[store][truncate]") {
   check_log(store, other);
 }
 
+TEST_CASE("a dropped tail does not come back when a sealed generation's file loses its end",
+          "[store][truncate][damage]") {
+  test::store_fixture store;
+  store.options.generation_entries = 10;
+  store.open();
+  auto log = store.begin(1);
+  for (int i = 0; i < 12; ++i)
+    store.write({log.next()});
+  if (GENERATE(false, true)) // LevelDB moves the table of contents from its log into a table
+    store.reopen();
+  log.go_back_to(log_index{5});
+  must(store->truncate(log.partition(), log_index{5}, log.next_many(2)));
+  store.close();
+
+  const std::string pattern = GENERATE("/*.log", "/MANIFEST-*");
+  const auto files = store.env.files({.pattern = store.generation(1).string() + pattern});
+  REQUIRE(files.size() == 1);
+  const auto size = store.env.contents(files.front()).size();
+  const auto percent = GENERATE(0u, 20u, 40u, 60u, 80u, 99u);
+  CAPTURE(files.front(), size, percent);
+  store.env.cut_file(files.front(), size * percent / 100);
+
+  const auto opened = store.try_open();
+  if (!opened) {
+    CHECK(opened.error().code == ec::damaged);
+    return;
+  }
+  const auto& found = (*opened)->recovered().at(log.partition());
+  CHECK((found.damage || found.last == log.last()));
+}
+
 TEST_CASE("a tail is dropped again and again", "[store][truncate]") {
   const auto seed = GENERATE(11u, 12u, 13u);
   INFO("seed " << seed);
