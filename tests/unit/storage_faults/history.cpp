@@ -346,12 +346,23 @@ checkpoint store_history::next_checkpoint(partition_model& model) {
   return next;
 }
 
+std::vector<group_snapshot> store_history::groups_after_removals(partition_id id) const {
+  const auto& newest = partitions_.at(id).newest;
+  auto groups = newest ? newest->state.groups : std::vector<group_snapshot>{};
+  for (auto& group : groups)
+    for (const auto& removed : deferred_)
+      if (removed.partition == id && removed.group == group.group)
+        group.dead_letters.erase(removed.offset);
+  return groups;
+}
+
 bool store_history::write_checkpoint(which partitions) {
   pending_ = {};
   std::vector<std::pair<partition_id, checkpoint>> all;
   for (auto& [id, model] : partitions_)
     if (partitions == which::all || draw(3) > 0) {
       all.emplace_back(id, next_checkpoint(model));
+      all.back().second.state.groups = groups_after_removals(id);
       pending_.checkpoints[id] = all.back().second;
     }
   const auto is_due = [this](const dead_letter_removed& each) {

@@ -109,6 +109,8 @@ private:
   [[nodiscard]] std::string some_bytes(std::size_t bytes);
   [[nodiscard]] std::optional<partition_id> some_partition();
   [[nodiscard]] checkpoint next_checkpoint(partition_model& model);
+  /// As in a node, a checkpoint holds the dead letters of the one before until they are removed.
+  [[nodiscard]] std::vector<group_snapshot> groups_after_removals(partition_id id) const;
   void acknowledged(partition_id id, const std::vector<entry>& entries);
   bool take(const result<void>& outcome);
   enum class caller : std::uint8_t { writer, reader };
