@@ -178,13 +178,13 @@ void empty_below() {
   });
 }
 
-/// What everybody has settled stays for traces, but no more than that. Half of what is sent: the
-/// bystander's traffic is history as well, and on a slow day it would push out a little one.
+/// What everybody has settled stays for traces, but no more than that.
 void history_bytes() {
   small_house house{{.flags = {flag("storage.generation-entries", small_generation),
                                flag("storage.history-bytes", 48 * large_message),
                                "--partitions.checkpoint-interval=20ms"}}};
   add_topic(house);
+  auto paused = house.pause_bystander(); // its traffic is history too, and would push ours out
   const auto ids = house.send("orders", 96, large_message);
   house.expect_messages("orders", "first", ids);
   house.expect_messages("orders", "second", ids);
@@ -193,6 +193,7 @@ void history_bytes() {
   };
   CHECK(comes_true(patience, [&] { return !is_told(0); }));
   CHECK(comes_true(patience, [&] { return is_told(95); })); // a look may end before it comes there
+  paused.unlock();
   house.finish();
 }
 

@@ -78,6 +78,7 @@ void bystander::work() {
         client_.subscribe(others_topic, "bystander", {.credit_messages = 1, .credit_bytes = 1'024});
     std::set<std::string> waiting;
     while (!ending_) {
+      std::unique_lock round{round_};
       const auto sent = to.send("one of many");
       waiting.insert(message_id(sent.topic, sent.partition, sent.offset));
       while (!waiting.empty()) {
@@ -88,6 +89,7 @@ void bystander::work() {
         acknowledge(from, *m);
       }
       ++rounds_;
+      round.unlock();
       std::this_thread::sleep_for(1ms);
     }
     from.close();

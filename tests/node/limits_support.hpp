@@ -54,10 +54,13 @@ public:
   void expect_progress();
   /// All that was confirmed to it was consumed. `quiet`: its library had nothing to say
   void finish(bool quiet);
+  /// It writes nothing while the lock is held.
+  [[nodiscard]] std::unique_lock<std::mutex> pause() { return std::unique_lock{round_}; }
 
 private:
   void work();
 
+  std::mutex round_;
   std::mutex guard_;
   std::vector<std::string> said_;
   std::string trouble_;
@@ -110,6 +113,7 @@ public:
   void hold_disk();
   void let_disk_go();
 
+  [[nodiscard]] std::unique_lock<std::mutex> pause_bystander() { return other_->pause(); }
   /// Stops and starts the node; the bystander's connection breaks.
   void restart();
   /// The bystander has noticed nothing, and every partition's books balance.
