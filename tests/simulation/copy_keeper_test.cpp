@@ -96,7 +96,7 @@ struct lone_copy final : disk_host, record_host, copy_host {
     ends.emplace_back(node, then);
   }
   void ask_to_claim(const std::string&, epoch) override {}
-  void wake_after(milliseconds) override {}
+  void wake_after(milliseconds span) override { wakes.push_back(now.steady + span); }
   void keeps(const partition_record*) override {}
   void tell(copy_trouble trouble, const failure&) override { troubles.push_back(trouble); }
   void forced(const forced_leader&) override { REQUIRE(is_forced); }
@@ -111,6 +111,7 @@ struct lone_copy final : disk_host, record_host, copy_host {
   host_answer<copy_id> copy_begun;
   host_answer<snapshot_ptr> follower_stopped;
   std::vector<copy_trouble> troubles;
+  std::vector<milliseconds> wakes;
   int leaders = 0;
   log_position required; ///< of the last leader's log
   bool is_forced = false;
@@ -151,6 +152,38 @@ TEST_CASE("a claim without an answer is looked after, although the former leader
   REQUIRE(t.questions.front().write);
   CHECK(t.questions.front().write->version == 6);
   CHECK(t.questions.front().write->value.leader == here);
+}
+
+TEST_CASE("a claimant reads the record for as long as its claim may still arrive", "[copy]") {
+  lone_copy t{led_by_second()};
+  const auto claim = t.claims();
+  t.answer(no_answer); // the write, which is on its way
+  t.answer(no_answer); // the read after it
+  t.keeper.look(t.now);
+  for (int round = 0; round < 3; ++round) {
+    t.wakes.clear();
+    t.answer(led_by_second());
+    t.keeper.look(t.now); // a look in between sets no second timer
+    t.answer(led_by_second());
+    REQUIRE(t.wakes.size() == 1);
+    t.now.steady = t.wakes.front();
+    t.keeper.look(t.now);
+  }
+  t.wakes.clear();
+
+  SECTION("and takes over when the claim has won") {
+    t.answer(seen_record{6, claim});
+    REQUIRE(t.questions.size() == 1);
+    t.answer(seen_record{7, t.questions.front().write.value().value});
+    t.follower_stopped(snapshot_ptr{}, t.now);
+    CHECK(t.leaders == 1);
+  }
+  SECTION("and no longer when another write has won") {
+    t.answer(seen_record{6, led_by_second().value});
+    t.keeper.look(t.now);
+    CHECK(t.questions.empty());
+    CHECK(t.wakes.empty());
+  }
 }
 
 TEST_CASE("a member reads the record when no leader serves, although the last one's node answers",

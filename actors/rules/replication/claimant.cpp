@@ -36,7 +36,7 @@ void claimant::look() {
   if (is_reading_ || is_claiming_)
     return;
   const auto [sight, silent_for] = copy_.view_.sight_of(record_.leader, steady());
-  const bool is_led = asked_.empty() && !may_have_won_ && record_.current != epoch{};
+  const bool is_led = asked_.empty() && !open_claim_ && record_.current != epoch{};
   // A node that answers is not proof of a leader: a claim may have won that nobody has heard of.
   if (is_led && copy_.host_.knows_leader() && sight == leader_sight::heard) {
     turn_.reset();
@@ -62,12 +62,25 @@ void claimant::look() {
 void claimant::take(const seen_record& found) {
   if (found.unreadable)
     return copy_.host_.tell(copy_trouble::out_of_service, *found.unreadable);
-  may_have_won_ = false;
+  if (open_claim_ == found.version)
+    read_again_later();
+  else
+    open_claim_.reset();
   version_ = found.version;
   recorded_ = found.value.current;
   // A newer leader may have called since the record was read.
   if (found.version == 0 || found.value.current >= record_.current)
     record_ = found.value;
+}
+
+/// A claim may win as long as the record keeps its version. Nobody else would take over then: the
+/// record names a process that answers.
+void claimant::read_again_later() {
+  if (reads_again_at_ > steady())
+    return;
+  const auto again = copy_.view_.pace().try_again;
+  reads_again_at_ = steady() + again;
+  copy_.host_.wake_after(again + milliseconds{1});
 }
 
 void claimant::read_alone(std::function<void(const result<void>&)> then) {
@@ -344,7 +357,7 @@ void claimant::write_claim(std::uint64_t over, const partition_record& next) {
     if (found)
       return claim_answered(over, next, *found);
     is_claiming_ = false;
-    may_have_won_ = true;
+    open_claim_ = over;
     refuse(found.error());
     copy_.host_.tell(copy_trouble::failed, found.error());
   };
@@ -375,6 +388,7 @@ void claimant::win(const partition_record& next, std::uint64_t version) {
   const won_claim won{name_of(next.leader), next, version, committed, nullptr};
   record_ = next;
   version_ = version;
+  open_claim_.reset();
   turn_.reset();
   sure_.stops_asking();
   if (!std::exchange(copy_.follows_, false))

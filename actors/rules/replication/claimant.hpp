@@ -60,6 +60,7 @@ private:
   auto on_answer(F then);
   [[nodiscard]] milliseconds steady() const;
   [[nodiscard]] member_record self() const;
+  void read_again_later();
   void judge();
   void await_record();
   [[nodiscard]] candidate as_candidate() const;
@@ -81,7 +82,9 @@ private:
   epoch recorded_;
   bool is_reading_ = false, is_claiming_ = false;
   bool is_new_ = true; ///< it has neither read the record that it began with again, nor followed
-  bool may_have_won_ = false; ///< a claim has had no answer, and the record was not read since
+  /// The version that a claim without an answer was written over, until the record has another.
+  std::optional<std::uint64_t> open_claim_;
+  milliseconds reads_again_at_{};
   /// The epoch without a leader, and when this copy claims the next one.
   std::optional<std::pair<epoch, milliseconds>> turn_;
   std::vector<answer_to<void>> asked_; ///< nodes that want this copy to claim
