@@ -39,12 +39,13 @@ def rooms(*names):
 PARTS = {
     "apps/": None,
     # A room of the rules includes only rooms below it.
-    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "amqp/"),
-    "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/"),
+    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "amqp/", "filter/"),
+    "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/"),
     "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
     "actors/rules/access/": rooms("delivery/"),
     "actors/rules/amqp/": RULES,
-    "actors/rules/books/": rooms("alarms/", "delivery/"),
+    "actors/rules/filter/": rooms("amqp/"),
+    "actors/rules/books/": rooms("alarms/", "delivery/", "filter/"),
     "actors/rules/alarms/": rooms("delivery/"),
     "actors/rules/delivery/": RULES,
     "actors/rules/links/": RULES,
