@@ -56,6 +56,7 @@ enum ErrorCode {
   extensionFailed @32;
   underWay @33;       # the dead letter is on its way to another partition
   inDoubt @34;        # likewise, and nobody knows whether it arrived: a person decides
+  alreadyDecided @35; # the transaction has the opposite outcome
 }
 
 struct Error {
@@ -150,6 +151,23 @@ interface Session {
   # `onRequest`: messages come only by `take`, until `setCredit` is called. `exclusive`: no other consumer of the
   # group gets credit meanwhile; `notAllowed` for whichever of two comes later. Not both: `badArgument`. An older
   # node passes over both.
+  subscribeWith @50 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
+                     creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool,
+                     onRequest :Bool, exclusive :Bool, filter :Text, broadcast :Bool, expiresMs :UInt64)
+      -> (outcome :SubscribeOutcome);
+  # As `subscribe`, in a finalized cluster. Answers when the group exists in every partition that has a leader.
+  # `filter`: a new group gets it; `badArgument` if the group has another, or none. Empty: whichever the group has.
+  # `broadcast`: a new group starts behind the last message. The client names it GROUP.INSTANCE.
+  # `expiresMs`: of a new group, as in `Policy`.
+
+  decide @51 (topic :Text, partition :UInt32, decisions :List(Decision)) -> (outcome :DecideOutcome);
+  # Commits or rolls back prepared messages, 1,000 at most, and answers when that is committed. The first decision
+  # about a message wins, and repeating it succeeds. This call and the next need the grant `publish`, and concern the
+  # caller's own transactions unless it has `manage`.
+  listUndecided @52 (topic :Text, partition :UInt32, group :Text, olderMs :UInt64, from :UInt64, most :UInt32)
+      -> (outcome :UndecidedOutcome);
+  # The undecided messages that were prepared at least `olderMs` ago, from offset `from` on, `most` (1,000 at most).
+  # `group`: of producers; empty: all.
 
   createTopic @2 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32 = 0,
                   minInSync :UInt32 = 0, local :Bool = false, allowSingleReplica :Bool = false)
@@ -166,6 +184,9 @@ interface Session {
   # With their state, per partition.
   setGroup @7 (topic :Text, group :Text, policy :Policy) -> (outcome :Done);
   # Creates the group if it does not exist.
+  configureGroup @53 (topic :Text, group :Text, policy :Policy, keepFilter :Bool) -> (outcome :Done);
+  # As `setGroup`, for a policy with `filter` or `expiresMs`, in a finalized cluster. A new group has them from its
+  # start. `keepFilter`: as in `subscribeWith`, an existing group with another filter is `badArgument`.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
   listDeadLetters @9 (topic :Text, group :Text, partition :UInt32, from :UInt64, most :UInt32,
@@ -272,6 +293,8 @@ interface Session {
   # Messages as the partition's log has them, whether or not groups have settled them. No group is made for it,
   # nothing is leased, and nothing stays behind. One look takes a bounded piece of the log: ask again from where
   # it ended.
+  browseFiltered @54 (topic :Text, partition :UInt32, what :BrowseWish, filter :Text) -> (outcome :BrowseOutcome);
+  # As `browseMessages`, but shows only messages that match the filter (docs/filters.md).
   purgeTopic @31 (topic :Text, partition :UInt32, group :Text, before :UInt64, dryRun :Bool = false)
       -> (outcome :PurgeOutcome);
   # Settles what lies before `before` and no consumer has in hand, for good: of this group, or of all (""). What
@@ -452,6 +475,66 @@ interface Producer {
   # before, or what `last` told. A repeat with the same number and bytes gets the first one's receipt.
   # The answer comes when the batch is committed.
   close @1 () -> ();
+  prepare @2 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data) -> (outcome :PublishOutcome);
+  # As `publish`, and numbered in the same sequence, in a finalized cluster. The batch has one item of `transactions`
+  # for each message, and no times. No message is delivered before `Session.decide` has committed it.
+}
+
+enum TransactionState {
+  committed @0;                   # or published without a transaction
+  undecided @1;
+  rolledBack @2;
+  unknown @3;                     # the outcome is not remembered any more
+}
+
+struct Decision {
+  offset @0 :UInt64;              # of the message's receipt,
+  entry @1 :Position;             # and its entry
+  commit @2 :Bool;                # else it is rolled back
+}
+
+struct DecideOutcome {
+  union {
+    ok :group {
+      refused @0 :List(RefusedDecision);  # all others hold
+    }
+    error @1 :Error;
+  }
+}
+
+struct RefusedDecision {
+  index @0 :UInt32;               # in `decisions`
+  error @1 :Error;                # `alreadyDecided`: the opposite holds. `tooOldToKnow`: the outcome is forgotten
+}
+
+struct UndecidedOutcome {
+  union {
+    ok :group {
+      transactions @0 :List(Undecided);   # ascending
+      next @1 :UInt64;            # `from` of the next call
+      more @2 :Bool;
+    }
+    error @3 :Error;
+  }
+}
+
+struct Undecided {
+  offset @0 :UInt64;
+  entry @1 :Position;
+  group @2 :Text;                 # of producers
+  id @3 :Data;
+  user @4 :Text;                  # who opened the producer
+  prepared @5 :Int64;
+  ageMs @6 :UInt64;               # by the leader's clock
+}
+
+struct TransactionTotals {
+  # Of a partition's messages, ever.
+  prepared @0 :UInt64;            # = undecided + committed + rolledBack + expired
+  undecided @1 :UInt64;
+  committed @2 :UInt64;
+  rolledBack @3 :UInt64;          # by a decision
+  expired @4 :UInt64;             # rolled back by the topic's retention
 }
 
 struct PublishOutcome {
@@ -491,6 +574,7 @@ struct SubscribeOutcome {
       leaseMs @1 :UInt64;
       partitions @2 :UInt32;
       topicId @4 :UInt64;
+      created @5 :List(UInt32);   # of `subscribeWith`: the partitions in which it has created the group
     }
     error @3 :Error;
   }
@@ -508,6 +592,8 @@ interface Receiver {
   # This partition's leader has ended, and with it every lease that the subscription had there. What
   # was delivered of it and not acknowledged comes again, here or elsewhere: do not begin to work on it.
   # The subscription goes on. A receiver without this method may work on such messages in vain.
+  groupCreated @3 (partition :UInt32) -> ();
+  # After the answer of `subscribeWith`: the subscription had to create the group in this partition too.
 }
 
 struct Chunk {
@@ -669,6 +755,8 @@ struct GroupBacklog {
   delayed @4 :UInt64;             # until a time of their own, or their next attempt
   dead @5 :UInt64;                # dead letters held
   consumers @6 :UInt32;
+  undecided @7 :UInt64;           # prepared messages
+  unexamined @8 :UInt64;          # of `waiting`: the filter has not seen them yet
 }
 
 struct Retention {
@@ -697,6 +785,7 @@ struct PartitionInfo {
                                   # those that wait: a shorter `ageMs` takes it before
   waiting @14 :Bool;              # it is led, and confirms nothing now: `detail` says which nodes it waits for, since
                                   # when, and what to do
+  transactions @15 :TransactionTotals;
 }
 
 struct TopicsOutcome {
@@ -722,6 +811,9 @@ struct Policy {
   jitter @5 :Float64 = -1;
   ordered @6 :Int8 = -1;          # 1: one message of each key at a time, in order, and a key's messages to one
                                   # consumer; 0: not; negative: leave as it is
+  hasFilter @7 :Bool;             # false: leave it as it is. Set these three with `configureGroup`
+  filter @8 :Text;                # only messages that match are delivered (docs/filters.md); empty: all
+  expiresMs @9 :Int64 = -1;       # the group is deleted after so long without a consumer; 0: never
 }
 
 struct GroupInfo {
@@ -746,6 +838,10 @@ struct GroupPartitionInfo {
   droppedSeen @12 :UInt64;        # of them: those that a person knows of (sawDropped)
   skipped @13 :UInt64;            # by seeks, unread, and back when the group seeks back
   skippedUntil @14 :Int64;        # the first of them no more from then on; 0: none
+  filtered @15 :UInt64;           # settled because they did not match the filter, ever
+  undecided @16 :UInt64;          # prepared messages: neither ready, leased nor delayed
+  rolledBack @17 :UInt64;         # ever
+  unexamined @18 :UInt64;         # of `ready`: the filter has not seen them yet
 }
 
 struct GroupsOutcome {
@@ -830,7 +926,7 @@ struct DeadLetterInfo {
   partition @0 :UInt32;
   offset @1 :UInt64;
   attempts @2 :UInt32;
-  why @3 :Text;                   # "nack", "lease-expired", "disconnected", "leader-changed", "expired"
+  why @3 :Text;                   # "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter"
   reason @4 :Text;
   consumer @5 :Text;
   firstDelivered @6 :Int64;
@@ -900,6 +996,8 @@ struct PartitionBooks {
   nextOffset @12 :UInt64;
   epochs @13 :List(WrittenEpoch); # whose leaders have written messages, ascending; the newest 1,000 at most
   notCompared @14 :Text;          # of a follower's: why its groups' books were not held against its leader's
+  transactions @15 :TransactionTotals;
+  transactionSums @16 :TransactionTotals;  # as in GroupSums
 }
 
 struct EdgesOutcome {
@@ -943,7 +1041,7 @@ struct WrittenEpoch {
 struct GroupBooks {
   group @0 :Text;
   arrived @1 :UInt64;             # + reopened = acked + ready + leased + delayed + dead + redriven + purged
-                                  # + forOthers + skipped + droppedUnread
+                                  # + forOthers + skipped + droppedUnread + filtered + undecided + rolledBack
   acked @2 :UInt64;
   ready @3 :UInt64;               # counted from the store
   leased @4 :UInt64;
@@ -958,6 +1056,9 @@ struct GroupBooks {
   reopened @13 :UInt64;           # no longer settled after seeks backwards
   droppedUnread @14 :UInt64;      # settled because the topic's retention took them
   sums @15 :GroupSums;            # they add up as the counts do
+  filtered @16 :UInt64;
+  undecided @17 :UInt64;
+  rolledBack @18 :UInt64;
 }
 
 struct GroupSums {
@@ -975,6 +1076,9 @@ struct GroupSums {
   skipped @9 :UInt64;
   reopened @10 :UInt64;
   droppedUnread @11 :UInt64;
+  filtered @12 :UInt64;
+  undecided @13 :UInt64;
+  rolledBack @14 :UInt64;
 }
 
 struct VerifyOutcome {
@@ -989,6 +1093,7 @@ struct VerifyOutcome {
   }
   replicas @5 :List(ReplicaVerdict);  # what each of them says, the leader's first. A receipt is in the log,
                                   # or was dropped, only if none contradicts it
+  transaction @7 :TransactionState;
 }
 
 struct ReplicaVerdict {
@@ -1135,6 +1240,9 @@ struct MessageStory {
   groups @11 :List(Standing);     # now
   toldFrom @12 :Int64;            # the log tells nothing from before; 0: it tells all
   toldUntil @13 :Int64;           # there was no time to read on; 0: all was read
+  transaction @14 :TransactionState;
+  transactionGroup @15 :Text;     # empty: it was not prepared, or its entry was dropped
+  transactionId @16 :Data;
 }
 
 struct StoryStep {
@@ -1216,6 +1324,9 @@ struct BrowseOutcome {
                                   # had not settled; else every group had settled what is gone
       settled @6 :List(Range);    # of what was looked at: settled by every group
       groups @7 :List(Standing);  # if asked for
+      undecided @9 :List(Range);  # of what was looked at: prepared, and not decided yet
+      rolledBack @10 :List(Range);
+      unknown @11 :List(Range);   # prepared, and the outcome is not remembered any more
     }
     error @8 :Error;
   }

@@ -7,6 +7,7 @@
 #include "net/model/dead_letters.hpp"
 #include "net/model/groups.hpp"
 #include "net/model/topics.hpp"
+#include "net/model/transactions.hpp"
 #include "net/model/users.hpp"
 
 #include <functional>
@@ -55,6 +56,11 @@ public:
   [[nodiscard]] bool close_if_empty(const std::string& topic, std::uint32_t partition);
   std::vector<group_info> list_groups(const std::string& topic);
   void set_group(const std::string& topic, const std::string& group, const policy_change& change);
+  /// As `set_group`, but never replaces the filter of a group that exists.
+  /// @throws client_error `bad_argument`: `change` names a filter, and the group has another or
+  /// none
+  void ensure_group(const std::string& topic, const std::string& group,
+                    const policy_change& change);
   void delete_group(const std::string& topic, const std::string& group);
   /// Records that a person has seen which of the group's messages retention dropped unread.
   void saw_dropped(const std::string& topic, const std::string& group);
@@ -93,6 +99,24 @@ public:
                                                    const std::string& group,
                                                    std::uint32_t partition,
                                                    std::span<const message_offset> offsets);
+  /// Commits or rolls back prepared messages, of any topics. The first decision about a message
+  /// wins, and repeating it succeeds. A receipt with the outcome `unknown` is left as it is.
+  /// @returns a result for each, in their order, and throws nothing. `already_decided`: the
+  /// opposite holds. `too_old_to_know`: the outcome is forgotten. If `retry_can_help`, the decision
+  /// may or may not hold: repeat it
+  [[nodiscard]] std::vector<result<void>> decide(std::span<const receipt_decision> decisions);
+  /// As `decide`, for one message. @throws client_error
+  void commit(const receipt& prepared);
+  void rollback(const receipt& prepared);
+  /// The undecided messages of a topic, by partition and offset. Only the caller's own, unless it
+  /// has the grant `manage`.
+  std::vector<waybill::undecided> undecided(const std::string& topic,
+                                            const undecided_options& which = {});
+  /// Up to `most` of them (1,000 at most), of one partition, from the offset `from` on.
+  /// `which.partition` is ignored.
+  undecided_page list_undecided(const std::string& topic, std::uint32_t partition,
+                                const undecided_options& which, message_offset from = {},
+                                std::uint32_t most = 1'000);
   /// `node`: whose replica is read; empty: the leader's. An audit may take any time: the call
   /// time-out applies to each sign of life, when `told` hears the progress.
   partition_books audit(const std::string& topic, std::uint32_t partition,

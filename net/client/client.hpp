@@ -45,6 +45,9 @@ struct outgoing_message {
   /// not acknowledged the message by then gets it as a dead letter, `expired`.
   std::optional<wall_time> expires{};
   std::optional<milliseconds> time_to_live{};
+  /// For the filters of groups. It is sent as the header `tag`, and replaces any header of that
+  /// name.
+  std::string tag{};
   [[nodiscard]] bool has_times() const { return deliver_at || delay || expires || time_to_live; }
 };
 
@@ -54,6 +57,16 @@ public:
   unconfirmed_error(failure why, outgoing_message m)
       : client_error{std::move(why)}, message{std::move(m)} {}
   outgoing_message message;
+};
+
+/// A commit or rollback that failed. With `already_decided` the opposite holds: a message whose
+/// commit has lost is never delivered, and must be published again if it is still wanted.
+class decision_error : public client_error {
+public:
+  decision_error(failure why, waybill::receipt r, std::optional<outgoing_message> m)
+      : client_error{std::move(why)}, receipt{std::move(r)}, message{std::move(m)} {}
+  waybill::receipt receipt;
+  std::optional<outgoing_message> message; ///< if the producer still had it: see `prepare`
 };
 
 /// Thrown by a handler of `consume` that has not begun its work: the message is given back, and no
@@ -142,6 +155,29 @@ public:
   void send_numbered(std::uint32_t partition, batch_number number,
                      std::vector<outgoing_message> batch,
                      std::function<void(result<std::vector<receipt>>)> done);
+
+  /// As `send`, but no group gets the message before its receipt is committed, and no timeout
+  /// decides: run `client::check_back` too. The message must have no times. For a `decision_error`
+  /// the producer keeps undecided messages, the newest 10,000 within `waiting_bytes_max`.
+  /// @param name has a group and an id of 1 to 128 bytes each
+  receipt prepare(transaction_name name, outgoing_message m);
+  std::future<receipt> prepare_async(transaction_name name, outgoing_message m);
+  /// `done` gets the message, so the producer does not keep it.
+  void prepare_async(transaction_name name, outgoing_message m,
+                     std::function<void(result<receipt>, outgoing_message)> done);
+  /// Returns when the decision about a prepared message of this topic is safe. It is repeated until
+  /// `retry.delivery_timeout` has passed. The first decision wins, and repeating it succeeds.
+  /// @throws decision_error, with the codes of `admin_api::decide`
+  void commit(const receipt& prepared);
+  void rollback(const receipt& prepared);
+  /// These never block, so `done` of `prepare_async` may call them. Decisions that wait for the
+  /// same partition share a call. Beyond 100,000 that wait, they fail with `overloaded`.
+  std::future<void> commit_async(const receipt& prepared);
+  std::future<void> rollback_async(const receipt& prepared);
+  /// `done` is called from the library's thread, or at once, and must not block.
+  void commit_async(const receipt& prepared, std::function<void(result<void>)> done);
+  void rollback_async(const receipt& prepared, std::function<void(result<void>)> done);
+
   /// Per partition, the highest-numbered batch that the node had when this producer was opened;
   /// number 0: none. Nothing is known of a partition that is out of service: sends to it end with
   /// `partition_offline`.
@@ -152,7 +188,8 @@ public:
   /// Another one if the topic is deleted and made again. 0: the node is older than this call.
   [[nodiscard]] std::uint64_t topic_id() const;
   [[nodiscard]] std::uint32_t partitions() const;
-  /// Sends lingering batches; returns when every message so far is confirmed or given up.
+  /// Sends lingering batches; returns when every message and decision so far is confirmed or given
+  /// up.
   void flush();
   /// Takes no more messages, waits up to `patience` for confirms, and hands back the unconfirmed.
   std::vector<leftover> close(milliseconds patience);
@@ -180,6 +217,8 @@ public:
         return value;
     return std::nullopt;
   }
+  /// The header `tag`; empty: none.
+  [[nodiscard]] std::string_view tag() const noexcept { return header("tag").value_or(""); }
   [[nodiscard]] const std::string& body() const noexcept { return body_; }
   [[nodiscard]] std::uint32_t attempt() const noexcept { return attempt_; } ///< 1: the first
   /// True if no consumer of the group can have had the message. A first attempt may lack this: the
@@ -234,7 +273,27 @@ struct consume_options {
   /// `consume` only: while further messages are at hand, acks gather for so long, and until the
   /// handler returns next. The node then syncs less often, and more comes again after a crash.
   milliseconds ack_linger{0};
+  /// A new group gets this filter (docs/filters.md), which `tag_filter` writes for tags. If the
+  /// group has another, or none, subscribing fails with `bad_argument`. Empty: whichever the group
+  /// has.
+  std::string filter{};
+  /// Every instance gets every message, in a group of its own: see `broadcast_group`. That group
+  /// starts behind the last message.
+  bool broadcast = false;
+  std::string instance{}; ///< for `broadcast`; empty: the host's name
+  /// A new group is deleted after this long without a consumer; 0: never. None: one hour for
+  /// `broadcast`, else never.
+  std::optional<milliseconds> expires{};
+  /// With `filter`, `broadcast` or `expires`: called with the partitions in which the group had to
+  /// be created, also after a reconnect. An instance that has run before has missed messages there.
+  /// Called from the library's thread, and must not block.
+  std::function<void(const std::vector<std::uint32_t>& partitions)> group_created{};
 };
+
+/// The group of one instance of a broadcast, `GROUP.INSTANCE`. An empty instance stands for the
+/// host's name.
+[[nodiscard]] std::string broadcast_group(const std::string& group,
+                                          const std::string& instance = {});
 
 /// One subscription, settled by hand.
 class consumer {
@@ -321,9 +380,17 @@ public:
   std::uint64_t consume_together(const std::string& topic, const std::string& group,
                                  std::uint32_t most, const together_handler& handler,
                                  consume_options options = {});
-  /// Ends every `consume` of this client for good: a later `consume` returns at once. Any thread.
-  /// Takes a lock, so a signal handler must not call it. Use a thread that waits for the signal, as
-  /// in examples/consumer.cpp.
+  /// Decides what producers have left undecided: lists the transactions of a producer group again
+  /// and again, asks `checker` about each in the caller's thread, and sends its answers. Several
+  /// processes may do so at once. Blocks until `stop`, and outlasts nodes that are away.
+  /// @throws client_error when a node refuses for good; with `once`, also after a pass that could
+  /// not list every partition
+  check_back_counts check_back(const std::string& topic, const std::string& group,
+                               const transaction_checker& checker,
+                               const check_back_options& options = {});
+  /// Ends every `consume` and `check_back` of this client for good: later ones return at once. Any
+  /// thread. Takes a lock, so a signal handler must not call it. Use a thread that waits for the
+  /// signal, as in examples/consumer.cpp.
   void stop();
   /// On return, `client_options::ledger` durably holds all earlier confirms and acks. The file is
   /// also written automatically, but then only `log` hears of a full disk.

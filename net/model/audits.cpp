@@ -7,9 +7,10 @@ namespace {
 
 /// Counts, or sums of hashes.
 template <class Terms>
-bool adds_up(const Terms& t) {
+bool terms_add_up(const Terms& t) {
   return t.arrived + t.reopened == t.acked + t.ready + t.leased + t.delayed + t.dead + t.redriven +
-                                       t.purged + t.for_others + t.skipped + t.dropped_unread;
+                                       t.purged + t.for_others + t.skipped + t.dropped_unread +
+                                       t.filtered + t.undecided + t.rolled_back;
 }
 
 } // namespace
@@ -28,6 +29,9 @@ WAYBILL_TABLE(group_sums, "", "",
                   WAYBILL_WIRE(skipped, "skipped"),
                   WAYBILL_WIRE(reopened, "reopened"),
                   WAYBILL_WIRE(dropped_unread, "droppedUnread"),
+                  WAYBILL_WIRE(filtered, "filtered"),
+                  WAYBILL_WIRE(undecided, "undecided"),
+                  WAYBILL_WIRE(rolled_back, "rolledBack"),
               });
 
 WAYBILL_TABLE(group_books, "AuditedGroup", "",
@@ -47,6 +51,9 @@ WAYBILL_TABLE(group_books, "AuditedGroup", "",
                   WAYBILL_FIELD(skipped, "skipped", "skipped"),
                   WAYBILL_FIELD(reopened, "reopened", "reopened"),
                   WAYBILL_FIELD(dropped_unread, "droppedUnread", "dropped_unread"),
+                  WAYBILL_FIELD(filtered, "filtered", "filtered"),
+                  WAYBILL_FIELD(undecided, "undecided", "undecided"),
+                  WAYBILL_FIELD(rolled_back, "rolledBack", "rolled_back"),
                   WAYBILL_WIRE(balances, "balances"),
                   WAYBILL_WIRE(sums, "sums"),
                   model::computed<model::is_right>("balances"),
@@ -70,6 +77,8 @@ WAYBILL_TABLE(partition_books, "", "",
                   WAYBILL_WIRE(dropped_sum, "droppedSum"),
                   WAYBILL_WIRE(next_offset, "nextOffset"),
                   WAYBILL_WIRE(epochs, "epochs").sent_with("epoch firstOffset"),
+                  WAYBILL_FIELD(transactions, "transactions", "transactions"),
+                  WAYBILL_WIRE(transaction_sums, "transactionSums"),
               });
 
 WAYBILL_TABLE(audit_progress, "", "", {WAYBILL_WIRE(next, "next"), WAYBILL_WIRE(last, "last")});
@@ -104,6 +113,7 @@ WAYBILL_TABLE(verification, "", "",
                   WAYBILL_WIRE(found, "inLog|dropped|different|unknown|lost"),
                   WAYBILL_WIRE(detail, "different|unknown|lost"),
                   WAYBILL_WIRE(replicas, "replicas"),
+                  WAYBILL_WIRE(transaction, "transaction"),
               });
 
 WAYBILL_TABLE(receipt, "", "",
@@ -119,7 +129,7 @@ WAYBILL_TABLE(receipt, "", "",
 namespace waybill::model {
 
 bool is_right(const group_books& group) {
-  return group.balances && adds_up(group) && adds_up(group.sums);
+  return group.balances && terms_add_up(group) && terms_add_up(group.sums);
 }
 
 edge_report report_of(const node_edges& edges) {

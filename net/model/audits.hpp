@@ -1,6 +1,7 @@
 // The answers of audits, verifications and traces.
 #pragma once
 
+#include "net/model/transactions.hpp"
 #include "storage/model/edge_counts.hpp"
 #include "storage/model/types.hpp"
 
@@ -16,6 +17,7 @@ namespace waybill {
 struct group_sums {
   std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
                 purged = 0, for_others = 0, skipped = 0, reopened = 0, dropped_unread = 0;
+  std::uint64_t filtered = 0, undecided = 0, rolled_back = 0;
 };
 struct group_books {
   std::string group;
@@ -26,6 +28,7 @@ struct group_books {
   std::uint64_t dropped_unread = 0;        ///< by the topic's retention
   bool balances = false;
   group_sums sums;
+  std::uint64_t filtered = 0, undecided = 0, rolled_back = 0;
 };
 struct partition_books {
   std::uint32_t partition = 0;
@@ -40,6 +43,7 @@ struct partition_books {
   std::vector<std::pair<std::uint64_t, message_offset>> epochs;
   /// For a follower: why its groups' books were not compared with the leader's; empty: they were.
   std::string not_compared;
+  transaction_totals transactions{}, transaction_sums{}; ///< the sums as in `group_sums`
 };
 /// How far an audit has read a log.
 struct audit_progress {
@@ -58,6 +62,7 @@ struct verification {
   verdict found = verdict::unknown;
   std::string detail;
   std::vector<replica_verdict> replicas; ///< the leader's first; empty: no leader now
+  transaction_state transaction = transaction_state::committed; ///< also of a plain message
 };
 /// An event in a message's life. Unknown fields are empty or 0.
 struct trace_step {
@@ -90,6 +95,8 @@ struct message_trace {
   std::vector<group_standing> groups; ///< now
   wall_time told_from{};  ///< earlier steps are missing; none: no earlier step is missing
   wall_time told_until{}; ///< the node had no time to read further; none: it read everything
+  transaction_state transaction = transaction_state::committed; ///< also of a plain message
+  std::string transaction_group{}, transaction_id{}; ///< empty: not prepared, or not `is_there`
 };
 /// Messages with a key, the newest first.
 struct key_search {

@@ -16,6 +16,9 @@ std::string_view consumer_in(const trace_step& step) {
   return step.what == "received" || step.what == "stored" ? std::string_view{} : step.who;
 }
 bool is_written(const trace_step& step) { return step.entry > 0; }
+bool was_prepared(const message_trace& trace) {
+  return !trace.transaction_group.empty() || trace.transaction != transaction_state::committed;
+}
 bool has_producer(const message_trace& trace) { return trace.is_there && !trace.producer.empty(); }
 
 } // namespace
@@ -65,6 +68,12 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(told_from, "toldFrom", "told_from", "Earlier steps are missing").or_absent(),
         WAYBILL_FIELD(told_until, "toldUntil", "told_until", "Later steps were not read")
             .or_absent(),
+        WAYBILL_FIELD(transaction, "transaction", "transaction")
+            .one_of(model::transaction_states)
+            .or_absent()
+            .when<was_prepared>(),
+        WAYBILL_FIELD(transaction_group, "transactionGroup", "transaction_group").or_absent(),
+        WAYBILL_FIELD(transaction_id, "transactionId", "transaction_id").as_bytes().or_absent(),
     });
 
 WAYBILL_TABLE(key_search, "", "",
@@ -87,6 +96,7 @@ WAYBILL_TABLE(browse_question, "", "",
                   WAYBILL_WIRE(bytes_max, "bytesMax"),
                   WAYBILL_WIRE(only_places, "onlyPlaces"),
                   WAYBILL_WIRE(with_groups, "withGroups"),
+                  WAYBILL_OMITTED(filter),
               });
 
 } // namespace waybill
@@ -131,6 +141,9 @@ WAYBILL_TABLE(browsed_batches, "", "",
                   WAYBILL_WIRE(settled, "settled"),
                   WAYBILL_WIRE(maybe_unread, "maybeUnread"),
                   WAYBILL_WIRE(groups, "groups"),
+                  WAYBILL_WIRE(undecided, "undecided"),
+                  WAYBILL_WIRE(rolled_back, "rolledBack"),
+                  WAYBILL_WIRE(unknown, "unknown"),
               });
 WAYBILL_CALL(browse_request, "browseMessages",
              {
@@ -139,5 +152,7 @@ WAYBILL_CALL(browse_request, "browseMessages",
                  WAYBILL_WIRE(question, "what"),
                  WAYBILL_WIRE(accepts_compressed, "what.acceptsCompressed"),
              });
+WAYBILL_CALL(browse_filtered_request, "browseFiltered",
+             {WAYBILL_WIRE(browse, "."), WAYBILL_WIRE(filter, "filter")});
 
 } // namespace waybill::model

@@ -24,6 +24,8 @@ struct browsed_message {
   std::string body{};
   wall_time deliver_at{}, expires{}; ///< as published; the clock's epoch: none
   bool settled = false;              ///< by every group: the log may drop the message
+  /// When the message was looked at. A plain message counts as committed.
+  transaction_state transaction = transaction_state::committed;
 };
 
 /// Messages of a partition that the log does not have any more.
@@ -63,6 +65,12 @@ struct browse_options {
   /// unset, such a partition makes `browse` throw.
   std::function<void(std::uint32_t partition, const std::string& why)> absent{};
   std::function<void(const browse_gap&)> gone{};
+  std::string filter{}; ///< only messages that match this expression (docs/filters.md); empty: all
+  /// Shows no undecided message, and nothing behind it in its partition: `follow` goes on there
+  /// once it is decided. Else each message is shown once, in the state that it has then.
+  bool stop_at_undecided = false;
+  /// Called once for each undecided message at which a partition stops.
+  std::function<void(const browsed_message&)> stopped_at{};
 };
 
 /// One look: where it begins, and how much it may show.
@@ -80,6 +88,7 @@ struct browse_question {
   std::uint32_t bytes_max = 1'024 * 1'024; ///< bytes to look at; always at least a whole message
   bool only_places = false;                ///< messages have `offset` and `published` alone
   bool with_groups = false;
+  std::string filter{}; ///< as in `browse_options`
 };
 /// Exactly the offsets [first, next) were looked at: go on at `next`, or before `first`.
 struct browsed_page {

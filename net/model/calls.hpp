@@ -9,6 +9,7 @@
 #include "net/model/groups.hpp"
 #include "net/model/request.hpp"
 #include "net/model/topics.hpp"
+#include "net/model/transactions.hpp"
 #include "net/model/users.hpp"
 
 namespace waybill::model {
@@ -81,6 +82,12 @@ struct set_group_request {
   std::string topic, group;
   policy_change policy;
 };
+struct configure_group_request {
+  WAYBILL_ANSWERED_BY(none);
+  std::string topic, group;
+  policy_change policy;
+  bool keep_filter = false; ///< an existing group with another filter is refused, not changed
+};
 struct delete_group_request {
   WAYBILL_ANSWERED_BY(none);
   std::string topic, group;
@@ -100,6 +107,48 @@ struct seek_group_request {
 struct explain_group_request {
   WAYBILL_ANSWERED_BY(std::vector<group_finding>);
   std::string topic, group;
+};
+
+// ---- Transactions -------------------------------------------------------------------------------
+
+struct message_decision {
+  message_offset offset;
+  log_position entry;
+  bool commit = false; ///< else it is rolled back
+};
+struct refused_decision {
+  std::uint32_t index = 0; ///< in the request
+  failure why;
+};
+struct decide_answer {
+  std::vector<refused_decision> refused; ///< all other decisions hold
+};
+struct decide_request {
+  WAYBILL_ANSWERED_BY(decide_answer);
+  std::string topic;
+  std::uint32_t partition = 0;
+  std::vector<message_decision> decisions;
+};
+struct undecided_message {
+  message_offset offset;
+  log_position entry;
+  std::string group, id, user;
+  wall_time prepared{};
+  milliseconds age{};
+};
+struct undecided_messages {
+  std::vector<undecided_message> transactions;
+  message_offset next;
+  bool more = false;
+};
+struct list_undecided_request {
+  WAYBILL_ANSWERED_BY(undecided_messages);
+  std::string topic;
+  std::uint32_t partition = 0;
+  std::string group; ///< empty: all
+  milliseconds older{};
+  message_offset from;
+  std::uint32_t most = 0;
 };
 
 // ---- Dead letters -------------------------------------------------------------------------------
@@ -227,6 +276,7 @@ struct browsed_batches {
   std::vector<offset_range> gone, settled;
   bool maybe_unread = false;
   std::vector<group_standing> groups;
+  std::vector<offset_range> undecided{}, rolled_back{}, unknown{}; ///< of prepared messages
 };
 struct browse_request {
   WAYBILL_ANSWERED_BY(browsed_batches);
@@ -234,6 +284,11 @@ struct browse_request {
   std::uint32_t partition = 0;
   browse_question question;
   bool accepts_compressed = false;
+};
+struct browse_filtered_request {
+  WAYBILL_ANSWERED_BY(browsed_batches);
+  browse_request browse; ///< its question's `filter` is not sent
+  std::string filter;
 };
 
 // ---- The cluster --------------------------------------------------------------------------------

@@ -10,17 +10,22 @@ bool holds_messages(const holding_consumer& consumer) { return consumer.held > 0
 
 } // namespace
 
-WAYBILL_TABLE(policy_change, "GroupPolicy", "",
-              {
-                  WAYBILL_FIELD(lease, "leaseMs", "lease_ms"),
-                  WAYBILL_FIELD(attempts_max, "attemptsMax", "attempts"),
-                  WAYBILL_FIELD(delay, "delayMs", "delay_ms"),
-                  WAYBILL_FIELD(factor, "factor", "factor"),
-                  WAYBILL_FIELD(delay_max, "delayMaxMs", "max_delay_ms"),
-                  WAYBILL_FIELD(jitter, "jitter", "jitter"),
-                  WAYBILL_FIELD(ordered, "ordered", "ordered",
-                                "One message of each key at a time, in order"),
-              });
+WAYBILL_TABLE(
+    policy_change, "GroupPolicy", "",
+    {
+        WAYBILL_FIELD(lease, "leaseMs", "lease_ms"),
+        WAYBILL_FIELD(attempts_max, "attemptsMax", "attempts"),
+        WAYBILL_FIELD(delay, "delayMs", "delay_ms"),
+        WAYBILL_FIELD(factor, "factor", "factor"),
+        WAYBILL_FIELD(delay_max, "delayMaxMs", "max_delay_ms"),
+        WAYBILL_FIELD(jitter, "jitter", "jitter"),
+        WAYBILL_FIELD(ordered, "ordered", "ordered", "One message of each key at a time, in order"),
+        WAYBILL_FIELD(filter, "filter", "filter",
+                      "Only messages that match are delivered; empty: all")
+            .sent_with("hasFilter"),
+        WAYBILL_FIELD(expires, "expiresMs", "expires_ms",
+                      "The group is deleted after this long without a consumer; 0: never"),
+    });
 
 WAYBILL_TABLE(
     group_partition_info, "GroupPartition", "",
@@ -43,6 +48,13 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(skipped, "skipped", "skipped",
                       "Skipped by seeks, and restored if the group seeks back"),
         WAYBILL_FIELD(skipped_until, "skippedUntil", "skipped_until").or_null().when<has_skipped>(),
+        WAYBILL_FIELD(filtered, "filtered", "filtered",
+                      "Settled because they did not match the filter"),
+        WAYBILL_FIELD(undecided, "undecided", "undecided",
+                      "Prepared, and neither committed nor rolled back"),
+        WAYBILL_FIELD(rolled_back, "rolledBack", "rolled_back"),
+        WAYBILL_FIELD(unexamined, "unexamined", "unexamined",
+                      "Of ready, those that the filter has not seen yet"),
     });
 
 WAYBILL_TABLE(group_info, "", "",
@@ -110,6 +122,13 @@ WAYBILL_CALL(set_group_request, "setGroup",
                  WAYBILL_WIRE(topic, "topic"),
                  WAYBILL_WIRE(group, "group"),
                  WAYBILL_WIRE(policy, "policy"),
+             });
+WAYBILL_CALL(configure_group_request, "configureGroup",
+             {
+                 WAYBILL_WIRE(topic, "topic"),
+                 WAYBILL_WIRE(group, "group"),
+                 WAYBILL_WIRE(policy, "policy"),
+                 WAYBILL_WIRE(keep_filter, "keepFilter"),
              });
 WAYBILL_CALL(delete_group_request, "deleteGroup",
              {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(group, "group")});

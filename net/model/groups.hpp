@@ -18,6 +18,11 @@ struct policy_change {
   std::optional<double> factor, jitter;
   /// One message of each key at a time, in order, and a key's messages to one consumer.
   std::optional<bool> ordered;
+  /// Only messages that match this expression are delivered (docs/filters.md). Empty: all.
+  std::optional<std::string> filter{};
+  /// The group is deleted, with its messages and dead letters, after this long without a consumer.
+  /// 0: never.
+  std::optional<milliseconds> expires{};
 };
 struct group_partition_info {
   std::uint32_t partition = 0;
@@ -27,8 +32,12 @@ struct group_partition_info {
   std::uint64_t behind = 0; ///< of `ready`: behind a message of the same key (an ordered group)
   std::uint64_t dropped_unread = 0; ///< by the topic's retention, ever
   std::uint64_t dropped_seen = 0;   ///< of `dropped_unread`: those that a person has seen
-  std::uint64_t skipped = 0; ///< skipped unread by seeks; they return if the group seeks back
-  wall_time skipped_until{}; ///< from then on the first skipped messages cannot return
+  std::uint64_t skipped = 0;     ///< skipped unread by seeks; they return if the group seeks back
+  wall_time skipped_until{};     ///< from then on the first skipped messages cannot return
+  std::uint64_t filtered = 0;    ///< settled because they did not match the filter, ever
+  std::uint64_t undecided = 0;   ///< prepared messages: neither ready, leased nor delayed
+  std::uint64_t rolled_back = 0; ///< ever
+  std::uint64_t unexamined = 0;  ///< of `ready`: the filter has not seen them yet
 };
 struct group_info {
   std::string name;

@@ -8,6 +8,7 @@ namespace waybill {
 
 WAYBILL_HAS_TABLE(log_position);
 WAYBILL_HAS_TABLE(retention_change);
+WAYBILL_HAS_TABLE(transaction_totals);
 WAYBILL_HAS_TABLE(partition_info);
 WAYBILL_HAS_TABLE(group_backlog);
 WAYBILL_HAS_TABLE(topic_info);
@@ -40,7 +41,8 @@ WAYBILL_HAS_TABLE(edge_report);
 
 /// For `field::one_of`.
 inline constexpr const char* dead_letter_causes =
-    "nack lease-expired disconnected leader-changed expired";
+    "nack lease-expired disconnected leader-changed expired filter";
+inline constexpr const char* transaction_states = "committed undecided rolled-back unknown";
 inline constexpr const char* protocol_names = "native amqp http";
 inline constexpr const char* drop_reasons =
     "unroutable returned expired retention skipped purged dead-letters-purged group-deleted "
@@ -52,6 +54,7 @@ inline constexpr const char* large_id_help = "May exceed 2^53: use id_text";
 /// Whether the node says that the books balance, and counts and sums add up. The node's word alone
 /// is no proof.
 [[nodiscard]] bool is_right(const group_books& group);
+[[nodiscard]] bool adds_up(const transaction_totals& totals);
 /// The address, or `socket`.
 [[nodiscard]] std::string origin_of(const visit_info& visit);
 

@@ -64,6 +64,7 @@ WAYBILL_TABLE(partition_info, "TopicPartition", "",
                   WAYBILL_FIELD(longest_wait, "longestWaitMs", "longest_wait_ms",
                                 "The highest age that a waiting message will have when it is due"),
                   WAYBILL_FIELD(commit, "commit", "commit"),
+                  WAYBILL_FIELD(transactions, "transactions", "transactions"),
               });
 
 WAYBILL_TABLE(
@@ -77,6 +78,10 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(delayed, "delayed", "delayed"),
         WAYBILL_FIELD(dead, "dead", "dead", "Dead letters held"),
         WAYBILL_FIELD(consumers, "consumers", "consumers"),
+        WAYBILL_FIELD(undecided, "undecided", "undecided",
+                      "Prepared, and neither committed nor rolled back"),
+        WAYBILL_FIELD(unexamined, "unexamined", "unexamined",
+                      "Of ready, those that the filter has not seen yet"),
     });
 
 WAYBILL_TABLE(topic_info, "TopicDetails", "",

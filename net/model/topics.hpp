@@ -1,6 +1,7 @@
 // Topics and partitions, as administrative calls take and return them.
 #pragma once
 
+#include "net/model/transactions.hpp"
 #include "storage/model/types.hpp"
 
 #include <optional>
@@ -31,6 +32,7 @@ struct partition_info {
   /// The partition has a leader but confirms nothing now. `detail` says which nodes it waits for,
   /// since when, and what to do.
   bool waiting = false;
+  transaction_totals transactions{};
 };
 /// How long a topic's messages stay, beside "until every group has settled them"; 0: off. Absent:
 /// unchanged, or off for a new topic.
@@ -58,6 +60,8 @@ struct group_backlog {
   std::uint64_t with_consumers = 0, delayed = 0;
   std::uint64_t dead = 0; ///< dead letters held
   std::uint32_t consumers = 0;
+  std::uint64_t undecided = 0;  ///< prepared messages
+  std::uint64_t unexamined = 0; ///< of `waiting`: the filter has not seen them yet
 };
 struct topic_info {
   std::string name;
