@@ -44,20 +44,21 @@ constexpr bool is_known(settle_kind x) { return x <= settle_kind::lend; }
 constexpr bool is_known(seek_target::kind x) { return x <= seek_target::kind::time; }
 constexpr bool is_known(verify_finding x) { return x <= verify_finding::lost; }
 constexpr bool is_known(standing::place x) {
-  return x >= standing::place::ready && x <= standing::place::settled;
+  return x >= standing::place::ready && x <= standing::place::undecided;
 }
 constexpr bool is_known(story_step::kind x) {
-  return x >= story_step::kind::received && x <= story_step::kind::group_removed;
+  return x >= story_step::kind::received && x <= story_step::kind::rolled_back;
 }
 constexpr bool is_known(finding::cause x) {
   return x >= finding::cause::nothing && x <= finding::cause::slow;
 }
 constexpr bool is_known(browse_wish::start x) { return x <= browse_wish::start::before; }
+constexpr bool is_known(message_outcome x) { return x <= message_outcome::unknown; }
 constexpr bool is_known(alarm_level x) { return x <= alarm_level::critical; }
 constexpr bool is_known(group_wish::kind x) { return x <= group_wish::kind::reasons; }
 constexpr bool is_known(group_wish::subject x) { return x <= group_wish::subject::consumers; }
 constexpr bool is_known(failed_because x) {
-  return x >= failed_because::nack && x <= failed_because::expired;
+  return x >= failed_because::nack && x <= failed_because::filter;
 }
 
 template <class T>

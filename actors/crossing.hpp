@@ -34,23 +34,33 @@
   X(replica_mark, 3)                                                                               \
   X(node_greeting, 4)                                                                              \
   /* publishing */                                                                                 \
-  X(publish_request, 10)                                                                           \
+  X(publish_request, 11, 10)                                                                       \
   X(publish_outcome, 7, 6)                                                                         \
   X(opened_here, 3)                                                                                \
   /* consuming */                                                                                  \
-  X(join_request, 6)                                                                               \
+  X(join_request, 9, 6)                                                                            \
+  X(join_result, 2)                                                                                \
   X(entry_origin, 3)                                                                               \
   X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
   X(taken_message, 3)                                                                              \
   X(settle_request, 8, 7)                                                                          \
   X(settle_outcome, 3)                                                                             \
+  /* transactions */                                                                               \
+  X(transaction_decision, 3)                                                                       \
+  X(decide_request, 2)                                                                             \
+  X(refused_decision, 2)                                                                           \
+  X(decide_result, 1)                                                                              \
+  X(undecided_request, 5)                                                                          \
+  X(listed_transaction, 7)                                                                         \
+  X(undecided_list, 3)                                                                             \
+  X(transaction_view, 6)                                                                           \
   /* administration */                                                                             \
-  X(group_policy, 7)                                                                               \
-  X(group_counts, 11)                                                                              \
-  X(group_view, 16)                                                                                \
-  X(partition_view, 14)                                                                            \
-  X(policy_update, 7)                                                                              \
+  X(group_policy, 9, 7)                                                                            \
+  X(group_counts, 13, 11)                                                                          \
+  X(group_view, 18, 16)                                                                            \
+  X(partition_view, 15, 14)                                                                        \
+  X(policy_update, 10, 7)                                                                          \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
   X(close_wish, 4)                                                                                 \
@@ -67,16 +77,18 @@
   X(transfer_wish, 2)                                                                              \
   X(letter_transfer, 2)                                                                            \
   X(replica_finding, 4)                                                                            \
-  X(verify_result, 3)                                                                              \
-  X(audited_group, 15)                                                                             \
-  X(audited_partition, 13)                                                                         \
+  X(verify_result, 4, 3)                                                                           \
+  X(audited_group, 18, 15)                                                                         \
+  X(audited_partition, 18, 13)                                                                     \
   X(audit_answer, 4)                                                                               \
   X(standing, 3)                                                                                   \
   X(story_step, 11)                                                                                \
   X(message_story, 14)                                                                             \
   X(found_messages, 4)                                                                             \
-  X(browse_wish, 9)                                                                                \
-  X(browsed_messages, 9)                                                                           \
+  X(browse_wish, 11, 9)                                                                            \
+  X(outcome_range, 2)                                                                              \
+  X(filter_error, 2)                                                                               \
+  X(browsed_messages, 12, 9)                                                                       \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \
   X(log_slice, 5)                                                                                  \

@@ -75,6 +75,11 @@ CAF_ADD_TYPE_ID(waybill, (waybill::group_part_ptr))
 CAF_ADD_TYPE_ID(waybill, (waybill::log_slice))
 CAF_ADD_TYPE_ID(waybill, (waybill::state_request))
 CAF_ADD_TYPE_ID(waybill, (waybill::state_slice))
+CAF_ADD_TYPE_ID(waybill, (waybill::join_result))
+CAF_ADD_TYPE_ID(waybill, (waybill::decide_request))
+CAF_ADD_TYPE_ID(waybill, (waybill::decide_result))
+CAF_ADD_TYPE_ID(waybill, (waybill::undecided_request))
+CAF_ADD_TYPE_ID(waybill, (waybill::undecided_list))
 CAF_END_TYPE_ID_BLOCK(waybill)
 
 // Types for one node alone: CAF leaves their contents out when it writes a message. None of them

@@ -25,6 +25,8 @@ using subscription_id = tagged<struct subscription_tag>; ///< one subscription o
 using producer_session_actor = publisher_actor::extend<
     // From the connection. `call`, partition, number, previous, the batch.
     caf::reacts_to<atom::publish, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
+    // Likewise, but no consumer gets a message of the batch before its transaction is committed.
+    caf::reacts_to<atom::prepare, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
     caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
     caf::reacts_to<atom::tick>>;
 
@@ -239,6 +241,19 @@ struct browse_call {
   std::uint32_t partition = 0;
   browse_wish wish;
 };
+/// The frontend sets `request.user`, here and in `list_undecided_call`.
+struct decide_call {
+  using answer = decide_result;
+  std::string topic;
+  std::uint32_t partition = 0;
+  decide_request request{};
+};
+struct list_undecided_call {
+  using answer = undecided_list;
+  std::string topic;
+  std::uint32_t partition = 0;
+  undecided_request request{};
+};
 /// Answered, in the order of its kinds: `log_slice`, `state_slice`, the encoded catalog, `done`,
 /// and all `backup_status`.
 struct backup_call {
@@ -254,7 +269,7 @@ using admin_call = std::variant<
     purge_topic_call, explain_group_call, saw_dropped_call, list_letters_call, redrive_call,
     audit_call, audit_edges_call, verify_call, list_alarms_call, node_stats_call, list_nodes_call,
     move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
-    count_group_call, close_partition_call, tell_alarms_call, finalize_call, backup_call>;
+    count_group_call, close_partition_call, tell_alarms_call, finalize_call, backup_call, decide_call, list_undecided_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
@@ -275,6 +290,8 @@ struct subscribed {
   milliseconds lease{};
   std::uint32_t partitions = 0;
   topic_id topic{};
+  /// The partitions in which this call created the group. Known only if it has group settings.
+  std::vector<std::uint32_t> created{};
 };
 struct logged_in {
   admin_session_actor session;
@@ -286,7 +303,7 @@ using client_answer =
                  std::vector<node_edges>, verify_result, alarms_answer, figures_ptr, node_list,
                  forced_leader, adoption_ptr, topic_ptr, story_ptr, found_messages, browsed_ptr,
                  taken_message, group_count, close_result, log_slice, state_slice, shared_bytes,
-                 std::vector<backup_status>>;
+                 std::vector<backup_status>, decide_result, undecided_list>;
 
 /// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
 /// none blocks; after the connection is gone they do nothing.
@@ -302,6 +319,8 @@ public:
                        std::vector<offset_range> messages) = 0;
   /// What was delivered of this partition, and not settled, is leased no longer.
   virtual void leases_ended(subscription_id to, std::uint32_t partition) = 0;
+  /// The subscription, open already, has had to create its group in this partition too.
+  virtual void group_created(subscription_id /*to*/, std::uint32_t /*partition*/) {}
   /// The session behind a producer, a subscription or the login itself has failed or was ended: all
   /// of its calls that wait are answered with this, and so are later ones.
   virtual void session_ended(caf::actor_addr session, failure why) = 0;
@@ -318,6 +337,14 @@ struct open_producer_call {
   std::string user{}; ///< whose the name is to be; empty: an administrator asks
   /// How long partitions that are open wait for the others. None: the session decides.
   std::optional<std::chrono::milliseconds> wait_max{};
+  std::string transaction_owner{}; ///< of what it prepares: the user who has logged in
+};
+/// What a consumer says of its group. A group that it creates gets these settings.
+struct group_settings {
+  std::string filter{};      ///< an existing group must have the same; empty: the group's
+  milliseconds expires{};    ///< without a consumer; 0: never, or an hour for a broadcast
+  bool is_broadcast = false; ///< the group is of one instance, and starts at the end
+  [[nodiscard]] bool any() const { return !filter.empty() || expires.count() != 0 || is_broadcast; }
 };
 struct subscribe_call {
   subscription_id subscription; ///< chosen by the connection
@@ -328,6 +355,7 @@ struct subscribe_call {
   bool is_paused = false;          ///< from the start: messages come by `take` alone
   bool is_sole = false;            ///< as in `join_request`
   std::uint32_t first_asked = 0;   ///< the first take begins at this partition, modulo their number
+  group_settings settings{};
 };
 
 /// SESSION SUPERVISOR: spawns and watches sessions; the way in for connections.

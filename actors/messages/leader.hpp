@@ -43,6 +43,8 @@ using partition_leader_actor = audited_actor::extend<
     // From a consumer session; the group is created if it does not exist. Answers the group's
     // lease.
     caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,
+    // Likewise, with a filter, an expiry or a start. Answers once the group is committed.
+    caf::replies_to<atom::subscribe, receiver_actor, join_request>::with<join_result>,
     // From a consumer session: answers once what it gave back is free (`closed`), or counted.
     caf::replies_to<atom::leave, consumer_id, leaving>::with<done>,
     // From a consumer session: its credit here. Answers once no more than that will be out.
@@ -53,6 +55,9 @@ using partition_leader_actor = audited_actor::extend<
     caf::reacts_to<atom::settle, settle_request>,
     // From any node, for a borrower of this group. Answers once committed.
     caf::replies_to<atom::settle, std::string, settle_request>::with<settle_outcome>,
+    // From an admin session: commit or roll back prepared messages. Answers once committed.
+    caf::replies_to<atom::decide, decide_request>::with<decide_result>,
+    caf::replies_to<atom::list, undecided_request>::with<undecided_list>,
     // From an admin session: create or change a group. Answers once committed.
     caf::replies_to<atom::group, std::string, policy_update>::with<done>,
     caf::replies_to<atom::remove, std::string>::with<done>,

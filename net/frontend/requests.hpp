@@ -42,6 +42,8 @@ struct request_to_publish {
   /// Forms the batches, on the loop, perhaps twice. That for `home` comes first, even if it is
   /// empty.
   std::function<result<std::vector<request_batch>>(request_placement)> split{};
+  /// Each batch names a transaction for each message. With `by_key`, the digest covers the names.
+  bool is_prepared = false;
 };
 
 struct publish_report {
@@ -65,6 +67,10 @@ struct request_to_take {
   std::optional<milliseconds> lease{}; ///< none: the group's
   /// Is asked on the loop. If the client has gone, no message is leased.
   std::function<bool()> has_gone;
+  // As in `group_settings`. The `group` of a broadcast is already GROUP.INSTANCE.
+  std::string filter{};
+  bool is_broadcast = false;
+  milliseconds expires{};
 };
 
 struct leased_message {
@@ -78,6 +84,7 @@ struct leased_message {
 struct take_report {
   std::vector<leased_message> messages; ///< by partition and offset
   wall_time expires{};                  ///< no lease ends earlier
+  std::vector<std::uint32_t> created{}; ///< as in `subscribed`
 };
 
 struct request_to_settle {
