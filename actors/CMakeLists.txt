@@ -5,6 +5,8 @@ add_library(waybill_rules STATIC
   rules/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
   rules/books/history.cpp rules/books/ledger.cpp rules/books/lost_list.cpp
   rules/books/message_filter.cpp rules/books/receipts.cpp rules/books/story.cpp
+  rules/filter/decimal.cpp rules/filter/expression.cpp rules/filter/header_reader.cpp
+  rules/filter/parser.cpp rules/filter/tokens.cpp
   rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp
   rules/links/link_lanes.cpp
   rules/delivery/credit_shares.cpp rules/delivery/deliveries.cpp rules/delivery/deliveries_view.cpp
@@ -16,7 +18,7 @@ add_library(waybill_rules STATIC
   rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp
   rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/request_keys.cpp
   rules/delivery/publish_lane.cpp rules/delivery/retention.cpp
-  rules/delivery/transfers.cpp
+  rules/delivery/transfers.cpp rules/delivery/transaction_table.cpp rules/delivery/dispatch_filter.cpp
   rules/replication/adoption.cpp rules/replication/can_stop.cpp rules/replication/claimant.cpp
   rules/replication/cluster_view.cpp rules/replication/commit_wait.cpp
   rules/replication/copy_keeper.cpp rules/replication/election.cpp rules/replication/follower.cpp
@@ -36,7 +38,7 @@ add_library(waybill_rules STATIC
   rules/replication/upgrade.cpp
   rules/delivery/dispatch_suspects.cpp
   rules/replication/offline_reason.cpp)
-target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_limits)
+target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_rules waybill_limits)
 
 # AMQP 0-9-1 without I/O: its codec, routing, and what becomes of a message.
 add_library(waybill_amqp_rules STATIC
@@ -82,7 +84,7 @@ add_library(waybill_actors STATIC
   node/node_link.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
   node/story_reader.cpp node/disk_monitor.cpp node/filling_writer.cpp
   session/admin_session.cpp session/consumer_session.cpp session/producer_session.cpp
-  session/session_supervisor.cpp
+  session/session_supervisor.cpp session/transaction_calls.cpp
   partition/copy_carrier.cpp partition/courier.cpp partition/delivery_pump.cpp
   partition/partition_leader.cpp partition/partition_supervisor.cpp partition/replica_follower.cpp
   partition/leading/client_lines.cpp partition/leading/figures_teller.cpp
@@ -114,6 +116,7 @@ waybill_units(waybill_rules
   COLD control "/(adoption|can_stop|claimant|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|letter_desk|record_recovery|spread|succession|upgrade)[.]"
   COLD reports "/access/(logins|users)"
+  HOT filter "/filter/"
   HOT delivery "/delivery/"
   HOT replication "/(links|replication)/"
   HOT serving "/(access|books|serving)/|/books_marks")
@@ -126,7 +129,7 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT leader "^partition/partition_leader"
   HOT leading "^(context|extension_board|limit_gauge|partition/delivery_pump)"
   HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines))[.]"
-  HOT sessions "^session/(consumer|producer)_session"
+  HOT sessions "^session/((consumer|producer)_session|transaction_calls)"
   HOT storage "^node/storage_|^partition/replica_follower"
   HOT links "^crossing|^links/(far_actors|link)|^node/node_link"
   COLD coordination "^coordination/"

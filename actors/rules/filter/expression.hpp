@@ -12,7 +12,7 @@
 
 namespace waybill {
 
-namespace filter {
+namespace filtering {
 
 inline constexpr std::size_t text_bytes_max = 4'096;
 inline constexpr std::size_t depth_max = 32;   ///< parentheses and `NOT` within each other
@@ -20,7 +20,7 @@ inline constexpr std::size_t values_max = 256; ///< constants, in lists and else
 
 struct syntax_tree;
 
-} // namespace filter
+} // namespace filtering
 
 /// Immutable: copies are cheap, and may be used by several threads at once.
 class filter_expression {
@@ -38,10 +38,10 @@ public:
   [[nodiscard]] filter_verdict evaluate(const message_view& message) const;
 
 private:
-  explicit filter_expression(std::shared_ptr<const filter::syntax_tree> tree)
+  explicit filter_expression(std::shared_ptr<const filtering::syntax_tree> tree)
       : tree_{std::move(tree)} {}
 
-  std::shared_ptr<const filter::syntax_tree> tree_;
+  std::shared_ptr<const filtering::syntax_tree> tree_;
 };
 
 } // namespace waybill

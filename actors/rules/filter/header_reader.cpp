@@ -1,0 +1,88 @@
+// Writes AMQP's typed values as the text that a native producer would have sent.
+#include "actors/rules/filter/header_reader.hpp"
+
+#include "actors/rules/amqp/properties.hpp"
+
+#include <bit>
+#include <charconv>
+#include <cstdlib>
+
+namespace waybill::filtering {
+
+header_value header_reader::key() const {
+  return {message_.key.empty() ? header_kind::missing : header_kind::text, message_.key};
+}
+
+header_value header_reader::find(std::string_view name) {
+  if (const auto plain = find_plain(name))
+    return {header_kind::text, *plain};
+  const auto field = amqp::find_field(amqp_table(), name);
+  return field ? value_of(*field) : header_value{};
+}
+
+std::optional<std::string_view> header_reader::find_plain(std::string_view name) const {
+  for (const auto& [each, value] : message_.headers)
+    if (each == name)
+      return value;
+  return std::nullopt;
+}
+
+/// Any producer may set the header `amqp` (envelope.hpp). If it is malformed, it has no table.
+std::string_view header_reader::amqp_table() {
+  if (!amqp_table_) {
+    const auto bytes = find_plain("amqp");
+    const auto properties = bytes ? amqp::properties::read(*bytes) : std::nullopt;
+    amqp_table_ = properties ? properties->headers() : std::string_view{};
+  }
+  return *amqp_table_;
+}
+
+/// A float gets the fewest digits that identify it, so 0.1 equals the constant 0.1.
+template <class Number>
+header_value header_reader::write_number(Number number) {
+  const auto written = std::to_chars(digits_.data(), digits_.data() + digits_.size(), number);
+  return {header_kind::text, {digits_.data(), written.ptr}};
+}
+
+header_value header_reader::write_decimal(std::string_view bytes) {
+  amqp::wire_reader in{bytes};
+  const int places = in.u8();
+  const std::int64_t value = static_cast<std::int32_t>(in.u32());
+  char* const end = digits_.data() + digits_.size();
+  char* start = end;
+  auto rest = std::abs(value);
+  for (int place = 0; rest > 0 || place <= places; ++place, rest /= 10) {
+    if (place == places && places > 0)
+      *--start = '.';
+    *--start = static_cast<char>('0' + rest % 10);
+  }
+  if (value < 0)
+    *--start = '-';
+  return {header_kind::text, {start, end}};
+}
+
+header_value header_reader::value_of(const amqp::field& field) {
+  if (const auto text = field.text())
+    return {header_kind::text, *text};
+  if (const auto integer = field.integer())
+    return write_number(*integer);
+  amqp::wire_reader in{field.value};
+  switch (field.type) {
+  case 'V':
+    return {};
+  case 't':
+    return {header_kind::text, in.u8() != 0 ? "true" : "false"};
+  case 'T':
+    return write_number(in.u64());
+  case 'f':
+    return write_number(std::bit_cast<float>(in.u32()));
+  case 'd':
+    return write_number(std::bit_cast<double>(in.u64()));
+  case 'D':
+    return write_decimal(field.value);
+  default:
+    return {header_kind::compound};
+  }
+}
+
+} // namespace waybill::filtering
