@@ -4,7 +4,8 @@ add_library(waybill_rules STATIC
   rules/alarms/alarm_book.cpp rules/alarms/alarms.cpp rules/alarms/told_alarms.cpp
   rules/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
   rules/books/history.cpp rules/books/ledger.cpp rules/books/lost_list.cpp
-  rules/books/message_filter.cpp rules/books/receipts.cpp rules/books/story.cpp
+  rules/books/message_filter.cpp rules/books/outcomes.cpp
+  rules/books/receipts.cpp rules/books/story.cpp
   rules/filter/decimal.cpp rules/filter/expression.cpp rules/filter/header_reader.cpp
   rules/filter/parser.cpp rules/filter/tokens.cpp
   rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp
@@ -33,6 +34,7 @@ add_library(waybill_rules STATIC
   rules/serving/consumer_desk.cpp rules/serving/courier.cpp rules/serving/desk_context.cpp
   rules/serving/group_desk.cpp rules/serving/history_writer.cpp rules/serving/letter_desk.cpp
   rules/serving/publish_desk.cpp rules/serving/retention_watch.cpp
+  rules/serving/group_expiry.cpp rules/serving/group_filters.cpp rules/serving/transaction_handler.cpp
   rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp
   rules/delivery/reason_shape.cpp
   rules/replication/upgrade.cpp
@@ -79,7 +81,8 @@ add_library(waybill_actors STATIC
   coordination/zookeeper_session.cpp
   links/far_actors.cpp links/link.cpp links/link_hub.cpp links/link_stream.cpp links/link_terms.cpp
   links/types_between_nodes.cpp
-  node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_reader.cpp
+  node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_outcomes.cpp
+  node/browse_reader.cpp
   node/extension_supervisor.cpp node/link_supervisor.cpp node/lost_lists.cpp node/lost_survey.cpp
   node/node_link.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
   node/story_reader.cpp node/disk_monitor.cpp node/filling_writer.cpp

@@ -226,6 +226,28 @@ void add_delivery_alarms(keys& to) {
       "The alarm dead-letters-growing is raised; nothing else happens.", none));
 }
 
+void add_delivery_kinds(keys& to) {
+  constexpr auto g = &limits::delivery;
+  using m = delivery_limits;
+  to.push_back(count<g, &m::filter_ahead_max>(
+      "delivery.filter-ahead-max", "messages", {1, 1'000'000},
+      "How many matching messages a group's filter finds ahead of its consumers, per partition.",
+      "Later messages are examined when consumers have taken some; nothing is refused.", none));
+  to.push_back(count<g, &m::undecided_max>(
+      "delivery.undecided-max", "messages", {1, 100'000},
+      "Maximum prepared messages without a decision per partition.",
+      "Further prepares are refused with overloaded and can be retried.", near));
+  to.push_back(count<g, &m::rolled_back_ranges_max>(
+      "delivery.rolled-back-ranges-max", "ranges", {70'000, 1'000'000},
+      "Maximum ranges of rolled-back messages per partition. Beyond the newest 50000, a range is "
+      "forgotten when no earlier message is needed.",
+      "Further prepares are refused with overloaded and can be retried.", near));
+  to.push_back(span<g, &m::undecided_alarm_after>(
+      "delivery.undecided-alarm-after", milliseconds{0}, 30 * day,
+      "How long a prepared message may wait for its decision; 0 disables the alarm.",
+      "The alarm transaction-undecided is raised; no timeout decides.", none));
+}
+
 void add_producers(keys& to) {
   constexpr auto g = &limits::producers;
   using m = producer_limits;
@@ -379,7 +401,7 @@ keys make_keys() {
   add_delivery_policy(all);
   add_delivery_bounds(all);
   add_delivery_seeks(all);
-  add_delivery_alarms(all);
+  add_delivery_alarms, add_delivery_kinds(all);
   add_producers(all);
   add_partitions(all);
   add_links(all);

@@ -22,6 +22,13 @@ struct Batch {
   # may stand one frame of zstd that holds it.
   messages @0 :List(Message);
   times @1 :List(MessageTimes);   # of those messages that have any; positions ascend
+  transactions @2 :List(TransactionName);   # of a prepared batch: one for each message. Else ignored
+}
+
+struct TransactionName {
+  # Each is 1 to 128 bytes of UTF-8, without control characters.
+  group @0 :Text;     # the producers that can answer for the transaction; has no slash
+  id @1 :Text;
 }
 
 struct MessageTimes {
@@ -47,7 +54,7 @@ struct AttemptStarted {
 struct AttemptFailed {
   offset @0 :UInt64;
   attempt @1 :UInt32;
-  why @2 :UInt8;      # 1 nack, 2 lease expired, 3 disconnected, 4 leader changed, 5 expired
+  why @2 :UInt8;      # 1 nack, 2 lease expired, 3 disconnected, 4 leader changed, 5 expired, 6 filter
   reason @3 :Text;
   consumer @4 :Text;
   firstDelivered @5 :Int64;  # milliseconds since 1970 UTC, as every time here
@@ -75,6 +82,7 @@ struct GroupChanges {
   started @2 :List(AttemptStarted);
   failed @3 :List(AttemptFailed);
   dead @4 :List(DeadLetter);
+  filtered @5 :List(OffsetRange);   # settled because the group's filter does not match them
 }
 
 struct DeliveryRecord {
@@ -89,6 +97,8 @@ struct Policy {
   delayMaxMs @4 :UInt64;
   jitter @5 :Float64;
   ordered @6 :Bool;
+  filter @7 :Text;      # empty: none
+  expiresMs @8 :UInt64; # the group is removed after so long without a consumer; 0: never
 }
 
 struct GroupRecord {
@@ -114,6 +124,12 @@ struct RedriveRecord {
   group @0 :Text;
   deadLetters @1 :List(UInt64);
   batch @2 :Data;     # a serialised Batch; empty: the dead letters are purged
+}
+
+struct DecisionRecord {
+  # Changes undecided messages only. Commits apply first.
+  committed @0 :List(OffsetRange);
+  rolledBack @1 :List(OffsetRange);
 }
 
 struct RetentionRecord {
@@ -250,6 +266,8 @@ struct GroupSums {
   skipped @6 :UInt64;
   reopened @7 :UInt64;
   droppedUnread @8 :UInt64;
+  filtered @9 :UInt64;
+  rolledBack @10 :UInt64;
 }
 
 struct GroupCounts {
@@ -265,6 +283,8 @@ struct GroupCounts {
   droppedUnread @9 :UInt64;
   sums @10 :GroupSums;
   droppedSeen @11 :UInt64;    # of `droppedUnread`: those that a person knows of
+  filtered @12 :UInt64;
+  rolledBack @13 :UInt64;
 }
 
 struct Skipped {
@@ -313,6 +333,30 @@ struct EpochBegin {
   mark @3 :UInt64;    # the low half of the first entry's hash, if that entry has a body; else 0
 }
 
+struct Tally {
+  count @0 :UInt64;
+  sum @1 :UInt64;     # as in GroupSums
+}
+
+struct UndecidedMessage {
+  offset @0 :UInt64;
+  group @1 :Text;     # as in TransactionName
+  id @2 :Text;
+  user @3 :Text;      # who prepared it; empty: no login was needed
+  entry @4 :Position;
+  prepared @5 :Int64;
+}
+
+struct Transactions {
+  undecided @0 :List(UndecidedMessage);     # offsets ascend
+  rolledBackRanges @1 :List(OffsetRange);   # by decisions and by retention; ascending
+  knownFrom @2 :UInt64;                     # earlier rollbacks may be forgotten
+  prepared @3 :Tally;
+  committed @4 :Tally;
+  rolledBack @5 :Tally;
+  expired @6 :Tally;                        # rolled back by retention
+}
+
 struct PartitionState {
   # A partition's replicated state after the entry `at`: what a checkpoint holds.
   at @0 :Position;
@@ -333,4 +377,5 @@ struct PartitionState {
   hasSums @15 :Bool;              # false: the partition is older than sums are
   closed @16 :Bool;               # the partition takes no more messages
   requests @17 :List(RememberedRequest);   # the oldest first
+  transactions @18 :Transactions;          # none: nothing was ever prepared
 }

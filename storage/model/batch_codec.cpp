@@ -9,6 +9,8 @@
 #include "storage/model/compression.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/flat_message.hpp"
+#include "storage/model/records_leaves.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -101,10 +103,13 @@ void fill(format::MessageTimes::Builder out, const message_spans& from) {
 
 template <class Times = kept_times>
 std::string batch_of(const std::vector<message_view>& messages,
-                     const std::vector<Times>& times = {}) {
+                     const std::vector<Times>& times = {},
+                     const std::vector<transaction_name>& names = {}) {
   std::size_t words = 16 + 5 * times.size(); // the root and its pointers, the lists' tags; a time
   for (const auto& each : messages)
     words += words_of(each);
+  for (const auto& each : names)
+    words += 4 + (each.group.size() + each.id.size()) / sizeof(capnp::word);
   capnp::MallocMessageBuilder builder{static_cast<unsigned>(words)};
   auto root = builder.initRoot<format::Batch>();
   auto list = root.initMessages(static_cast<unsigned>(messages.size()));
@@ -115,7 +120,18 @@ std::string batch_of(const std::vector<message_view>& messages,
     for (unsigned i = 0; i < out.size(); ++i)
       fill(out[i], times[i]);
   }
+  if (!names.empty()) {
+    auto out = root.initTransactions(static_cast<unsigned>(names.size()));
+    for (unsigned i = 0; i < out.size(); ++i) {
+      out[i].setGroup(detail::text_of(names[i].group));
+      out[i].setId(detail::text_of(names[i].id));
+    }
+  }
   return flatten(builder);
+}
+
+transaction_name name_in(format::TransactionName::Reader in) {
+  return {detail::string_of(in.getGroup()), detail::string_of(in.getId())};
 }
 
 std::string no_such_message(std::uint32_t position, std::uint32_t count) {
@@ -296,6 +312,60 @@ std::string batch_of_messages(const std::vector<message_view>& messages,
   return batch_of(messages, spans);
 }
 
+std::string batch_of_prepared(const std::vector<message_view>& messages,
+                              const std::vector<transaction_name>& names) {
+  WAYBILL_ASSERT(messages.size() == names.size());
+  return batch_of<kept_times>(messages, {}, names);
+}
+
+std::optional<std::string> objection_to(const transaction_name& name) {
+  for (const auto& [what, text] : {std::pair{"group", &name.group}, std::pair{"id", &name.id}}) {
+    if (text->empty() || text->size() > transaction_name_bytes_max)
+      return std::string{"a transaction's "} + what + " must have 1 to " +
+             std::to_string(transaction_name_bytes_max) + " bytes, not " +
+             std::to_string(text->size());
+    const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+    if (std::ranges::any_of(*text, is_control) || !is_utf8(*text))
+      return std::string{"a transaction's "} + what + " must be UTF-8 without control characters";
+  }
+  if (name.group.find('/') != std::string::npos)
+    return "a transaction's group must not contain a slash";
+  return std::nullopt;
+}
+
+result<void> check_prepared(std::string_view batch) {
+  const auto read = [](flat_message& in) -> result<std::uint32_t> {
+    const auto root = in.root<format::Batch>();
+    const auto names = root.getTransactions();
+    if (names.size() != root.getMessages().size())
+      return failure{ec::malformed_batch,
+                     "a prepared batch needs one transaction name for each of its messages"};
+    if (root.getTimes().size() > 0)
+      return failure{ec::bad_argument,
+                     "a prepared message cannot have a delivery time or an expiry: leave it out"};
+    for (const auto each : names)
+      if (const auto why = objection_to(name_in(each)))
+        return failure{ec::bad_argument, *why};
+    return names.size();
+  };
+  if (const auto count = read_flat<std::uint32_t>(batch, ec::malformed_batch, batch_name, read);
+      !count)
+    return count.error();
+  return {};
+}
+
+result<std::vector<transaction_name>> transactions_of(std::string_view batch) {
+  const auto read = [](flat_message& in) -> result<std::vector<transaction_name>> {
+    const auto list = in.root<format::Batch>().getTransactions();
+    std::vector<transaction_name> names;
+    names.reserve(list.size());
+    for (const auto each : list)
+      names.push_back(name_in(each));
+    return names;
+  };
+  return read_flat<std::vector<transaction_name>>(batch, ec::damaged, batch_name, read);
+}
+
 result<std::string> cut_batch(std::string_view batch, const std::vector<std::uint32_t>& positions) {
   const auto not_ascending = std::ranges::adjacent_find(positions, std::ranges::greater_equal{});
   WAYBILL_ASSERT(not_ascending == positions.end());
@@ -378,6 +448,8 @@ with_headers(std::string_view batch,
       fill(list[i], views[i]);
     if (times.size() > 0)
       out.setTimes(times);
+    if (root.hasTransactions())
+      out.setTransactions(root.getTransactions());
     return flatten(builder);
   };
   return read_flat<std::string>(batch, ec::damaged, batch_name, read);

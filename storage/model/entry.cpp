@@ -19,7 +19,7 @@
 //   72     16  chain hash of this entry, alike: XXH3-128 (seed 0) of bytes 0 to 71 and the body
 //   88      …  body
 //
-// The body of a `messages` entry:
+// The body of a `messages` or `prepared` entry:
 //
 //    0      8  batch number
 //    8      8  number of the batch before
@@ -27,6 +27,8 @@
 //   24      4  bytes of the producer's name
 //   28      4  bytes of the batch
 //   32      …  the name, padded with zeros to a multiple of 8
+//    …     16  if bit 31 of the name's size is set: the hash of the batch as it was sent
+//    …      …  if bit 30 is set: 8 bytes with the size of the user's name, and that name, padded
 //    …      …  the batch
 #include "storage/model/entry.hpp"
 
@@ -101,7 +103,7 @@ hash128 hash_of_parts(const char* header, std::string_view body) {
 }
 
 bool is_known(entry_kind kind) noexcept {
-  return kind >= entry_kind::epoch_start && kind <= entry_kind::history;
+  return kind >= entry_kind::epoch_start && kind <= entry_kind::decision;
 }
 
 failure damaged(std::string detail) { return {ec::damaged, std::move(detail)}; }
@@ -191,23 +193,33 @@ result<entry> decode_entry(const shared_bytes& bytes) {
   return e;
 }
 
+constexpr std::uint32_t user_mark = 1u << 30;
+constexpr std::size_t user_size_bytes = 8;
+
 /// All of a body that stands before its batch.
 static std::string head_of(const publish_body& b) {
   const auto hash_at = publish_header_bytes + padded_to_8(b.producer.size());
-  const auto batch_at = hash_at + (b.sent ? hash_bytes : 0);
+  const auto user_at = hash_at + (b.sent ? hash_bytes : 0);
+  const auto batch_at =
+      user_at + (b.user.empty() ? 0 : user_size_bytes + padded_to_8(b.user.size()));
   std::string out;
   out.reserve(batch_at);
   out.resize(publish_header_bytes);
   put(&out[0], b.number.value);
   put(&out[8], b.previous.value);
   put(&out[16], b.opened.value);
-  put(&out[24], size32(b.producer.size()) | (b.sent ? changed_mark : 0));
+  put(&out[24],
+      size32(b.producer.size()) | (b.sent ? changed_mark : 0) | (b.user.empty() ? 0 : user_mark));
   put(&out[28], size32(b.batch.size()));
   out.append(b.producer);
   out.resize(batch_at);
   if (b.sent) {
     put(&out[hash_at], b.sent->high);
     put(&out[hash_at + 8], b.sent->low);
+  }
+  if (!b.user.empty()) {
+    put(&out[user_at], std::uint64_t{b.user.size()});
+    b.user.copy(&out[user_at + user_size_bytes], b.user.size());
   }
   return out;
 }
@@ -237,10 +249,16 @@ result<publish_body> decode_publish_body(std::string_view body) {
   const char* h = body.data();
   const auto marked = take<std::uint32_t>(h + 24);
   const bool changed = (marked & changed_mark) != 0;
-  const std::size_t name_bytes = marked & ~changed_mark;
+  const std::size_t name_bytes = marked & ~(changed_mark | user_mark);
   const std::size_t batch_bytes = take<std::uint32_t>(h + 28);
   const auto hash_at = publish_header_bytes + padded_to_8(name_bytes);
-  const auto batch_at = hash_at + (changed ? hash_bytes : 0);
+  const auto user_at = hash_at + (changed ? hash_bytes : 0);
+  const bool has_user = (marked & user_mark) != 0;
+  const bool has_user_size = has_user && user_at + user_size_bytes <= body.size();
+  const std::size_t user_bytes = has_user_size ? take<std::uint64_t>(h + user_at) : 0;
+  if (has_user && (user_bytes == 0 || user_bytes > body.size()))
+    return damaged("the body of a batch has no room for its user's name");
+  const auto batch_at = user_at + (has_user ? user_size_bytes + padded_to_8(user_bytes) : 0);
   if (batch_at + batch_bytes != body.size())
     return damaged("the body of a batch should have " + std::to_string(batch_at + batch_bytes) +
                    " bytes and has " + std::to_string(body.size()));
@@ -254,6 +272,8 @@ result<publish_body> decode_publish_body(std::string_view body) {
   b.opened = producer_epoch{take<std::uint64_t>(h + 16)};
   b.producer = body.substr(publish_header_bytes, name_bytes);
   b.batch = body.substr(batch_at);
+  if (has_user)
+    b.user = body.substr(user_at + user_size_bytes, user_bytes);
   if (changed)
     b.sent = hash128{take<std::uint64_t>(h + hash_at), take<std::uint64_t>(h + hash_at + 8)};
   return b;

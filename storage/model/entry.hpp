@@ -23,7 +23,14 @@ enum class entry_kind : std::uint8_t {
   retention = 7,   ///< drops or keeps messages: `retention_record`
   transfer = 8,    ///< dead letters on their way to another partition: `transfer_record`
   history = 9,     ///< for `waybill trace` alone, and changes nothing: `history_record`
+  prepared = 10,   ///< a producer's batch of transactional messages: `publish_body`
+  decision = 11,   ///< prepared messages committed or rolled back: `decision_record`
 };
+
+/// Whether the entry's body is a `publish_body`.
+[[nodiscard]] constexpr bool is_publish(entry_kind kind) {
+  return kind == entry_kind::messages || kind == entry_kind::prepared;
+}
 
 struct entry {
   partition_id partition;
@@ -31,7 +38,7 @@ struct entry {
   epoch written;
   entry_kind kind = entry_kind::epoch_start;
   message_offset first_offset;     ///< of its first message; without messages: the next offset
-  std::uint32_t message_count = 0; ///< 0 but for `messages` and for a redrive that sends back
+  std::uint32_t message_count = 0; ///< 0 but for a publish, and a redrive that sends back
   wall_time stamped{};             ///< the leader's clock, never falling within a log
   hash128 previous;                ///< the chain at index - 1; zero before the first
   hash128 hash;                    ///< of all the fields above and the body: see `chain_hash`
@@ -63,7 +70,7 @@ void encode_entry(const entry& e, std::string& out);
 /// Likewise, without a copy: the body keeps all of `bytes` alive.
 [[nodiscard]] result<entry> decode_entry(const shared_bytes& bytes);
 
-/// The body of a `messages` entry: the producer, and the batch as it came.
+/// The body of a `messages` or `prepared` entry: the producer, and the batch as it came.
 struct publish_body {
   std::string producer;
   producer_epoch opened; ///< which opening of the producer sent it
@@ -73,6 +80,8 @@ struct publish_body {
   std::string_view batch;
   /// The hash of the batch as sent, if an interceptor has changed the batch. Identifies repeats.
   std::optional<hash128> sent{};
+  /// Of a `prepared` entry only: who owns its transactions. Empty: no login was needed.
+  std::string user{};
 };
 /// The hash that identifies a repeat of the batch.
 [[nodiscard]] hash128 hash_as_sent(const publish_body& b);

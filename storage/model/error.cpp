@@ -77,6 +77,8 @@ std::string_view to_string(ec code) noexcept {
     return "under_way";
   case ec::in_doubt:
     return "in_doubt";
+  case ec::already_decided:
+    return "already_decided";
   }
   return "unknown_code"; // a number from a newer peer
 }

@@ -50,6 +50,7 @@ enum class ec : std::uint8_t {
   extension_failed = 32, ///< an interceptor did not judge the batch; repeat later
   under_way = 33,        ///< the dead letter is on its way to another partition
   in_doubt = 34,         ///< likewise, and nobody knows whether it arrived: a person decides
+  already_decided = 35,  ///< the transaction has the opposite outcome
 };
 
 /// `not_leader`, `disk_full`, …: as in the schema and in `--json`.

@@ -6,6 +6,7 @@
 #include "storage/model/entry.hpp"
 #include "storage/model/origin.hpp"
 #include "storage/model/tally.hpp"
+#include "storage/model/transactions.hpp"
 #include "storage/model/types.hpp"
 
 #include <chrono>
@@ -29,6 +30,8 @@ struct group_policy {
   double jitter = 0.1; ///< the delay is varied by up to this share, 0 .. 1
   /// One message of each key at a time, in order, and a key's messages to one consumer.
   bool ordered = false;
+  std::string filter{};   ///< the group gets only messages that match; empty: all
+  milliseconds expires{}; ///< the group is removed after so long without a consumer; 0: never
   friend bool operator==(const group_policy&, const group_policy&) = default;
 };
 
@@ -38,7 +41,8 @@ enum class failed_because : std::uint8_t {
   lease_expired = 2,  ///< no answer in time
   disconnected = 3,   ///< the consumer vanished while it held the message
   leader_changed = 4, ///< a counted delivery was out when its leader ended
-  expired = 5         ///< the message expired: a dead letter, whatever attempts are left
+  expired = 5,        ///< the message expired: a dead letter, whatever attempts are left
+  filter = 6          ///< the group's filter cannot evaluate a header: likewise
 };
 
 /// Delivery number `attempt` (>= 2) of a message is about to be sent: committed before it is.
@@ -85,6 +89,7 @@ struct group_changes {
   std::vector<attempt_started> started;
   std::vector<attempt_failed> failed;
   std::vector<dead_letter> dead;
+  std::vector<offset_range> filtered{}; ///< settled because the group's filter does not match
   friend bool operator==(const group_changes&, const group_changes&) = default;
 };
 
@@ -272,6 +277,8 @@ struct group_counts {
   tally reopened;            ///< no longer settled after a seek backwards; beside `arrived`
   tally dropped_unread;      ///< settled because the topic's retention took them
   std::uint64_t dropped_seen = 0; ///< of `dropped_unread`: those that a person has seen
+  tally filtered{};               ///< settled because the group's filter does not match them
+  tally rolled_back{}; ///< settled by a decision; those that retention took are `dropped_unread`
   friend bool operator==(const group_counts&, const group_counts&) = default;
 };
 
@@ -379,6 +386,7 @@ struct partition_snapshot {
   bool has_sums = true;
   bool is_closed = false;                     ///< by `group_action::close`
   std::vector<remembered_request> requests{}; ///< the oldest first
+  transactions_snapshot transactions{};
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

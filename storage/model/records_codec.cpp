@@ -3,6 +3,7 @@
 #include "storage/model/records_codec.hpp"
 
 #include "storage/model/records_leaves.hpp"
+#include "storage/model/transaction_codec.hpp"
 #include "storage/model/transfer_codec.hpp"
 
 #include <cmath>
@@ -38,7 +39,7 @@ double finite(double x) {
 }
 
 failed_because why_of(std::uint8_t number) {
-  if (number < 1 || number > 5)
+  if (number < 1 || number > 6)
     throw bad_content{"reason code " + std::to_string(number) + " is not known here"};
   return static_cast<failed_because>(number);
 }
@@ -167,13 +168,15 @@ void put(format::GroupChanges::Builder out, const group_changes& g) {
   put_list([&](unsigned n) { return out.initStarted(n); }, g.started);
   put_list([&](unsigned n) { return out.initFailed(n); }, g.failed);
   put_list([&](unsigned n) { return out.initDead(n); }, g.dead);
+  put_list([&](unsigned n) { return out.initFiltered(n); }, g.filtered);
 }
 group_changes take(format::GroupChanges::Reader in) {
   return {.group = name_of(in.getGroup()),
           .acked = take_list<offset_range>(in.getAcked()),
           .started = take_list<attempt_started>(in.getStarted()),
           .failed = take_list<attempt_failed>(in.getFailed()),
-          .dead = take_list<dead_letter>(in.getDead())};
+          .dead = take_list<dead_letter>(in.getDead()),
+          .filtered = take_list<offset_range>(in.getFiltered())};
 }
 
 void put(format::Policy::Builder out, const group_policy& p) {
@@ -184,6 +187,9 @@ void put(format::Policy::Builder out, const group_policy& p) {
   out.setDelayMaxMs(span_of(p.delay_max));
   out.setJitter(p.jitter);
   out.setOrdered(p.ordered);
+  if (!p.filter.empty())
+    out.setFilter(text_of(p.filter));
+  out.setExpiresMs(span_of(p.expires));
 }
 group_policy take(format::Policy::Reader in) {
   return {.lease = milliseconds_of(in.getLeaseMs()),
@@ -192,7 +198,9 @@ group_policy take(format::Policy::Reader in) {
           .factor = finite(in.getFactor()),
           .delay_max = milliseconds_of(in.getDelayMaxMs()),
           .jitter = finite(in.getJitter()),
-          .ordered = in.getOrdered()};
+          .ordered = in.getOrdered(),
+          .filter = string_of(in.getFilter()),
+          .expires = milliseconds_of(in.getExpiresMs())};
 }
 
 // ---- The checkpoint -----------------------------------------------------------------------------
@@ -276,6 +284,8 @@ void put(format::GroupCounts::Builder out, const group_counts& c) {
   out.setReopened(c.reopened.count);
   out.setDroppedUnread(c.dropped_unread.count);
   out.setDroppedSeen(c.dropped_seen);
+  out.setFiltered(c.filtered.count);
+  out.setRolledBack(c.rolled_back.count);
   auto sums = out.initSums();
   sums.setArrived(c.arrived.sum);
   sums.setAcked(c.acked.sum);
@@ -286,6 +296,8 @@ void put(format::GroupCounts::Builder out, const group_counts& c) {
   sums.setSkipped(c.skipped.sum);
   sums.setReopened(c.reopened.sum);
   sums.setDroppedUnread(c.dropped_unread.sum);
+  sums.setFiltered(c.filtered.sum);
+  sums.setRolledBack(c.rolled_back.sum);
 }
 group_counts take(format::GroupCounts::Reader in) {
   const auto sums = in.getSums();
@@ -299,7 +311,9 @@ group_counts take(format::GroupCounts::Reader in) {
           .skipped = {in.getSkipped(), sums.getSkipped()},
           .reopened = {in.getReopened(), sums.getReopened()},
           .dropped_unread = {in.getDroppedUnread(), sums.getDroppedUnread()},
-          .dropped_seen = in.getDroppedSeen()};
+          .dropped_seen = in.getDroppedSeen(),
+          .filtered = {in.getFiltered(), sums.getFiltered()},
+          .rolled_back = {in.getRolledBack(), sums.getRolledBack()}};
 }
 
 void put(format::Skipped::Builder out, const skipped_item& item) {
@@ -446,6 +460,8 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   out.setHasSums(s.has_sums);
   out.setClosed(s.is_closed);
   put_list([&](unsigned n) { return out.initRequests(n); }, s.requests);
+  if (s.transactions.counts.prepared.count > 0)
+    put(out.initTransactions(), s.transactions);
 }
 partition_snapshot take(format::PartitionState::Reader in) {
   return {.at = take(in.getAt()),
@@ -463,7 +479,8 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .epochs = take_list<epoch_begin>(in.getEpochs()),
           .has_sums = in.getHasSums(),
           .is_closed = in.getClosed(),
-          .requests = take_list<remembered_request>(in.getRequests())};
+          .requests = take_list<remembered_request>(in.getRequests()),
+          .transactions = take(in.getTransactions())};
 }
 
 template <class Schema, class T>

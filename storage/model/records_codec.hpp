@@ -17,6 +17,7 @@ namespace waybill {
 [[nodiscard]] std::string encode(const retention_record& r);
 [[nodiscard]] std::string encode(const transfer_record& r);
 [[nodiscard]] std::string encode(const history_record& r);
+[[nodiscard]] std::string encode(const decision_record& r);
 [[nodiscard]] std::string encode(const partition_snapshot& r);
 [[nodiscard]] std::string encode(const dead_letter& r);
 /// All @errors `damaged`: not the bytes of such a record.
@@ -27,6 +28,7 @@ namespace waybill {
 [[nodiscard]] result<retention_record> decode_retention_record(std::string_view bytes);
 [[nodiscard]] result<transfer_record> decode_transfer_record(std::string_view bytes);
 [[nodiscard]] result<history_record> decode_history_record(std::string_view bytes);
+[[nodiscard]] result<decision_record> decode_decision_record(std::string_view bytes);
 [[nodiscard]] result<partition_snapshot> decode_partition_snapshot(std::string_view bytes);
 [[nodiscard]] result<dead_letter> decode_dead_letter(std::string_view bytes);
 
@@ -93,9 +95,20 @@ struct message_spans {
 /// least
 [[nodiscard]] std::string batch_of_messages(const std::vector<message_view>& messages,
                                             const std::vector<message_spans>& spans);
+/// A prepared batch. @pre there is one name for each message
+[[nodiscard]] std::string batch_of_prepared(const std::vector<message_view>& messages,
+                                            const std::vector<transaction_name>& names);
+/// Why the name is invalid, as a sentence without a full stop; none: it is valid.
+[[nodiscard]] std::optional<std::string> objection_to(const transaction_name& name);
+/// Checks what a prepared batch needs beyond `check_batch`: a valid name for each message, and no
+/// times. @errors `malformed_batch`, `bad_argument`
+[[nodiscard]] result<void> check_prepared(std::string_view batch);
+/// The names of a batch that passed `check_prepared`, in the order of its messages.
+/// @errors `damaged`
+[[nodiscard]] result<std::vector<transaction_name>> transactions_of(std::string_view batch);
 /// A batch of messages with these bodies, without keys and headers.
 [[nodiscard]] std::string batch_of_bodies(const std::vector<std::string_view>& bodies);
-/// The batch with new headers for the messages at the given places. All else stays, times too.
+/// The batch with new headers for the messages at the given places. All else stays.
 /// @errors `damaged`, `bad_argument`: the batch has no message at such a place
 [[nodiscard]] result<std::string>
 with_headers(std::string_view batch,

@@ -186,4 +186,21 @@ private:
   std::string_view view_;
 };
 
+/// Of a transaction's group, and of its id.
+inline constexpr std::size_t transaction_name_bytes_max = 128;
+
+/// What a checker needs to find the outcome of a prepared message.
+struct transaction_name {
+  std::string group{}; ///< the producers that can answer for it
+  std::string id{};    ///< their key for the transaction
+  friend bool operator==(const transaction_name&, const transaction_name&) = default;
+};
+
+enum class transaction_state : std::uint8_t {
+  committed, ///< or never prepared
+  undecided,
+  rolled_back,
+  unknown ///< decided, and the outcome is forgotten
+};
+
 } // namespace waybill

@@ -31,7 +31,8 @@ groups_listener* deliveries::listener(const moment& now, proposal_number own) {
 }
 
 dispatch& deliveries::impl::add(const group& g) {
-  return groups.emplace(g.name(), member{g, dispatch{state.bounds, state.timed}})
+  return groups
+      .emplace(g.name(), member{g, dispatch{state.bounds, state.timed, state.transactions}})
       .first->second.leading;
 }
 
@@ -53,6 +54,11 @@ void deliveries::impl::removed(const group& g) {
 void deliveries::impl::timed_arrived(message_offset offset) {
   for (auto& [name, each] : groups)
     each.leading.arrived(each.state, offset, applied_at);
+}
+
+void deliveries::impl::committed(offset_range messages) {
+  for (auto& [name, each] : groups)
+    each.leading.committed(each.state, messages, applied_at);
 }
 
 void deliveries::impl::passed(const group& g, message_offset end) {
@@ -224,6 +230,22 @@ void deliveries::appended(const group_record& r) {
 bool deliveries::is_closing() const { return impl_->is_closing; }
 
 bool deliveries::may_propose() const { return impl_->seeks_appended == 0; }
+
+std::size_t deliveries::examine(const moment& now, const filter_lookup& look, std::size_t most) {
+  impl_->latest = std::max(impl_->latest, now.wall);
+  const dispatch::examination with{impl_->state.next, impl_->state.addressed, look};
+  std::size_t examined = 0;
+  auto at = impl_->groups.upper_bound(impl_->last_examined);
+  for (std::size_t served = 0; served < impl_->groups.size() && examined < most; ++served, ++at) {
+    if (at == impl_->groups.end())
+      at = impl_->groups.begin();
+    auto& [state, leading] = at->second;
+    examined += leading.examine(state, impl_->gathered, with, most - examined, impl_->wanted);
+    if (examined >= most)
+      impl_->last_examined = at->first;
+  }
+  return examined;
+}
 
 std::optional<proposal> deliveries::propose(const moment& told, double random, burials letters) {
   const auto now = impl_->timely(told);

@@ -56,7 +56,8 @@ public:
   /// A consumer that takes gets the next ready message, whatever its credit, and then takes no
   /// more. @pre the consumer has joined, for this and for `may_get_soon`
   void set_taking(consumer_id who, taking now);
-  /// After `deliver`: whether a message for the consumer only waits for a read or a commit.
+  /// After `deliver`: whether a message for the consumer may only wait for a read, a commit or the
+  /// group's filter.
   [[nodiscard]] bool may_get_soon(consumer_id who) const;
   /// @param random 0 .. 1, for the jitter of messages that a vanished consumer held
   void leave(consumer_id who, leaving how, const moment& now, double random = 0.5);
@@ -106,6 +107,11 @@ public:
   /// False while a seek or a purge is not applied: a proposal could reach a message that the seek
   /// opens again. A proposal that came out earlier waits as well.
   [[nodiscard]] bool may_propose() const;
+  /// Applies the groups' filters to at most `most` messages, with or without consumers. A group
+  /// with a filter delivers only what was examined, and the next `propose` settles what does not
+  /// match. Nothing happens before the first `propose`. Messages that are not found go to `wanted`.
+  /// @returns how many it has examined; `most`: call again in the next turn
+  std::size_t examine(const moment& now, const filter_lookup& look, std::size_t most);
   /// The oldest changes that must be committed, in a record of bounded size; none: there are none,
   /// or it may not propose. The first call takes over from earlier leaders, and nothing is
   /// delivered before it. @pre the entries of earlier epochs are applied

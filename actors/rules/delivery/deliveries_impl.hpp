@@ -29,8 +29,9 @@ struct deliveries::impl final : groups_listener {
   std::vector<consumer_id> ended;
   std::size_t seeks_appended = 0; ///< and purges: by this leader, and not applied yet
   std::set<message_offset> wanted;
-  std::string last_group; ///< got the last delivery: the next group is served first
-  wall_time latest;       ///< of any replica's clock, as far as the log tells
+  std::string last_group;    ///< got the last delivery: the next group is served first
+  std::string last_examined; ///< likewise, for filters
+  wall_time latest;          ///< of any replica's clock, as far as the log tells
   // The entry that is being applied.
   moment applied_at;
   dispatch::origin applied_from = dispatch::origin::elsewhere;
@@ -54,7 +55,8 @@ struct deliveries::impl final : groups_listener {
 
   void created(const group& g) override;
   void removed(const group& g) override;
-  void policy_changed(const group& g) override { of(g).policy_changed(); }
+  void policy_changed(const group& g) override { of(g).policy_changed(g, state.next); }
+  void committed(offset_range messages) override;
   void timed_arrived(message_offset offset) override;
   void settled(const group& g, offset_range messages) override { of(g).settled(messages); }
   void started(const group& g, message_offset offset) override {

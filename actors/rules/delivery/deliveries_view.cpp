@@ -24,6 +24,8 @@ std::optional<purge_effect> deliveries::purge_of(std::string_view group,
   }
   for (const auto& range : in_hand)
     effect.in_hand += std::min(range.end, end).value - std::min(range.first, end).value;
+  effect.undecided =
+      member->state.unsettled_of(impl_->state.transactions.undecided_offsets(), end).count();
   effect.is_whole = purged.size() <= purged_ranges_max;
   if (!effect.is_whole)
     purged.resize(purged_ranges_max);
@@ -36,7 +38,8 @@ std::optional<group_count> deliveries::count_of(std::string_view group) const {
     return std::nullopt;
   const auto& [state, leading] = *member;
   const auto unsettled = state.unsettled(impl_->state.next);
-  return group_count{.ready = unsettled - leading.out_count() - leading.delayed_count(),
+  return group_count{.ready = unsettled - leading.out_count() - leading.delayed_count() -
+                              impl_->state.undecided_in(state).count(),
                      .unsettled = unsettled,
                      .dead_held = state.dead_held(),
                      .receiving = leading.receiving_count(),
@@ -60,11 +63,10 @@ std::optional<group_fill> deliveries::fill_of(std::string_view group) const {
   if (!member)
     return std::nullopt;
   const auto& [state, leading] = *member;
-  // What waits for a time of its own keeps a gap open, and is bounded by itself.
   const auto ranges = state.settled_ranges();
   const auto& counts = state.counts();
   group_fill fill;
-  fill.settled_ranges = ranges - std::min<std::uint64_t>(ranges, impl_->state.timed.size());
+  fill.settled_ranges = ranges - std::min(ranges, leading.excused_gaps());
   fill.waiting = state.attempts().size();
   fill.behind = leading.behind_count();
   fill.consumers = leading.consumer_count();
@@ -73,7 +75,7 @@ std::optional<group_fill> deliveries::fill_of(std::string_view group) const {
       (counts.acked + counts.dead + counts.for_others + counts.skipped + counts.reopened).count;
   fill.unsettled = state.unsettled(impl_->state.next);
   fill.leased = leading.out_count();
-  fill.due = fill.unsettled - leading.delayed_count();
+  fill.due = fill.unsettled - leading.delayed_count() - impl_->state.undecided_in(state).count();
   fill.dead_held = state.dead_held();
   fill.in_doubt = state.in_doubt();
   fill.silent = leading.silent();
@@ -114,8 +116,11 @@ std::vector<group_view> deliveries::views() const {
     view.leased = leading.out_count();
     view.delayed = leading.delayed_count();
     const auto unsettled = state.unsettled(impl_->state.next);
-    WAYBILL_ASSERT(unsettled >= view.leased + view.delayed); // a message is in one place
-    view.ready = unsettled - view.leased - view.delayed;
+    view.undecided = impl_->state.undecided_in(state).count();
+    const auto placed = view.leased + view.delayed + view.undecided;
+    WAYBILL_ASSERT(unsettled >= placed); // a message is in one place
+    view.ready = unsettled - placed;
+    view.unexamined = std::min(view.ready, leading.unexamined_count(impl_->state.next));
     view.counts = state.counts();
     view.dead_held = state.dead_held();
     view.consumers = leading.shown_consumer_count();
@@ -134,17 +139,20 @@ std::vector<group_view> deliveries::views() const {
 std::vector<out_view> deliveries::out() const {
   std::vector<out_view> all;
   for (const auto& [name, each] : impl_->groups)
-    all.push_back({name, each.leading.out_ranges(), each.leading.delayed_ranges()});
+    all.push_back({name, each.leading.out_ranges(), each.leading.delayed_ranges(),
+                   impl_->state.undecided_in(each.state).ranges()});
   return all;
 }
 
 std::vector<standing> deliveries::standings_of(message_offset offset) const {
   using place = standing::place;
+  const bool is_undecided = impl_->state.transactions.undecided_offsets().contains(offset);
   std::vector<standing> all;
   for (const auto& [name, each] : impl_->groups) {
     const auto& [state, leading] = each;
     const auto now = state.holds_letter(offset)         ? place::dead_letter
                      : state.settled().contains(offset) ? place::settled
+                     : is_undecided                     ? place::undecided
                      : leading.is_out(offset)           ? place::out
                      : leading.is_delayed(offset)       ? place::delayed
                                                         : place::ready;

@@ -40,6 +40,10 @@ result<void> groups_state::check_policy(const group_policy& p, const delivery_li
     return failure{ec::bad_argument, "The policy's delay is " + to_string(limit_value{p.delay}) +
                                          ", longer than its longest delay, " +
                                          to_string(limit_value{p.delay_max}) + "."};
+  constexpr milliseconds expires_max = std::chrono::days{3'653};
+  if (p.expires < milliseconds{0} || p.expires > expires_max)
+    return failure{ec::bad_argument,
+                   "The policy's expiry must be between 0 (never) and ten years."};
   return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config/limits.hpp"
+#include "storage/model/filter_verdict.hpp"
 #include "storage/model/records.hpp"
 #include "storage/model/types.hpp"
 
@@ -73,6 +74,10 @@ enum class wants_key : std::uint8_t { no, yes };
 /// None: the message is not in memory yet, and the group goes no further now.
 using message_lookup = std::function<std::optional<message_facts>(message_offset, wants_key)>;
 
+/// A group's filter, applied to one message. None: the message is not in memory yet.
+using filter_lookup = std::function<std::optional<filter_verdict>(
+    const std::string& group, const std::string& filter, message_offset)>;
+
 /// A proposal is closed beyond this size, the messages of its dead letters counted; a single change
 /// that is larger comes alone.
 inline constexpr std::uint64_t proposal_bytes_max = 1 << 20;
@@ -105,22 +110,26 @@ struct group_view {
   /// About when the oldest message was published that is due and not settled; none: there is none.
   /// The leader fills it in.
   wall_time oldest{};
+  std::uint64_t undecided = 0;  ///< prepared messages; neither ready, leased nor delayed
+  std::uint64_t unexamined = 0; ///< of `ready`: the group's filter has not seen them
 };
 
 /// What a seek does, or would do.
 struct seek_effect {
   std::uint64_t skipped = 0, reopened = 0; ///< messages
   std::uint64_t skipped_ranges = 0;        ///< that the group then keeps, of all its seeks
+  std::uint64_t undecided = 0;             ///< of `skipped`
 };
 
 /// What a purge takes from a group: all that no consumer has in hand, or is about to get.
 struct purge_effect {
   /// To be appended, and then told by `appended`.
   group_record record;
-  std::uint64_t messages = 0; ///< that the group has not settled
-  std::uint64_t skipped = 0;  ///< that seeks had skipped, and that were to come back
-  std::uint64_t in_hand = 0;  ///< that stay
-  bool is_whole = true;       ///< else the record has only a part of it: purge once more
+  std::uint64_t messages = 0;  ///< that the group has not settled
+  std::uint64_t skipped = 0;   ///< that seeks had skipped, and that were to come back
+  std::uint64_t in_hand = 0;   ///< that stay
+  bool is_whole = true;        ///< else the record has only a part of it: purge once more
+  std::uint64_t undecided = 0; ///< of `messages`
 };
 /// That one record settles.
 inline constexpr std::size_t purged_ranges_max = 10'000;
@@ -182,6 +191,7 @@ struct out_view {
   std::string group;
   std::vector<offset_range> leased;  ///< out with a consumer, or in a proposal not yet committed
   std::vector<offset_range> delayed; ///< waiting for their time
+  std::vector<offset_range> undecided{}; ///< prepared, and not settled
 };
 
 /// How a group stands to one message.
@@ -191,7 +201,8 @@ struct standing {
     out,     ///< with a consumer, on its way to one, or in a proposal not yet committed
     delayed, ///< waiting for its time
     dead_letter,
-    settled
+    settled,
+    undecided ///< prepared, and waiting for a decision
   };
   std::string group;
   place now = place::ready;

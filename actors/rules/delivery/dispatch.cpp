@@ -342,7 +342,7 @@ void dispatch::make_ready(const group& g, offset_range range) {
 /// By its record: ready as it is, ready once started, or waiting. @pre it is in no other place
 void dispatch::place(const group& g, message_offset offset, const moment& now) {
   const auto one = just(offset);
-  if (g.settled().contains(offset))
+  if (g.settled().contains(offset) || undecided().contains(offset))
     return;
   if (overdue_.contains(offset) || given_up_.contains(offset)) {
     expired_.add(one);
@@ -406,6 +406,7 @@ void dispatch::settled(offset_range range) {
   given_up_.remove(range);
   seen_.remove(range);
   solitary_.remove(range);
+  forget_verdicts(range);
   if (ordered_)
     settle_keys(range);
   if (settling_.remove(range) == range.end.value - range.first.value)

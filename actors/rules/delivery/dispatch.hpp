@@ -9,6 +9,7 @@
 #include "actors/rules/delivery/key_order.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/delivery/schedule.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
 #include "config/limits.hpp"
 #include "storage/model/error.hpp"
 
@@ -43,12 +44,13 @@ private:
 /// failed is found by the cursor too, since an earlier message of its key comes first. Every call
 /// takes the replicated half it belongs to (`g`), and what it wants committed goes into a
 /// gathering. Nothing happens before `begin`, which comes once all earlier epochs' entries are
-/// applied.
+/// applied. An undecided message has no place, except its key's turn, until it is committed.
 class dispatch {
 public:
-  /// `timed`: the partition's messages that came with times; they outlive this.
-  dispatch(const delivery_limits& limits, const timed_messages& timed)
-      : limits_{limits}, timed_{&timed}, keys_{limits.keys_max} {}
+  /// `timed`: the partition's messages that came with times. They and `transactions` outlive this.
+  dispatch(const delivery_limits& limits, const timed_messages& timed,
+           const transaction_table& transactions)
+      : limits_{limits}, timed_{&timed}, transactions_{&transactions}, keys_{limits.keys_max} {}
 
   /// Takes over from `g`: what an earlier leader had out counts as failed.
   void begin(const group& g, gathering& out, const moment& now, spread random);
@@ -110,7 +112,26 @@ public:
   void settled(offset_range range);
   void started(const group& g, message_offset offset, const moment& now);
   void failed(const group& g, message_offset offset, origin from, const moment& now);
-  void policy_changed() noexcept { recheck_ = true; }
+  void policy_changed(const group& g, message_offset next);
+  /// These prepared messages are committed.
+  void committed(const group& g, offset_range range, const moment& now);
+
+  // ---- the filter
+  struct examination {
+    message_offset next;
+    std::span<const addressed_range> addressed; ///< redriven messages pass every filter
+    const filter_lookup& look;
+  };
+  /// As `deliveries::examine`.
+  std::size_t examine(const group& g, gathering& out, const examination& with, std::size_t most,
+                      std::set<message_offset>& wanted);
+  /// Roughly: the newest messages count even if they are settled or undecided.
+  [[nodiscard]] std::uint64_t unexamined_count(message_offset next) const;
+  /// Gaps in the settled messages that no consumer has caused. Each kind has its own bound.
+  [[nodiscard]] std::uint64_t excused_gaps() const {
+    return timed_->size() + undecided().range_count() + transactions_->rolled_back().range_count() +
+           ahead_.range_count();
+  }
 
   // ---- what goes out
   /// While a purge of this leader is on its way to the disk; `resume` when one is applied.
@@ -238,10 +259,8 @@ private:
   [[nodiscard]] static bool fits(const consumer& c, std::uint64_t size);
   [[nodiscard]] consumer_id next_open() const;
   [[nodiscard]] std::optional<consumer_id> next_taker(std::uint64_t size) const;
-  /// What waits for a time of its own keeps a gap open that nobody can close; `delivery.timed-max`
-  /// bounds it.
   [[nodiscard]] std::uint64_t settled_ranges_max() const {
-    return limits_.settled_ranges_max + timed_->size();
+    return limits_.settled_ranges_max + excused_gaps();
   }
   [[nodiscard]] message_offset fresh_limit(const group& g, message_offset next) const;
   [[nodiscard]] offset_range next_fresh(const group& g, message_offset limit);
@@ -252,6 +271,22 @@ private:
   void deliver_ready(const group& g, message_offset next, const message_lookup& look,
                      std::size_t room, run& making, std::set<message_offset>& wanted);
   [[nodiscard]] static std::uint32_t attempt_of(const group& g, message_offset offset);
+
+  // The filter and prepared messages (dispatch_filter.cpp).
+  [[nodiscard]] const offset_set& undecided() const { return transactions_->undecided_offsets(); }
+  [[nodiscard]] bool needs_verdict(message_offset offset) const {
+    return !filter_.empty() && (offset >= listed_end_ || unexamined_.contains(offset));
+  }
+  [[nodiscard]] bool stops_for_filter(const group& g, message_offset offset);
+  void restart_filter(const group& g, message_offset next);
+  void list_arrivals(const group& g, message_offset next);
+  void list_unexamined(offset_range range);
+  [[nodiscard]] offset_range expired_unexamined() const;
+  message_offset examine_range(const group& g, gathering& out, const examination& with,
+                               offset_range range, std::set<message_offset>& wanted);
+  void reject(offset_range range);
+  void forget_verdicts(offset_range range);
+  [[nodiscard]] message_offset first_open(const group& g, message_offset from) const;
 
   // Suspects (dispatch_suspects.cpp).
   void ready_to_start(const group& g, message_offset offset);
@@ -288,6 +323,7 @@ private:
 
   delivery_limits limits_;
   const timed_messages* timed_;
+  const transaction_table* transactions_;
   bool begun_ = false;
   std::size_t pauses_ = 0; ///< of them: nothing goes out
   bool recheck_ = false;   ///< the policy changed: some may have failed too often by now
@@ -323,6 +359,16 @@ private:
   /// The attempt is proposed, and then (`reserved_`) recorded; meant for a consumer; none: it left.
   std::map<message_offset, std::optional<consumer_id>> starting_;
   std::map<message_offset, consumer_id> reserved_;
+
+  std::string filter_;        ///< that the verdicts are of
+  message_offset listed_end_; ///< later messages need a verdict, and are not in `unexamined_` yet
+  offset_set unexamined_;     ///< unsettled, not undecided, and without a verdict
+  offset_set ahead_;          ///< match, and lay beyond the cursor at the last examination
+  offset_set rejected_;       ///< filtered and in `settling_`, or in `invalid_`
+  std::map<message_offset, std::string> invalid_; ///< to be buried for this reason
+  bool awaits_verdict_ = false;    ///< the last `deliver` stopped at an unexamined message
+  bool is_filter_stalled_ = false; ///< the last `examine` waits for a read or for burials
+  bool is_filter_due_ = false;     ///< `examine` has work that no other event would bring it to
 };
 
 } // namespace waybill

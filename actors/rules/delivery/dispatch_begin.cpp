@@ -11,6 +11,7 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
   recheck_ = false;
   cursor_ = g.floor();
   ordered_ = g.policy().ordered;
+  restart_filter(g, message_offset{});
   for (const auto& [offset, state] : g.attempts()) {
     if (state.started > state.failed)
       fail_recorded(g, out, offset, state, now, random);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace waybill {
 /// Neighbours for one consumer, not yet a lease; and the orders of this round.
@@ -96,7 +97,8 @@ void dispatch::set_taking(consumer_id who, taking now) {
 }
 
 bool dispatch::may_get_soon(consumer_id who) const {
-  if (!begun_ || pauses_ > 0 || lacks_message_ || consumers_.at(who).reserved > 0)
+  if (!begun_ || pauses_ > 0 || lacks_message_ || awaits_verdict_ ||
+      consumers_.at(who).reserved > 0)
     return true;
   if (next_suspect(who))
     return true;
@@ -172,14 +174,18 @@ message_offset dispatch::fresh_limit(const group& g, message_offset next) const 
   return next;
 }
 
-/// The next messages for a first delivery, up to the next that is settled, has failed before or
-/// came with a time. Those are not passed over: each is in a place of its own.
+/// The next messages for a first delivery, up to the next that is settled, has failed before,
+/// came with a time, is undecided or was rejected. Those are not lost: each has a way of its own.
 offset_range dispatch::next_fresh(const group& g, message_offset limit) {
   while (true) {
-    const auto candidate = g.settled().first_outside(cursor_);
+    const auto candidate = first_open(g, cursor_);
     if (candidate >= limit)
       return {limit, limit};
     cursor_ = candidate;
+    if (undecided().contains(cursor_)) {
+      cursor_ = undecided().first_outside(cursor_);
+      continue;
+    }
     const auto failed = g.attempts().lower_bound(cursor_);
     const auto timed = timed_->lower_bound(cursor_);
     auto end = limit;
@@ -191,8 +197,8 @@ offset_range dispatch::next_fresh(const group& g, message_offset limit) {
       cursor_ = after(cursor_);
       continue;
     }
-    if (const auto settled = g.settled().first_inside(cursor_))
-      end = std::min(end, *settled);
+    for (const auto* const passed : {&g.settled(), &undecided(), &std::as_const(rejected_)})
+      end = std::min(end, passed->first_inside(cursor_).value_or(end));
     return {cursor_, end};
   }
 }
@@ -246,7 +252,8 @@ std::optional<message_offset> dispatch::next_ready(offset_range fresh, message_o
 void dispatch::deliver_ready(const group& g, message_offset next, const message_lookup& look,
                              std::size_t room, run& making, std::set<message_offset>& wanted) {
   const auto limit = fresh_limit(g, next);
-  const auto waiting = g.unsettled(next) - out_count() - delayed_.size();
+  auto waiting = g.unsettled(next) - out_count() - delayed_.size();
+  waiting -= std::min(waiting, undecided().count() + unexamined_.count());
   std::uint64_t share = 0; // set below, once somebody can take
   std::uint64_t left = 0;  // of the share of the one whose turn it is
   offset_range fresh = next_fresh(g, limit);
@@ -257,7 +264,7 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
     if (fresh.first >= fresh.end && cursor_ < limit)
       fresh = next_fresh(g, limit);
     const auto ready = next_ready(fresh, limit);
-    if (!ready)
+    if (!ready || stops_for_filter(g, *ready))
       return;
     const auto offset = *ready;
     const auto facts = look(offset, wants_key::no);
@@ -289,6 +296,8 @@ void dispatch::deliver(const group& g, message_offset next, const moment& now,
                        std::vector<delivery_order>& orders, std::set<message_offset>& wanted) {
   if (!begun_ || pauses_ > 0 || most == 0)
     return;
+  awaits_verdict_ = false;
+  list_arrivals(g, next);
   keep_order(g, now);
   if (is_switching(g))
     return;

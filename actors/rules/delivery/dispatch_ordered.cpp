@@ -38,6 +38,8 @@ void dispatch::keep_order(const group& g, const moment& now) {
     for (auto& [who, some] : kept_)
       returned_.unite(some);
     kept_.clear();
+    for (const auto& range : undecided().ranges())
+      come_.remove(range);
     for (const auto& range : std::exchange(promoted_, {}).ranges()) {
       for (auto offset = range.first; offset < range.end; offset = after(offset))
         waiting.push_back(offset);
@@ -143,7 +145,7 @@ std::optional<message_offset> dispatch::next_in_order(const group& g, message_of
   if (!g.attempts().empty())
     end = std::max(end, after(g.attempts().rbegin()->first));
   for (; cursor_ < end; cursor_ = after(cursor_)) {
-    cursor_ = g.settled().first_outside(cursor_);
+    cursor_ = first_open(g, cursor_);
     if (!timed_->contains(cursor_) || g.attempts().contains(cursor_))
       break;
   }
@@ -169,6 +171,8 @@ bool dispatch::take_turn(const group& g, message_offset offset, key_number key, 
   if (!comes_late)
     cursor_ = after(offset);
   if (has_key && !keys_.turn_of(offset) && keys_.enter(offset, key) == key_order::turn::behind)
+    return false;
+  if (undecided().contains(offset))
     return false;
   if (comes_late)
     return true;
@@ -225,7 +229,7 @@ void dispatch::deliver_in_order(const group& g, message_offset next, const momen
   const auto limit = fresh_limit(g, next);
   while (room > 0 && !open_.empty()) {
     const auto offset = next_in_order(g, limit);
-    if (!offset)
+    if (!offset || stops_for_filter(g, *offset))
       return;
     const auto facts = look(*offset, wants_key::yes);
     if (!facts) {

@@ -22,6 +22,8 @@ void dispatch::tick(const group& g, gathering& out, const moment& now, spread ra
 }
 
 std::optional<milliseconds> dispatch::next_tick() const {
+  if (is_filter_due_)
+    return milliseconds{0};
   std::optional<milliseconds> next;
   if (!deadlines_.empty())
     next = std::get<0>(*deadlines_.begin());
@@ -56,11 +58,17 @@ void dispatch::expire(const group& g, message_offset offset) {
 void dispatch::bury_waiting(const group& g, gathering& out, const moment& now) {
   for (std::size_t buried = 0; buried < bury_most && !expired_.empty(); ++buried) {
     const auto offset = expired_.first();
+    if (needs_verdict(offset))
+      return;
     expired_.remove(just(offset));
     const auto found = g.attempts().find(offset);
     auto state = found == g.attempts().end() ? attempts_state{} : found->second;
-    if (!given_up_.contains(offset))
+    if (const auto invalid = invalid_.find(offset); invalid != invalid_.end()) {
+      state.why = failed_because::filter;
+      state.reason = invalid->second;
+    } else if (!given_up_.contains(offset)) {
       state.why = failed_because::expired;
+    }
     give_up(g, out, offset, state, now);
   }
 }
@@ -101,7 +109,11 @@ void dispatch::reopened(const group& g, offset_range range, const moment& now) {
   if (!begun_)
     return; // a leader that begins finds them
   seen_.add(range);
+  list_unexamined(range);
   come_.add({range.first, std::min(range.end, std::max(range.first, cursor_))});
+  if (!ordered_) // else they take their turn, to hold up their keys
+    for (const auto& waiting : undecided().inside(range))
+      come_.remove(waiting);
   for (auto at = timed_->lower_bound(range.first); at != timed_->end() && at->first < range.end;
        ++at) {
     come_.remove(just(at->first));

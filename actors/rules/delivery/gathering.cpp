@@ -33,6 +33,15 @@ proposal_number gathering::ack(std::string_view group, offset_range range) {
   return last();
 }
 
+proposal_number gathering::filter(std::string_view group, offset_range range) {
+  auto& ranges = room_for(group, range_bytes).filtered;
+  if (!ranges.empty() && ranges.back().end == range.first)
+    ranges.back().end = range.end;
+  else
+    ranges.push_back(range);
+  return last();
+}
+
 proposal_number gathering::start(std::string_view group, const attempt_started& what) {
   room_for(group, started_bytes).started.push_back(what);
   return last();
@@ -75,7 +84,8 @@ std::optional<proposal> gathering::next() {
                                  .acked = what.acked.ranges(),
                                  .started = std::move(what.started),
                                  .failed = std::move(what.failed),
-                                 .dead = std::move(what.dead)});
+                                 .dead = std::move(what.dead),
+                                 .filtered = std::move(what.filtered)});
   }
   records_.pop_front();
   ++first_.value;

@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
@@ -13,14 +14,18 @@
 
 namespace waybill {
 
-/// Drops the attempts and burials below `target`, where the group goes on. Acknowledgements stay,
-/// because they no longer have any effect. `Changes`: shaped like `group_changes`.
+/// Drops the attempts, burials and verdicts below `target`, where the group goes on.
+/// Acknowledgements stay, because they no longer have any effect. `Changes`: shaped like
+/// `group_changes`.
 template <class Changes>
 void forget_below(Changes& changes, message_offset target) {
   const auto is_over = [target](const auto& what) { return what.offset < target; };
   std::erase_if(changes.started, is_over);
   std::erase_if(changes.failed, is_over);
   std::erase_if(changes.dead, is_over);
+  for (auto& range : changes.filtered)
+    range.first = std::max(range.first, target);
+  std::erase_if(changes.filtered, [](const auto& range) { return range.first >= range.end; });
 }
 
 /// Each change returns the number of the proposal that will contain it. `next` gives out the
@@ -28,6 +33,7 @@ void forget_below(Changes& changes, message_offset target) {
 class gathering {
 public:
   proposal_number ack(std::string_view group, offset_range range);
+  proposal_number filter(std::string_view group, offset_range range);
   proposal_number start(std::string_view group, const attempt_started& what);
   proposal_number fail(std::string_view group, attempt_failed what);
   /// @param message_bytes the bytes that the letter's message will add to the record
@@ -46,6 +52,7 @@ private:
     std::vector<attempt_started> started;
     std::vector<attempt_failed> failed;
     std::vector<dead_letter> dead;
+    std::vector<offset_range> filtered;
   };
   struct record {
     std::map<std::string, changes, std::less<>> groups;

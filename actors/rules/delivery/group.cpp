@@ -82,6 +82,16 @@ std::uint64_t group::ack(offset_range range) {
   return added.count;
 }
 
+void group::filter(offset_range range) {
+  counts_.filtered += settle(range);
+  attempts_.erase(attempts_.lower_bound(range.first), attempts_.lower_bound(range.end));
+}
+
+void group::roll_back(offset_range range) {
+  counts_.rolled_back += settle(range);
+  forget_skipped(range);
+}
+
 effect group::start(const attempt_started& what) {
   if (settled_.contains(what.offset) || what.attempt == 0)
     return effect::none;
@@ -234,6 +244,10 @@ std::uint64_t group::digest(bool has_sums) const {
     numbers.push_back(each->count);
     numbers.push_back(has_sums ? each->sum : 0);
   }
+  // Left out while they are 0, so that a replica of the previous release has the same digest.
+  if (counts_.filtered.count + counts_.rolled_back.count > 0)
+    numbers.insert(numbers.end(), {counts_.filtered.count, counts_.filtered.sum,
+                                   counts_.rolled_back.count, counts_.rolled_back.sum});
   for (const auto& [until, some] : skipped_) {
     numbers.push_back(static_cast<std::uint64_t>(until.time_since_epoch().count()));
     numbers.push_back(some.count());
@@ -285,6 +299,14 @@ std::uint64_t group::unsettled(message_offset next) const {
   // Offsets beyond the log are settled only by a start that lies ahead of the log.
   const auto ahead = start_ > next ? start_.value - next.value : 0;
   return next.value - (settled_.count() - ahead);
+}
+
+offset_set group::unsettled_of(const offset_set& some, message_offset end) const {
+  offset_set open;
+  for (const auto& range : some.inside({floor(), end}))
+    for (const auto& part : settled_.outside(range))
+      open.add(part);
+  return open;
 }
 
 milliseconds delay_after(const group_policy& policy, std::uint32_t attempt, double random) {

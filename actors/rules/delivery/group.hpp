@@ -25,8 +25,8 @@ enum class effect : std::uint8_t { none, changed };
 /// Invariants:
 /// - `settled` holds every offset below the start.
 /// - `attempts` names only unsettled messages.
-/// - arrived + reopened = acked + for_others + dead + skipped + dropped_unread + unsettled.
-///   Redriven and purged letters are part of `dead`.
+/// - arrived + reopened = acked + for_others + dead + skipped + dropped_unread + filtered +
+///   rolled_back + unsettled. Redriven and purged letters are part of `dead`.
 /// - A dead letter that a transfer locks is held, and no other transfer locks it.
 /// - Messages that a seek skipped and that may come back are settled.
 class group {
@@ -43,6 +43,10 @@ public:
   void arrive(offset_range messages, meant_for whom);
   /// @returns the number of newly settled messages
   std::uint64_t ack(offset_range range);
+  /// Settles messages that the group's filter does not match.
+  void filter(offset_range range);
+  /// Settles undecided messages. If a seek had skipped them, none brings them back.
+  void roll_back(offset_range range);
   effect start(const attempt_started& what);
   effect fail(const attempt_failed& what);
   effect bury(const dead_letter& what);
@@ -107,8 +111,11 @@ public:
                                      std::span<const offset_range> in_hand) const;
   /// Messages below `next` that are not settled.
   [[nodiscard]] std::uint64_t unsettled(message_offset next) const;
+  /// The members of `some` before `end` that are not settled.
+  [[nodiscard]] offset_set unsettled_of(const offset_set& some, message_offset end) const;
 
 private:
+  friend struct planted_mistakes; // of the simulation
   /// @returns the newly settled messages
   tally settle(offset_range range);
   void skip(offset_range range, wall_time kept_until);

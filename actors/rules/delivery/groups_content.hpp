@@ -20,12 +20,13 @@ struct groups_state::content {
   timed_messages timed;
   std::optional<message_offset> kept_from; ///< retention keeps settled messages from here on
   bool is_closed = false;
+  transaction_table transactions;
 
   [[nodiscard]] group* find(std::string_view name) {
     const auto found = groups.find(name);
     return found == groups.end() ? nullptr : &found->second;
   }
-  /// Messages in the log that every group has settled.
+  /// Messages in the log that every group has settled, without the undecided ones.
   [[nodiscard]] offset_set settled_in_common() const;
   /// The part of a set that retention does not keep.
   [[nodiscard]] offset_set not_kept(offset_set some) const;
@@ -34,7 +35,14 @@ struct groups_state::content {
   [[nodiscard]] bool is_settled_for_good(message_offset offset) const;
   /// Comes before a group gets what others have settled.
   void settle_for_good() { settled_by_all = settled_for_good(); }
+  /// The group's prepared messages that wait for a decision.
+  [[nodiscard]] offset_set undecided_in(const group& g) const {
+    return g.unsettled_of(transactions.undecided_offsets(), next);
+  }
+  /// Forgets redrives and rollbacks that no group can meet again.
+  void prune();
   void prune_addressed();
+  void prune_rollbacks();
   void forget_times(offset_range settled);
   void create(const group_record& r, groups_listener* listener);
   void remove(group& g, groups_listener* listener);

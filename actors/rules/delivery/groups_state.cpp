@@ -17,6 +17,7 @@ groups_state::groups_state(const delivery_limits& limits, const partition_snapsh
   content_->timed = from.timed;
   content_->kept_from = from.kept_from;
   content_->is_closed = from.is_closed;
+  content_->transactions = transaction_table{from.transactions};
   for (const auto& each : from.groups)
     content_->groups.emplace(each.group, group{each});
 }
@@ -25,9 +26,12 @@ groups_state::groups_state(groups_state&&) noexcept = default;
 groups_state& groups_state::operator=(groups_state&&) noexcept = default;
 
 offset_set groups_state::content::settled_in_common() const {
-  if (groups.empty())
-    return settled_by_all;
   offset_set common;
+  if (groups.empty()) {
+    common = settled_by_all;
+    common.unite(transactions.rolled_back());
+    return common;
+  }
   common.add(
       {message_offset{}, next}); // a start may lie ahead of the log; what comes is not settled
   for (const auto& [name, each] : groups)
@@ -36,6 +40,8 @@ offset_set groups_state::content::settled_in_common() const {
     for (const auto& [until, some] : each.skipped())
       for (const auto& range : some.ranges())
         common.remove(range);
+  for (const auto& range : transactions.undecided_offsets().ranges())
+    common.remove(range);
   return common;
 }
 
@@ -48,7 +54,32 @@ offset_set groups_state::content::not_kept(offset_set some) const {
 offset_set groups_state::content::settled_for_good() const {
   auto settled = settled_by_all;
   settled.unite(settled_in_common());
-  return not_kept(std::move(settled));
+  settled = not_kept(std::move(settled));
+  settled.unite(transactions.rolled_back()); // also where retention keeps them
+  return settled;
+}
+
+void groups_state::content::prune() {
+  prune_addressed();
+  prune_rollbacks();
+}
+
+void groups_state::content::prune_rollbacks() {
+  if (transactions.rolled_back().range_count() <= transaction_table::rollbacks_remembered)
+    return;
+  auto needed_from = kept_from.value_or(next);
+  if (!transactions.undecided().empty())
+    needed_from = std::min(needed_from, transactions.undecided_offsets().first());
+  for (const auto& [name, each] : groups)
+    needed_from = std::min(needed_from, each.first_needed());
+  if (groups.empty()) {
+    auto open = settled_by_all.floor();
+    while (transactions.rolled_back().contains(open))
+      open = settled_by_all.first_outside(transactions.rolled_back().first_outside(open));
+    needed_from = std::min(needed_from, open);
+  }
+  transactions.forget(needed_from);
+  settled_by_all.add({message_offset{}, transactions.known_from()});
 }
 
 /// What lies below every floor is settled everywhere: no group that comes later gets it.
@@ -104,6 +135,27 @@ void groups_state::apply_times(const timed_messages& times, groups_listener* lis
     if (listener)
       listener->timed_arrived(offset);
   }
+}
+
+void groups_state::apply_prepared(message_offset first, std::vector<transaction_name> names,
+                                  const undecided_message& of_entry) {
+  WAYBILL_ASSERT(first.value + names.size() == content_->next.value);
+  content_->transactions.prepare(first, std::move(names), of_entry);
+}
+
+decision_record groups_state::apply(const decision_record& r, groups_listener* listener) {
+  auto done = content_->transactions.decide(r);
+  for (const auto& range : done.rolled_back)
+    for (auto& [name, each] : content_->groups) {
+      each.roll_back(range);
+      if (listener)
+        listener->settled(each, range);
+    }
+  if (listener)
+    for (const auto& range : done.committed)
+      listener->committed(range);
+  content_->prune();
+  return done;
 }
 
 void groups_state::content::create(const group_record& r, groups_listener* listener) {
@@ -181,7 +233,7 @@ void groups_state::apply(const group_record& r, groups_listener* listener) {
     content_->change(*found, r, listener);
   else if (r.action == group_action::create)
     content_->create(r, listener);
-  content_->prune_addressed();
+  content_->prune();
 }
 
 /// Offsets beyond the log are passed over. A settled message stays as it is.
@@ -200,6 +252,13 @@ std::vector<message_offset> groups_state::content::apply(const group_changes& ch
     if (range.first >= range.end)
       continue;
     g->ack(range);
+    settled(range);
+  }
+  for (auto range : changes.filtered) {
+    range.end = std::min(range.end, next);
+    if (range.first >= range.end)
+      continue;
+    g->filter(range);
     settled(range);
   }
   for (const auto& each : changes.started) {
@@ -233,7 +292,7 @@ std::vector<std::pair<std::string, message_offset>> groups_state::apply(const de
   for (const auto& each : r.groups)
     for (const auto offset : content_->apply(each, listener))
       buried.emplace_back(each.group, offset);
-  content_->prune_addressed();
+  content_->prune();
   return buried;
 }
 
@@ -254,6 +313,7 @@ void groups_state::apply(const retention_record& r, groups_listener* listener) {
     if (listener)
       listener->passed(each, dropped.end);
   }
+  me.transactions.expire(dropped.end);
   me.settled_by_all.add(dropped);
   if (!r.kept_from)
     me.kept_from.reset();
@@ -262,7 +322,7 @@ void groups_state::apply(const retention_record& r, groups_listener* listener) {
   else
     me.kept_from = std::max({*me.kept_from, std::min(*r.kept_from, me.next), dropped.end});
   me.forget_times({message_offset{}, me.next});
-  me.prune_addressed();
+  me.prune();
 }
 
 std::vector<message_offset> groups_state::apply(const transfer_record& r, log_index at) {
@@ -279,6 +339,7 @@ void groups_state::snapshot(partition_snapshot& into) const {
   into.timed = content_->timed;
   into.kept_from = content_->kept_from;
   into.is_closed = content_->is_closed;
+  into.transactions = content_->transactions.snapshot();
 }
 
 std::vector<offset_range> groups_state::needed() const {

@@ -5,6 +5,7 @@
 
 #include "actors/rules/books_marks.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/error.hpp"
 
 #include <map>
@@ -28,6 +29,8 @@ public:
   virtual void policy_changed(const group& g) = 0;
   /// A message has come with times of its own.
   virtual void timed_arrived(message_offset offset) = 0;
+  /// Prepared messages are committed. A rollback is told as `settled`, for each group.
+  virtual void committed(offset_range messages) = 0;
   virtual void settled(const group& g, offset_range messages) = 0;
   virtual void started(const group& g, message_offset offset) = 0;
   virtual void failed(const group& g, message_offset offset) = 0;
@@ -55,6 +58,12 @@ public:
   void apply_messages(offset_range messages, const std::optional<std::string>& only);
   /// Times that some of these messages came with; right after their `apply_messages`.
   void apply_times(const timed_messages& times, groups_listener* listener);
+  /// Marks the messages from `first` on as undecided; right after their `apply_messages`.
+  /// @param of_entry the user, entry and time that they share; its name is not read
+  void apply_prepared(message_offset first, std::vector<transaction_name> names,
+                      const undecided_message& of_entry);
+  /// @returns the part of the record that took effect: the first decision wins
+  decision_record apply(const decision_record& r, groups_listener* listener);
   void apply(const group_record& r, groups_listener* listener);
   /// @returns the new dead letters, by group; a message that was settled already makes none
   std::vector<std::pair<std::string, message_offset>> apply(const delivery_record& r,
@@ -68,15 +77,16 @@ public:
   std::vector<message_offset> apply(const transfer_record& r, log_index at);
 
   // ---- The partition
-  /// Fills groups, addressed, settled_by_all, timed, kept_from and is_closed of a snapshot.
+  /// Fills groups, addressed, settled_by_all, timed, kept_from, is_closed and transactions.
   void snapshot(partition_snapshot& into) const;
   /// Of each group, by name: see `group::digest`.
   [[nodiscard]] std::vector<books_mark::part> digests(bool has_sums) const;
-  /// Offsets that must stay in the log: unsettled by some group, or kept although settled. Without
-  /// a group these are all but `settled_by_all`.
+  /// Offsets that must stay in the log: unsettled by some group, undecided, or kept although
+  /// settled. Without a group these are all but `settled_by_all`.
   [[nodiscard]] std::vector<offset_range> needed() const;
   /// The part of `within` that every group has settled, ascending; without a group, nothing.
   [[nodiscard]] std::vector<offset_range> settled_by_every_group(offset_range within) const;
+  [[nodiscard]] const transaction_table& transactions() const;
   /// Messages that came with a time, and that some group may still get.
   [[nodiscard]] const timed_messages& timed() const;
   [[nodiscard]] std::size_t timed_count() const { return timed().size(); }
@@ -87,7 +97,8 @@ public:
   [[nodiscard]] std::optional<std::pair<wall_time, std::string_view>> next_let_go() const;
   /// The partition takes no more messages.
   [[nodiscard]] bool is_closed() const;
-  /// Every group has settled all messages; without a group, none is kept for one.
+  /// Nothing is undecided, and every group has settled all messages; without a group, none is kept
+  /// for one.
   [[nodiscard]] bool is_empty() const;
   /// Unsettled messages before `end`, summed over the groups; without a group, those kept for one.
   [[nodiscard]] std::uint64_t unread_below(message_offset end) const;
@@ -123,6 +134,7 @@ public:
   [[nodiscard]] const content& read() const { return *content_; }
 
 private:
+  friend struct planted_mistakes; // of the simulation
   std::unique_ptr<content> content_;
 };
 

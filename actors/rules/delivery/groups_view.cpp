@@ -22,6 +22,8 @@ result<void> groups_state::check_create(const group_record& r, std::size_t other
 
 std::size_t groups_state::group_count() const { return content_->groups.size(); }
 
+const transaction_table& groups_state::transactions() const { return content_->transactions; }
+
 const timed_messages& groups_state::timed() const { return content_->timed; }
 
 std::uint64_t groups_state::unread_below(std::string_view group, message_offset end) const {
@@ -38,7 +40,7 @@ std::uint64_t groups_state::unread_below(message_offset end) const {
   for (const auto& [name, each] : content_->groups)
     unread += unread_below(name, end);
   if (content_->groups.empty())
-    for (const auto& open : content_->settled_by_all.outside({message_offset{}, end}))
+    for (const auto& open : content_->settled_in_common().outside({message_offset{}, end}))
       unread += open.end.value - open.first.value;
   return unread;
 }
@@ -51,6 +53,10 @@ std::optional<message_offset> groups_state::first_due(std::string_view group, wa
   const auto& settled = found->settled();
   auto next = settled.floor();
   for (int i = 0; i < passed_over_max && next < content_->next; ++i) {
+    if (const auto& undecided = transactions().undecided_offsets(); undecided.contains(next)) {
+      next = settled.first_outside(undecided.first_outside(next));
+      continue;
+    }
     const auto timed = content_->timed.find(next);
     if (timed == content_->timed.end() || timed->second.not_before <= now)
       return next;
@@ -73,6 +79,8 @@ bool groups_state::is_closed() const { return content_->is_closed; }
 bool groups_state::is_empty() const {
   if (content_->groups.empty())
     return needed().empty();
+  if (!transactions().undecided().empty())
+    return false;
   return std::ranges::all_of(content_->groups, [this](const auto& each) {
     return each.second.unsettled(content_->next) == 0;
   });
@@ -93,7 +101,8 @@ std::optional<seek_effect> groups_state::effect_of(const group_record& seek) con
   after.seek(seek, content_->settled_for_good(), content_->addressed, content_->next);
   const auto& was = found->counts();
   return seek_effect{(after.counts().skipped - was.skipped).count,
-                     (after.counts().reopened - was.reopened).count, after.skipped_ranges()};
+                     (after.counts().reopened - was.reopened).count, after.skipped_ranges(),
+                     found->unsettled_of(transactions().undecided_offsets(), seek.start).count()};
 }
 
 std::optional<std::pair<wall_time, std::string_view>> groups_state::next_let_go() const {

@@ -1,0 +1,193 @@
+// A group's filter, and prepared messages: what must happen before a first delivery. See
+// dispatch.hpp.
+//
+// Examination does not move a message that matches. It only takes it out of `unexamined_`, at whose
+// members deliveries and burials stop. Undecided messages are examined after their commit, or one
+// that is rolled back could become a dead letter.
+#include "actors/rules/delivery/dispatch.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace waybill {
+// ---- what needs a verdict -----------------------------------------------------------------------
+
+void dispatch::policy_changed(const group& g, message_offset next) {
+  recheck_ = true;
+  if (begun_ && filter_ != g.policy().filter)
+    restart_filter(g, next);
+}
+
+/// Messages that are out or rejected keep their verdict.
+void dispatch::restart_filter(const group& g, message_offset next) {
+  filter_ = g.policy().filter;
+  unexamined_ = {};
+  ahead_ = {};
+  listed_end_ = {};
+  is_filter_due_ = !filter_.empty();
+  list_arrivals(g, next);
+  if (unexamined_.empty())
+    return;
+  for (const auto& ranges : {out_ranges(), rejected_.ranges()})
+    for (const auto& range : ranges)
+      unexamined_.remove(range);
+}
+
+void dispatch::list_arrivals(const group& g, message_offset next) {
+  if (filter_.empty())
+    return;
+  for (const auto& range : g.settled().outside({std::exchange(listed_end_, next), next}))
+    list_unexamined(range);
+}
+
+/// @pre the messages are not settled
+void dispatch::list_unexamined(offset_range range) {
+  if (filter_.empty())
+    return;
+  range.end = std::min(range.end, listed_end_);
+  for (const auto& decided : undecided().outside(range))
+    unexamined_.add(decided);
+}
+
+/// Whether a delivery has to stop at this message.
+bool dispatch::stops_for_filter(const group& g, message_offset offset) {
+  if (!needs_verdict(offset) || g.attempts().contains(offset))
+    return false;
+  awaits_verdict_ = true;
+  is_filter_due_ = !is_filter_stalled_;
+  return true;
+}
+
+std::uint64_t dispatch::unexamined_count(message_offset next) const {
+  return filter_.empty() ? 0 : unexamined_.count() + (next.value - listed_end_.value);
+}
+
+// ---- verdicts -----------------------------------------------------------------------------------
+
+std::size_t dispatch::examine(const group& g, gathering& out, const examination& with,
+                              std::size_t most, std::set<message_offset>& wanted) {
+  is_filter_due_ = is_filter_stalled_ = false;
+  if (filter_.empty() || pauses_ > 0 || is_switching(g))
+    return 0;
+  list_arrivals(g, with.next);
+  ahead_.remove({message_offset{}, cursor_});
+  // Filtered messages move the end of the settled ones, at which a held-back group has to stop.
+  const auto ahead_max = held_back(g) ? 1 : limits_.filter_ahead_max;
+  std::size_t examined = 0;
+  while (examined < most) {
+    auto range = expired_unexamined();
+    const bool is_in_turn = range.first == range.end;
+    if (is_in_turn) {
+      if (unexamined_.empty())
+        break;
+      const auto first = unexamined_.first();
+      if (ahead_.count() >= ahead_max && first >= ahead_.end())
+        break;
+      range = {first, std::min(unexamined_.first_outside(first),
+                               message_offset{first.value + (most - examined)})};
+    }
+    const auto end = examine_range(g, out, with, range, wanted);
+    examined += end.value - range.first.value;
+    unexamined_.remove({range.first, end});
+    if (is_filter_stalled_)
+      break;
+    if (const message_offset last{end.value - 1};
+        is_in_turn && last >= cursor_ && !rejected_.contains(last))
+      ahead_.add(just(last));
+  }
+  return examined;
+}
+
+/// Burials do not wait for a filter that has stopped far before them. Empty: there is none.
+offset_range dispatch::expired_unexamined() const {
+  auto offset = expired_.first_inside({});
+  for (std::size_t seen = 0; offset && seen < bury_most; ++seen) {
+    if (unexamined_.contains(*offset))
+      return just(*offset);
+    offset = expired_.first_inside(after(*offset));
+  }
+  return {};
+}
+
+/// Stops after the first message that is not filtered. @returns the end of what has a verdict
+message_offset dispatch::examine_range(const group& g, gathering& out, const examination& with,
+                                       offset_range range, std::set<message_offset>& wanted) {
+  auto offset = range.first;
+  std::optional<filter_verdict> verdict;
+  for (; offset < range.end; offset = after(offset)) {
+    const auto redrive = std::ranges::upper_bound(
+        with.addressed, offset, {}, [](const addressed_range& each) { return each.offsets.end; });
+    const bool is_redriven = redrive != with.addressed.end() && redrive->offsets.first <= offset;
+    verdict = is_redriven || g.attempts().contains(offset) ? filter_verdict{}
+                                                           : with.look(g.name(), filter_, offset);
+    if (!verdict || verdict->outcome != filter_outcome::filtered)
+      break;
+  }
+  if (const offset_range filtered{range.first, offset}; filtered.first < filtered.end) {
+    reject(filtered);
+    settling_.add(filtered);
+    out.filter(g.name(), filtered);
+  }
+  if (offset == range.end)
+    return offset;
+  if (!verdict)
+    wanted.insert(offset);
+  const bool is_invalid = verdict && verdict->outcome == filter_outcome::invalid;
+  // Burials may be postponed for long. An expired message goes on, because they wait for it.
+  const bool has_no_room =
+      is_invalid && invalid_.size() >= limits_.filter_ahead_max && !expired_.contains(offset);
+  is_filter_stalled_ = !verdict || has_no_room;
+  if (is_filter_stalled_)
+    return offset;
+  if (is_invalid) {
+    reject(just(offset));
+    expired_.add(just(offset));
+    invalid_.emplace(offset, cut_reason(std::move(verdict->reason), limits_.reason_bytes_max));
+  }
+  return after(offset);
+}
+
+/// Takes the messages out of their places. Beyond the cursor only those with a time have one.
+void dispatch::reject(offset_range range) {
+  rejected_.add(range);
+  for (auto offset = range.first; offset < std::min(range.end, cursor_); offset = after(offset))
+    forget_waiting(offset);
+  for (auto at = timed_->lower_bound(range.first); at != timed_->end() && at->first < range.end;
+       ++at)
+    forget_waiting(at->first);
+}
+
+void dispatch::forget_verdicts(offset_range range) {
+  unexamined_.remove(range);
+  ahead_.remove(range);
+  if (rejected_.remove(range) > 0)
+    invalid_.erase(invalid_.lower_bound(range.first), invalid_.lower_bound(range.end));
+}
+
+/// The first message from `from` on that is neither settled nor rejected.
+message_offset dispatch::first_open(const group& g, message_offset from) const {
+  from = g.settled().first_outside(from);
+  while (rejected_.contains(from))
+    from = g.settled().first_outside(rejected_.first_outside(from));
+  return from;
+}
+
+// ---- decisions ----------------------------------------------------------------------------------
+
+void dispatch::committed(const group& g, offset_range range, const moment& now) {
+  if (!begun_)
+    return;
+  for (const auto& open : g.settled().outside(range)) {
+    list_unexamined(open);
+    const offset_range passed{open.first, std::min(open.end, cursor_)};
+    if (!ordered_) {
+      come_.add(passed);
+      continue;
+    }
+    for (auto offset = passed.first; offset < passed.end; offset = after(offset))
+      if (!come_.contains(offset) && !promoted_.contains(offset))
+        place(g, offset, now);
+  }
+}
+
+} // namespace waybill

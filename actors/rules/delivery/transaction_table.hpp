@@ -1,0 +1,54 @@
+// A partition's prepared messages and their outcomes. Part of the replicated state: only committed
+// entries change it. Pure. Source: docs/internals/delivery.md.
+#pragma once
+
+#include "actors/rules/delivery/offset_set.hpp"
+#include "storage/model/transactions.hpp"
+
+#include <vector>
+
+namespace waybill {
+
+/// Committed messages are not listed: they are the ones that are neither undecided nor rolled back.
+class transaction_table {
+public:
+  transaction_table() = default;
+  explicit transaction_table(const transactions_snapshot& from);
+  [[nodiscard]] transactions_snapshot snapshot() const;
+
+  /// @param first the offset of the message with the first name; later than all that are here
+  /// @param of_entry the user, entry and time that the messages share
+  void prepare(message_offset first, std::vector<transaction_name> names,
+               const undecided_message& of_entry);
+  /// The first decision wins. @returns the part of the record that took effect
+  decision_record decide(const decision_record& r);
+  /// Retention rolls back the undecided messages before `end`.
+  void expire(message_offset end);
+  /// Forgets the oldest rollbacks beyond `rollbacks_remembered`, if they end before `needed_from`.
+  void forget(message_offset needed_from);
+  /// Fixed, because every replica must forget the same.
+  static constexpr std::uint64_t rollbacks_remembered = 50'000;
+
+  /// @pre the message is in the log
+  [[nodiscard]] transaction_state state_of(message_offset offset) const;
+  [[nodiscard]] const undecided_messages& undecided() const noexcept { return undecided_; }
+  /// The keys of `undecided`.
+  [[nodiscard]] const offset_set& undecided_offsets() const noexcept { return undecided_offsets_; }
+  /// By a decision or by retention. Complete from `known_from` on.
+  [[nodiscard]] const offset_set& rolled_back() const noexcept { return rolled_back_; }
+  [[nodiscard]] message_offset known_from() const noexcept { return known_from_; }
+  [[nodiscard]] const transaction_counts& counts() const noexcept { return counts_; }
+
+private:
+  friend struct planted_mistakes; // of the simulation
+  /// Removes the undecided messages among `ranges`, and adds them to `count`.
+  std::vector<offset_range> remove(const std::vector<offset_range>& ranges, tally& count);
+
+  undecided_messages undecided_;
+  offset_set undecided_offsets_;
+  offset_set rolled_back_;
+  message_offset known_from_;
+  transaction_counts counts_;
+};
+
+} // namespace waybill

@@ -1,0 +1,95 @@
+// Decisions and a checkpoint's transactions, to Cap'n Proto and back.
+#include "storage/model/transaction_codec.hpp"
+
+#include "storage/model/records_codec.hpp"
+#include "storage/model/records_leaves.hpp"
+
+namespace waybill {
+namespace detail {
+namespace {
+
+void put_ranges(capnp::List<format::OffsetRange>::Builder out,
+                const std::vector<offset_range>& ranges) {
+  for (unsigned i = 0; i < out.size(); ++i)
+    put(out[i], ranges[i]);
+}
+
+std::vector<offset_range> take_ranges(capnp::List<format::OffsetRange>::Reader in) {
+  std::vector<offset_range> ranges;
+  ranges.reserve(in.size());
+  for (const auto each : in)
+    ranges.push_back(take(each));
+  return ranges;
+}
+
+void put_tally(format::Tally::Builder out, const tally& from) {
+  out.setCount(from.count);
+  out.setSum(from.sum);
+}
+tally take_tally(format::Tally::Reader in) { return {in.getCount(), in.getSum()}; }
+
+} // namespace
+
+void put(format::Transactions::Builder out, const transactions_snapshot& from) {
+  auto list = out.initUndecided(static_cast<unsigned>(from.undecided.size()));
+  unsigned i = 0;
+  for (const auto& [offset, message] : from.undecided) {
+    auto each = list[i++];
+    each.setOffset(offset.value);
+    each.setGroup(text_of(message.name.group));
+    each.setId(text_of(message.name.id));
+    each.setUser(text_of(message.user));
+    put(each.initEntry(), message.entry);
+    each.setPrepared(stamp_of(message.prepared));
+  }
+  put_ranges(out.initRolledBackRanges(static_cast<unsigned>(from.rolled_back.size())),
+             from.rolled_back);
+  out.setKnownFrom(from.known_from.value);
+  put_tally(out.initPrepared(), from.counts.prepared);
+  put_tally(out.initCommitted(), from.counts.committed);
+  put_tally(out.initRolledBack(), from.counts.rolled_back);
+  put_tally(out.initExpired(), from.counts.expired);
+}
+
+transactions_snapshot take(format::Transactions::Reader in) {
+  transactions_snapshot into{.rolled_back = take_ranges(in.getRolledBackRanges()),
+                             .known_from = message_offset{in.getKnownFrom()},
+                             .counts = {.prepared = take_tally(in.getPrepared()),
+                                        .committed = take_tally(in.getCommitted()),
+                                        .rolled_back = take_tally(in.getRolledBack()),
+                                        .expired = take_tally(in.getExpired())}};
+  for (const auto each : in.getUndecided()) {
+    const message_offset offset{each.getOffset()};
+    if (!into.undecided.empty() && into.undecided.rbegin()->first >= offset)
+      throw bad_content{"the offsets of its undecided messages do not ascend"};
+    into.undecided.emplace_hint(
+        into.undecided.end(), offset,
+        undecided_message{.name = {string_of(each.getGroup()), string_of(each.getId())},
+                          .user = string_of(each.getUser()),
+                          .entry = take(each.getEntry()),
+                          .prepared = time_of(each.getPrepared())});
+  }
+  return into;
+}
+
+} // namespace detail
+
+std::string encode(const decision_record& r) {
+  capnp::MallocMessageBuilder builder;
+  auto out = builder.initRoot<format::DecisionRecord>();
+  detail::put_ranges(out.initCommitted(static_cast<unsigned>(r.committed.size())), r.committed);
+  detail::put_ranges(out.initRolledBack(static_cast<unsigned>(r.rolled_back.size())),
+                     r.rolled_back);
+  return detail::flatten(builder);
+}
+
+result<decision_record> decode_decision_record(std::string_view bytes) {
+  const auto read = [](detail::flat_message& message) -> result<decision_record> {
+    const auto in = message.root<format::DecisionRecord>();
+    return decision_record{detail::take_ranges(in.getCommitted()),
+                           detail::take_ranges(in.getRolledBack())};
+  };
+  return detail::read_flat<decision_record>(bytes, ec::damaged, "the decision record", read);
+}
+
+} // namespace waybill
