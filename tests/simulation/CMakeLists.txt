@@ -1,8 +1,10 @@
 # Histories of a cluster in a simulated world, which hosts the rules that the actors host.
 add_library(waybill_simulation STATIC
-  clients.cpp history.cpp history_closing.cpp host.cpp hosted_follower.cpp hosted_leader.cpp journal_store.cpp
+  clients.cpp decider.cpp filter_cases.cpp filter_oracle.cpp history.cpp history_closing.cpp
+  history_groups.cpp host.cpp hosted_follower.cpp hosted_leader.cpp journal_store.cpp
   leader_lines.cpp model_store.cpp model_world.cpp node.cpp node_hosts.cpp plan.cpp
-  planted_mistakes.cpp scene.cpp search.cpp transfer_lines.cpp witness.cpp witness_queues.cpp world.cpp)
+  planted_mistakes.cpp scene.cpp search.cpp transaction_oracle.cpp transfer_lines.cpp witness.cpp
+  witness_outcomes.cpp witness_queues.cpp witness_transfers.cpp world.cpp)
 target_link_libraries(waybill_simulation PUBLIC waybill_rules waybill_format waybill_limits
                       waybill_storage waybill_fault_env CapnProto::capnp)
 target_compile_options(waybill_simulation PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O2>)

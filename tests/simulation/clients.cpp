@@ -16,14 +16,13 @@ constexpr milliseconds patience{60};
 constexpr std::size_t in_flight_max = 4;
 constexpr std::size_t taken_max = 8; ///< in the hands of a consumer on request
 
-/// Somebody told it who leads; perhaps long ago.
+} // namespace
+
 std::uint64_t believed_leader(scene& s) {
   if (s.record.leader.node == 0 || (!s.is_calm && s.time.chance(100)))
     return 1 + s.time.below(s.hosts.size());
   return s.record.leader.node;
 }
-
-} // namespace
 
 std::string batch_of(const std::vector<std::string>& bodies) {
   capnp::MallocMessageBuilder builder;
@@ -38,8 +37,8 @@ std::string batch_of(const std::vector<std::string>& bodies) {
 
 // ---- A producer ---------------------------------------------------------------------------------
 
-producer::producer(scene& s, std::string name, place at)
-    : scene_{s}, name_{std::move(name)}, at_{at} {}
+producer::producer(scene& s, std::string name, place at, decider& decides)
+    : scene_{s}, name_{std::move(name)}, at_{at}, decider_{decides} {}
 
 void producer::make_batch() {
   batch b{.number = {last_.value + 1}, .previous = last_, .messages = {}, .bytes = {}, .sent = {}};
@@ -48,7 +47,18 @@ void producer::make_batch() {
     b.messages.push_back(name_ + "-" + std::to_string(b.number.value) + "." + std::to_string(i));
     scene_.eyes.sends(b.messages.back());
   }
-  b.bytes = batch_of(b.messages);
+  b.is_prepared = scene_.time.chance(scene_.how.prepared);
+  std::vector<message_view> messages;
+  std::vector<transaction_name> names;
+  for (const auto& each : b.messages) {
+    messages.push_back({{}, {}, each});
+    if (scene_.how.filters)
+      draw_headers(scene_.time, scene_.has_small_disks() ? bad_headers::none : bad_headers::some,
+                   messages.back());
+    if (b.is_prepared)
+      names.push_back({decider::producer_group, each});
+  }
+  b.bytes = b.is_prepared ? batch_of_prepared(messages, names) : batch_of_messages(messages, {});
   last_ = b.number;
   batches_.push_back(std::move(b));
 }
@@ -145,7 +155,8 @@ void producer::send(batch& b) {
       .previous = b.previous,
       .hash = hash_of(b.bytes),
       .messages = std::uint32_t(b.messages.size()),
-      .body = encode_publish_body({name_, opened_, b.number, b.previous, b.bytes})};
+      .body = encode_publish_body({name_, opened_, b.number, b.previous, b.bytes}),
+      .is_prepared = b.is_prepared};
   const auto told = [this, question = asked_, number = b.number](const publish_outcome& answer) {
     if (!begins_anew() && question == asked_)
       answered(number, answer);
@@ -179,6 +190,7 @@ void producer::answered(batch_number number, const publish_outcome& answer) {
   const auto found = std::ranges::find(batches_, number, &batch::number);
   if (found == batches_.end())
     return;
+  scene_.seen.saw("prepare refused at a limit", why == ec::overloaded && found->is_prepared);
   if (why == ec::out_of_order || why == ec::disk_full || why == ec::partition_offline) {
     for (auto& each : batches_) // in their order, from there on
       if (each.number >= number)
@@ -201,6 +213,8 @@ void producer::answered(batch_number number, const publish_outcome& answer) {
   auto offset = answer.first;
   for (const auto& each : found->messages) {
     scene_.eyes.confirmed(each, offset, answer.entry);
+    if (found->is_prepared)
+      decider_.prepared({each, offset, answer.entry});
     offset = after(offset);
   }
   scene_.seen.saw("message confirmed", found->messages.size());
@@ -210,8 +224,8 @@ void producer::answered(batch_number number, const publish_outcome& answer) {
 
 // ---- A consumer ---------------------------------------------------------------------------------
 
-consumer::consumer(scene& s, std::string group, place at)
-    : scene_{s}, group_{std::move(group)}, at_{at} {}
+consumer::consumer(scene& s, std::string group, place at, membership kind)
+    : scene_{s}, group_{std::move(group)}, at_{at}, kind_{kind} {}
 
 /// Nothing happens when nobody leads there, or somebody else by now.
 template <class F>
@@ -231,9 +245,12 @@ void consumer::join() {
   id_ = consumer_id{++scene_.names};
   held_.clear();
   is_on_request_ = scene_.time.chance(scene_.how.taking);
+  group_options options{.is_broadcast = kind_ != membership::shared};
+  if (scene_.how.filters && scene_.time.chance(300))
+    options.filter = draw_filter(scene_.time);
   scene_.send(
       at_, node_,
-      [this, id = id_, to = node_, is_on_request = is_on_request_] {
+      [this, id = id_, to = node_, is_on_request = is_on_request_, options] {
         auto* l = scene_.node(to).process->leads();
         if (!l)
           return;
@@ -257,7 +274,7 @@ void consumer::join() {
               wire::once);
         };
         l->join(id, is_on_request ? 0 : std::uint32_t(1 + scene_.time.below(8)),
-                {group_, deliver, [this, id] { return id == id_; }}, joined);
+                {group_, deliver, [this, id] { return id == id_; }}, joined, options);
       },
       wire::once);
 }
@@ -293,12 +310,18 @@ void consumer::go(leaving how) {
   scene_.seen.saw(how == leaving::closed ? "consumer that left" : "consumer that vanished");
   if (how == leaving::closed)
     tell_leader([id = id_](hosted_leader& l) { l.leave(id, leaving::closed); });
+  if (kind_ != membership::shared) // often for longer than its group is kept
+    asked_at_ = scene_.time.now() + milliseconds{scene_.time.below(2 * broadcast_expiry.count())};
   leading_ = {};
   id_ = {};
 }
 
 void consumer::tick() {
   const auto now = scene_.time.now();
+  if (kind_ == membership::retiring_instance && scene_.is_calm) {
+    id_ = {}; // its connection breaks
+    return;
+  }
   if (leading_ == epoch{}) {
     if (now - asked_at_ > patience)
       join();

@@ -2,6 +2,7 @@
 // broker's rules rest on it.
 #pragma once
 
+#include "decider.hpp"
 #include "hosted_leader.hpp"
 
 #include <deque>
@@ -14,7 +15,8 @@ namespace waybill::simulation {
 /// and goes on under its name when its process was started again: its input tells it what it sent.
 class producer {
 public:
-  producer(scene& s, std::string name, place at);
+  /// @param decides gets the receipts of prepared messages
+  producer(scene& s, std::string name, place at, decider& decides);
   void tick();
   /// Its process ends, and another one takes the name over.
   void restart();
@@ -30,6 +32,7 @@ private:
     std::vector<std::string> messages;
     std::string bytes;
     std::optional<milliseconds> sent;
+    bool is_prepared = false;
   };
   void make_batch();
   void open();
@@ -41,6 +44,7 @@ private:
   scene& scene_;
   std::string name_;
   place at_;
+  decider& decider_;
   std::uint64_t instance_ = 1, asked_ = 0; ///< answers to earlier questions mean nothing
   bool takes_over_ = true;                 ///< from the process that it was before
   producer_epoch opened_;                  ///< 0: it is not open
@@ -51,11 +55,17 @@ private:
   std::deque<batch> batches_; ///< without a receipt
 };
 
+enum class membership : std::uint8_t {
+  shared,           ///< in a group with others
+  instance,         ///< of a broadcast, alone in a group that expires
+  retiring_instance ///< likewise, and gone for good after the troubles
+};
+
 /// Gets messages by credit or takes them one by one, works, and says how it went; now and then not,
 /// or late, or it just goes.
 class consumer {
 public:
-  consumer(scene& s, std::string group, place at);
+  consumer(scene& s, std::string group, place at, membership kind);
   void tick();
 
 private:
@@ -75,6 +85,7 @@ private:
   scene& scene_;
   std::string group_;
   place at_;
+  membership kind_;
   std::uint64_t node_ = 1;
   epoch leading_; ///< of the leader that it is with; 0: none
   consumer_id id_;
@@ -84,6 +95,8 @@ private:
   std::map<message_offset, message> held_;
 };
 
+/// The node that a client was told leads, perhaps long ago.
+[[nodiscard]] std::uint64_t believed_leader(scene& s);
 /// A batch of messages with these bodies.
 [[nodiscard]] std::string batch_of(const std::vector<std::string>& bodies);
 

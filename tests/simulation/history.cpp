@@ -12,8 +12,6 @@ namespace {
 constexpr milliseconds recovery_max{30'000};
 constexpr std::uint64_t dropped_per_mille = 30; ///< of a node's turns
 
-std::string group_name(std::uint64_t number) { return "group-" + std::to_string(number); }
-
 /// Whether the members are the nodes that shall have the replicas.
 bool is_placed(const facts& record) {
   return std::ranges::is_permutation(record.in_sync, record.replicas, {}, &replica_name::node);
@@ -45,10 +43,8 @@ history::history(const plan& p, world::telling telling, sightings& seen)
   if (p.weights[static_cast<std::size_t>(trouble::transfer)] > 0)
     target_ = std::make_unique<history>(s);
   for (std::uint32_t i = 0; i < p.producers; ++i)
-    producers_.emplace_back(s, "p" + std::to_string(i), 101 + i);
-  for (std::uint32_t group = 0; group < p.groups; ++group)
-    for (std::uint32_t i = 0; i < p.consumers; ++i)
-      consumers_.emplace_back(s, group_name(group), 201 + group * 10 + i);
+    producers_.emplace_back(s, "p" + std::to_string(i), 101 + i, decider_);
+  add_consumers();
 }
 
 void history::use_journal() {
@@ -88,6 +84,7 @@ void history::tick_clients() {
     each.tick();
   for (auto& each : consumers_)
     each.tick();
+  decider_.tick();
   make_groups();
   if (s.is_ebbing)
     ask_to_close();
@@ -126,30 +123,6 @@ hosted_leader* history::who_leads() const {
         l && l->rules().is_leading() && l->rules().leading() == s.record.current)
       return l;
   return nullptr;
-}
-
-// ---- Groups -------------------------------------------------------------------------------------
-
-void history::set_group(hosted_leader& at, std::uint32_t group) {
-  policy_update p;
-  p.lease = milliseconds{100 + s.time.below(40)};
-  p.attempts_max = static_cast<std::uint32_t>(1 + s.time.below(6));
-  if (s.has_small_disks())
-    p.attempts_max = scene::attempts_on_small_disks;
-  p.delay = milliseconds{s.time.below(30)};
-  p.jitter = 0.2;
-  p.ordered = s.how.ordered && group == 0;
-  at.served().groups(at.now()).set(group_name(group), p, unheard);
-}
-
-/// A consumer that joins first makes its group with the default policy.
-void history::make_groups() {
-  auto* l = who_leads();
-  if (!l)
-    return;
-  for (std::uint32_t i = 0; i < s.how.groups; ++i)
-    if (!l->rules().state().groups().has_group(group_name(i)) && s.time.chance(600))
-      set_group(*l, i);
 }
 
 // ---- Troubles -----------------------------------------------------------------------------------
@@ -418,6 +391,8 @@ void history::do_as_people(trouble what, hosted_leader& at) {
     return served.retention(at.now()).set(s.retention);
   case trouble::policy:
     return set_group(at, number);
+  case trouble::filter:
+    return set_filter(at, number);
   default:
     return;
   }
@@ -482,13 +457,7 @@ bool history::is_settled() {
   if (!l || !s.is_quiet || !std::ranges::all_of(producers_, &producer::is_done) ||
       !is_placed(s.record))
     return false;
-  const auto views = l->rules().leases().views();
-  return (views.size() == s.how.groups || s.eyes.is_closed()) &&
-         std::ranges::all_of(views, [&](const group_view& each) {
-           const auto& transfers = *l->rules().state().groups().transfers_of(each.group);
-           return each.ready + each.leased + each.delayed == 0 &&
-                  !(target_ && is_on_its_way(transfers, target_->s.partition));
-         });
+  return are_groups_done(*l);
 }
 
 std::string history::what_is_left() const {
@@ -498,8 +467,9 @@ std::string history::what_is_left() const {
   if (auto* l = who_leads())
     for (const auto& each : l->rules().leases().views())
       text += each.group + " has " + std::to_string(each.ready) + " ready, " +
-              std::to_string(each.leased) + " out, " + std::to_string(each.delayed) +
-              " waiting and " + std::to_string(each.consumers) + " consumers, ";
+              std::to_string(each.leased) + " out, " + std::to_string(each.delayed) + " waiting, " +
+              std::to_string(each.undecided) + " undecided and " + std::to_string(each.consumers) +
+              " consumers, ";
   return text + std::to_string(s.record.in_sync.size()) + " replicas are in sync";
 }
 
@@ -562,7 +532,7 @@ bool history::is_at_rest() const {
 
 void history::audit_replicas() {
   const auto state = who_leads()->rules().state().snapshot();
-  s.eyes.judge(state);
+  s.eyes.judge(who_leads()->rules().state());
   for (const auto& member : s.record.in_sync) {
     const auto& at = s.node(member.node);
     const auto* f = at.process->follows();

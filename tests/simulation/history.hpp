@@ -54,7 +54,11 @@ private:
   void seek(hosted_leader& at, const std::string& group);
   void transfer(hosted_leader& at, const std::string& group);
   [[nodiscard]] std::vector<message_offset> some_letters(const std::string& group);
+  [[nodiscard]] static std::string group_name(std::uint64_t number);
+  void add_consumers();
   void set_group(hosted_leader& at, std::uint32_t group);
+  void set_filter(hosted_leader& at, std::uint32_t group);
+  [[nodiscard]] bool are_groups_done(hosted_leader& at);
   void close_amid_troubles();
   void ask_to_close();
   void calm_down();
@@ -69,6 +73,7 @@ private:
   void audit_replicas();
   audited_partition audit(const host& at, const partition_snapshot& state) const;
 
+  decider decider_{s};
   std::deque<producer> producers_;
   std::deque<consumer> consumers_;
   std::unique_ptr<history> target_; ///< of transfers

@@ -51,6 +51,8 @@ void hosted_follower::answer(const replica_answer& answer) {
 
 void hosted_follower::applied(const entry& e, const applied_entry& changes) {
   scene_.eyes.follower_applies(e);
+  if (scene_.makes(mistake::seek_reopens_rollback))
+    planted_mistakes::reopen_rollbacks(*rules_.state(), e, nullptr);
   scene_.eyes.keeps_books(*rules_.state());
   if (const auto* const record = std::get_if<group_record>(&changes.record))
     scene_.eyes.group_changed(*record, *rules_.state(), e.index);

@@ -5,6 +5,7 @@
 #include "planted_mistakes.hpp"
 #include "storage/model/entry_cache.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace waybill::simulation {
@@ -42,7 +43,8 @@ std::string words_for(const group_record& record) {
                                                     "is purged",
                                                     "the partition is closed"};
   return record.group + " " + words.at(std::size_t(record.action)) +
-         (record.action == group_action::seek ? std::to_string(record.start.value) : "");
+         (record.action == group_action::seek ? std::to_string(record.start.value) : "") +
+         (record.policy.filter.empty() ? "" : ", filter " + record.policy.filter);
 }
 
 } // namespace
@@ -87,14 +89,51 @@ void hosted_leader::publish(const publish_request& request, receipt_to answer) {
 }
 
 void hosted_leader::join(consumer_id who, std::uint32_t credit, const session& line,
-                         answer_to<void> answer) {
-  const auto joined = [this, who, credit, line, answer](const result<milliseconds>& lease) {
+                         answer_to<void> answer, const group_options& options) {
+  const auto joined = [this, who, credit, line, answer,
+                       filter = options.filter](const result<milliseconds>& lease) {
+    scene_.seen.saw("consumer with another filter refused",
+                    !lease && lease.error().code == ec::bad_argument);
+    demand(!lease || filter.empty() ||
+               rules().state().groups().policy_of(line.group)->filter == filter,
+           "a consumer joins a group with another filter than it names");
     if (lease)
       sessions_.emplace(who, line).first->second.is_on_request = credit == 0;
     answer(lease ? result<void>{} : lease.error());
   };
-  served_.consumers(now()).join({line.group, who, "consumer", credit, credit > 0 ? 1u << 20 : 0u},
-                                joined);
+  served_.consumers(now()).join(
+      {.group = line.group,
+       .consumer = who,
+       .name = "consumer",
+       .credit_messages = credit,
+       .credit_bytes = credit > 0 ? 1u << 20 : 0u,
+       .filter = options.filter,
+       .expires = options.is_broadcast ? broadcast_expiry : milliseconds{},
+       .starts_at_end = options.is_broadcast},
+      joined);
+}
+
+void hosted_leader::decide(const decide_request& request, answer_to<decide_result> answer) {
+  for (const auto& each : request.decisions) {
+    scene_.time.tell([&] {
+      return at_.title() + (each.commits ? " is to commit" : " is to roll back") + " message " +
+             std::to_string(each.offset.value);
+    });
+    if (scene_.makes(mistake::last_decision_wins) && rules().is_leading())
+      planted_mistakes::overrule(rules().state(), each);
+  }
+  served_.transactions(now()).decide(request, std::move(answer));
+}
+
+void hosted_leader::list_undecided(const undecided_request& request,
+                                   const answer_to<undecided_list>& answer) {
+  served_.transactions(now()).list(request, [this, answer](const result<undecided_list>& page) {
+    if (page)
+      for (const auto& each : page->transactions)
+        scene_.eyes.transactions().listed({each.id, each.offset, each.entry},
+                                          rules().state().at().index);
+    answer(page);
+  });
 }
 
 void hosted_leader::take(consumer_id who, const answer_to<taken_message>& answer) {
@@ -203,6 +242,19 @@ std::optional<whole_message> hosted_leader::message_at(message_offset offset) {
                        origin_of(*source, served_.lead().state().epochs())};
 }
 
+const message_view* hosted_leader::view_of(message_offset offset) {
+  const auto* const source = in_memory(offset);
+  if (!source)
+    return nullptr;
+  if (!viewed_ || viewed_->content.index != source->index) {
+    const auto cached = make_cached_entry(*source);
+    demand(bool{cached}, "a message cannot be read");
+    viewed_ = *cached;
+    views_ = *read_batch(viewed_->batch.view());
+  }
+  return &views_.at(offset.value - source->first_offset.value);
+}
+
 void hosted_leader::read(message_offset offset, host_answer<bool> then) {
   at_.soon(milliseconds{scene_.time.below(2)}, if_alive([this, offset, then] {
              const auto found = at_.disk->entry_with(scene_.partition, offset);
@@ -234,6 +286,7 @@ void hosted_leader::hand_out(const std::vector<delivery_order>& orders) {
     });
     scene_.eyes.delivers(rules().leading(), *rules().state().groups().policy_of(group), group,
                          each);
+    scene_.eyes.releases(rules().state().at().index, group, each.offset);
     scene_.eyes.flags(rules().leading(), rules().state().at().index, group, each);
     demand(!to.is_on_request || (to.is_taking && !to.taken),
            "a consumer on request gets more than one message for a take");
@@ -265,6 +318,25 @@ void hosted_leader::read_letters(const std::string& group,
 
 // ---- For the witness ----------------------------------------------------------------------------
 
+void hosted_leader::left(consumer_id who) {
+  if (const auto gone = sessions_.extract(who))
+    left_at_[gone.mapped().group] = scene_.time.now();
+}
+
+/// No person removes a group that expires, so the leader has.
+void hosted_leader::check_expiry(const group_record& record) const {
+  const auto policy = served_.lead().state().groups().policy_of(record.group);
+  if (record.action != group_action::remove || !policy || policy->expires == milliseconds{})
+    return;
+  scene_.seen.saw("group expired");
+  demand(std::ranges::none_of(sessions_,
+                              [&](const auto& each) { return each.second.group == record.group; }),
+         "a group expires that has a consumer");
+  const auto left = left_at_.find(record.group);
+  const auto unused_since = left == left_at_.end() ? began_at_ : left->second;
+  demand(scene_.time.now() - unused_since >= policy->expires, "a group expires before its time");
+}
+
 void hosted_leader::leads() {
   scene_.time.tell([&] {
     return at_.title() + " leads epoch " + std::to_string(rules().leading().value) +
@@ -273,6 +345,8 @@ void hosted_leader::leads() {
 }
 
 void hosted_leader::appended(const entry& e) {
+  if (e.kind == entry_kind::group)
+    check_expiry(*decode_group_record(e.body.view()));
   scene_.seen.saw("lives of messages written down", e.kind == entry_kind::history);
   scene_.seen.saw("dead letter sent back", e.kind == entry_kind::redrive ? e.message_count : 0);
   scene_.time.tell([&] {
@@ -285,6 +359,8 @@ void hosted_leader::appended(const entry& e) {
 void hosted_leader::applied(const entry& e, const applied_entry& changes, const own_entry&) {
   const auto& state = rules().state();
   scene_.eyes.leader_applies(at_, rules().leading(), e);
+  if (scene_.makes(mistake::seek_reopens_rollback))
+    planted_mistakes::reopen_rollbacks(state, e, rules().leases().listener(now()));
   scene_.eyes.keeps_books(state);
   if (e.message_count > 0)
     tail_.emplace_hint(tail_.end(), e.first_offset, e);

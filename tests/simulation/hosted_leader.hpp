@@ -5,6 +5,7 @@
 #include "actors/rules/replication/copy_host.hpp"
 #include "actors/rules/serving/served_partition.hpp"
 #include "leader_lines.hpp"
+#include "storage/model/entry_cache.hpp"
 #include "transfer_lines.hpp"
 
 #include <functional>
@@ -27,6 +28,14 @@ struct session {
   bool is_on_request = false;
   bool is_taking = false;                ///< a take waits for its answer
   std::optional<message_offset> taken{}; ///< by that take
+};
+
+inline constexpr milliseconds broadcast_expiry{150};
+
+/// What a consumer says of its group when it joins.
+struct group_options {
+  bool is_broadcast = false; ///< a new group starts at the end, and expires
+  std::string filter{};
 };
 
 /// The answer to a settling call, with what the witness must know of it.
@@ -56,8 +65,11 @@ public:
   void open(const opening_request& request, answer_to<opened_here> answer);
   void publish(const publish_request& request, receipt_to answer);
   /// @param credit 0: messages come by `take` alone
-  void join(consumer_id who, std::uint32_t credit, const session& line, answer_to<void> answer);
+  void join(consumer_id who, std::uint32_t credit, const session& line, answer_to<void> answer,
+            const group_options& options = {});
   void take(consumer_id who, const answer_to<taken_message>& answer);
+  void decide(const decide_request& request, answer_to<decide_result> answer);
+  void list_undecided(const undecided_request& request, const answer_to<undecided_list>& answer);
   void close_if_empty(const answer_to<close_result>& answer);
   void leave(consumer_id who, leaving how);
   void settle(consumer_id who, settle_kind kind, offset_range messages,
@@ -77,11 +89,13 @@ private:
 
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
   std::optional<whole_message> message_at(message_offset offset) override;
+  const message_view* view_of(message_offset offset) override;
   void read(message_offset offset, host_answer<bool> then) override;
   void hand_out(const std::vector<delivery_order>& orders) override;
   void find(wall_time stamp, host_answer<message_offset> then) override;
   void read_letters(const std::string& group, const std::vector<message_offset>& offsets,
                     host_answer<letter_list> then) override;
+  void check_expiry(const group_record& record) const;
   void check_taken(session& by, const taken_message& told);
   [[nodiscard]] const entry* in_memory(message_offset offset) const;
 
@@ -89,7 +103,7 @@ private:
   void leads() override;
   void appended(const entry& e) override;
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
-  void left(consumer_id who) override { sessions_.erase(who); }
+  void left(consumer_id who) override;
   void missing(message_offset offset) override;
 
   scene& scene_;
@@ -100,6 +114,10 @@ private:
   served_partition served_;
   std::map<consumer_id, session> sessions_;
   std::map<message_offset, entry> tail_, read_; ///< by first offset: the newest, and older ones
+  cached_entry_ptr viewed_;                     ///< `views_` point into its batch
+  std::vector<message_view> views_;
+  milliseconds began_at_ = scene_.time.now();
+  std::map<std::string, milliseconds> left_at_; ///< when a consumer last left the group
 };
 
 } // namespace waybill::simulation

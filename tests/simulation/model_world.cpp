@@ -44,7 +44,7 @@ void model_store::lose_power_in(const std::function<result<void>(model_store&)>&
 }
 
 const char* model_store::harm(partition_id partition, log_index committed, std::uint64_t draw) {
-  static constexpr std::array<const char*, 10> kinds{"",
+  static constexpr std::array<const char*, 12> kinds{"",
                                                      "epoch start damaged",
                                                      "messages damaged",
                                                      "acks or attempts damaged",
@@ -53,7 +53,9 @@ const char* model_store::harm(partition_id partition, log_index committed, std::
                                                      "redrive damaged",
                                                      "retention damaged",
                                                      "transfer damaged",
-                                                     "history damaged"};
+                                                     "history damaged",
+                                                     "prepared messages damaged",
+                                                     "decision damaged"};
   const auto found = copies_.find(partition);
   if (found == copies_.end())
     return nullptr;

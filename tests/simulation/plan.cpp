@@ -11,7 +11,7 @@ std::string_view to_string(trouble what) {
       "damage",      "failing sync", "slow disk", "full disk", "coordinator away",
       "wrong news",  "clock jump",   "move",      "hand-over", "seek",
       "group churn", "redrive",      "retention", "policy",    "transfer",
-      "force"};
+      "force",       "filter"};
   return names.at(static_cast<std::size_t>(what));
 }
 
@@ -39,7 +39,9 @@ std::string_view to_string(mistake what) {
       "a member whose log was cut does not ask the others first",
       "every first attempt is flagged as a first delivery",
       "a take grants credit",
-      "a closing overlooks what is appended"};
+      "a closing overlooks what is appended",
+      "the last decision wins",
+      "a seek reopens a rollback"};
   return names.at(static_cast<std::size_t>(what));
 }
 
@@ -83,6 +85,13 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
       for (const auto each : {trouble::move, trouble::force})
         p.weights[static_cast<std::size_t>(each)] = 0;
   }
+  // The mistakes of replication are found sooner in plain histories.
+  if (planted == mistake::none || planted >= mistake::last_decision_wins) {
+    p.filters = below(2) == 0;
+    p.broadcast = below(4) == 0;
+    p.prepared = below(2) == 0 ? 100 + below(901) : 0;
+  }
+  p.weights[static_cast<std::size_t>(trouble::filter)] = p.filters ? below(8) : 0;
   return p;
 }
 
@@ -98,6 +107,12 @@ std::string to_text(const plan& p) {
             " late, " + std::to_string(p.twice) + " twice";
   if (p.taking > 0)
     text += "; of 1,000 subscriptions " + std::to_string(p.taking) + " on request";
+  if (p.filters)
+    text += "; filters";
+  if (p.broadcast)
+    text += "; broadcast";
+  if (p.prepared > 0)
+    text += "; of 1,000 batches " + std::to_string(p.prepared) + " prepared";
   if (p.closes)
     text += "; closed if empty";
   if (p.small_disk_bytes > 0)
@@ -121,8 +136,8 @@ std::vector<plan> simpler_than(const plan& p) {
   for (std::size_t i = 0; i < troubles; ++i)
     if (p.weights[i] > 0)
       without([i](plan& less) { less.weights[i] = 0; });
-  for (const auto field :
-       {&plan::lost, &plan::late, &plan::twice, &plan::taking, &plan::small_disk_bytes})
+  for (const auto field : {&plan::lost, &plan::late, &plan::twice, &plan::taking,
+                           &plan::small_disk_bytes, &plan::prepared})
     if (p.*field > 0)
       without([field](plan& less) { less.*field = 0; });
   for (const auto field : {&plan::producers, &plan::groups, &plan::consumers})
@@ -130,10 +145,9 @@ std::vector<plan> simpler_than(const plan& p) {
       without([field](plan& less) { --(less.*field); });
   if (p.nodes > p.replicas)
     without([](plan& less) { --less.nodes; });
-  if (p.ordered)
-    without([](plan& less) { less.ordered = false; });
-  if (p.closes)
-    without([](plan& less) { less.closes = false; });
+  for (const auto field : {&plan::ordered, &plan::closes, &plan::filters, &plan::broadcast})
+    if (p.*field)
+      without([field](plan& less) { less.*field = false; });
   return all;
 }
 

@@ -38,6 +38,7 @@ enum class trouble : std::uint8_t {
   policy,           ///< a group redelivers otherwise
   transfer,         ///< dead letters go to a second partition
   force,            ///< a person makes a replica the leader while all other nodes are down
+  filter,           ///< a group gets another filter, or none
   count_
 };
 constexpr auto troubles = static_cast<std::size_t>(trouble::count_);
@@ -68,6 +69,8 @@ enum class mistake : std::uint8_t {
   flags_first_attempts,  ///< as first deliveries, whatever happened to the message before
   takes_by_credit,       ///< a take grants a credit of one, which stays
   closes_by_count,       ///< by what is committed, although messages are appended
+  last_decision_wins,    ///< a leader takes a decision that opposes an earlier one
+  seek_reopens_rollback, ///< like any other settled message
   count_
 };
 [[nodiscard]] std::string_view to_string(mistake what);
@@ -89,6 +92,9 @@ struct plan {
   /// Some nodes have a disk that so many bytes fill, and nobody ever makes room on it. 0: none has.
   std::uint32_t small_disk_bytes = 0;
   std::uint32_t small_disk_nodes = 0; ///< one bit for each, node 1 first
+  bool filters = false;               ///< messages have headers, and groups have filters
+  bool broadcast = false;             ///< two instances come and go, each with an expiring group
+  std::uint32_t prepared = 0;         ///< of a thousand batches
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

@@ -1,6 +1,7 @@
 // How each mistake changes the rules' state.
 #include "planted_mistakes.hpp"
 
+#include "actors/rules/delivery/groups_content.hpp"
 #include "storage/model/entries_codec.hpp"
 
 #include <algorithm>
@@ -80,6 +81,31 @@ void planted_mistakes::settle_apart(served_partition& of, message_offset letter)
     if (std::ranges::find(changes.dead, letter, &dead_letter::offset) != changes.dead.end())
       apart.groups.push_back({changes.group, {just(letter)}, {}, {}, {}});
   of.context().append(entry_kind::delivery, apart);
+}
+
+void planted_mistakes::overrule(const replicated_state& of, const transaction_decision& last) {
+  auto& table = of.groups().content_->transactions;
+  if (last.offset >= of.next_offset() || table.undecided().contains(last.offset))
+    return;
+  if (last.commits)
+    table.rolled_back_.remove(just(last.offset));
+  else
+    table.rolled_back_.add(just(last.offset));
+}
+
+void planted_mistakes::reopen_rollbacks(const replicated_state& of, const entry& e,
+                                        groups_listener* listener) {
+  if (e.kind != entry_kind::group)
+    return;
+  const auto record = *decode_group_record(e.body.view());
+  auto& state = *of.groups().content_;
+  auto* const sought = state.find(record.group);
+  if (record.action != group_action::seek || !sought)
+    return;
+  const offset_set others{state.transactions.rolled_back().outside({{}, state.next})};
+  const auto again = sought->seek(record, others, state.addressed, state.next);
+  if (listener)
+    listener->reopened(*sought, again);
 }
 
 } // namespace waybill

@@ -26,6 +26,12 @@ struct planted_mistakes {
   static void forget_proposal(leader& of);
   /// An entry of its own settles the message of a dead letter that is being proposed.
   static void settle_apart(served_partition& of, message_offset letter);
+  /// A message that is decided already gets the outcome of this decision.
+  static void overrule(const replicated_state& of, const transaction_decision& last);
+  /// If the entry that was just applied is a seek, it also reopens rolled-back messages.
+  /// @param listener null at a follower
+  static void reopen_rollbacks(const replicated_state& of, const entry& e,
+                               groups_listener* listener);
 };
 
 } // namespace waybill

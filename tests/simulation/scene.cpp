@@ -18,6 +18,8 @@ limits small_limits() {
   l.delivery.delay = milliseconds{10};
   l.delivery.attempts_max = 3;
   l.delivery.skipped_kept = milliseconds{200};
+  l.delivery.filter_ahead_max = 6;
+  l.delivery.undecided_max = 24;
   l.producers.age_max = milliseconds{std::int64_t{50} * 365 * 24 * 3'600'000};
   return l;
 }

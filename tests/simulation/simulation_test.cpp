@@ -135,6 +135,27 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "transfer taken over by another leader",
                         "uncommitted tail dropped",
                         "write that arrived late"});
+  require_seen(result, {"checker that does not know",
+                        "committed message delivered or buried",
+                        "consumer with another filter refused",
+                        "dead letter by a filter",
+                        "decision by the checker",
+                        "decision damaged",
+                        "decision never sent",
+                        "decision sent twice",
+                        "decision with a receipt of another log",
+                        "filter changed",
+                        "group expired",
+                        "message filtered",
+                        "message that matches a filter",
+                        "opposed decision refused",
+                        "prepare refused at a limit",
+                        "prepared messages damaged",
+                        "redriven message that passes a filter",
+                        "transaction committed",
+                        "transaction decided under a later leader",
+                        "transaction rolled back",
+                        "undecided message dropped by retention"});
 }
 
 TEST_CASE("the journal keeps what its model keeps, however the power fails",
@@ -202,6 +223,10 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"more than one message for a take"};
   case mistake::closes_by_count:
     return {"is unsettled in a closed partition"};
+  case mistake::last_decision_wins:
+    return {"contradicts the first decision"};
+  case mistake::seek_reopens_rollback:
+    return {"a rolled-back message is"};
   default: // a log that is not what was confirmed, a rule that finds it so, or nothing goes on
     return {"committed",         "too few disks",         "another log",
             "this must be true", "does not go out again", "nobody leads"};

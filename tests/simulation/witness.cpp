@@ -21,6 +21,8 @@ constexpr milliseconds turn_of_another{30};
 
 } // namespace
 
+witness::witness(scene& s) : scene_{s}, filters_{s.seen}, transactions_{s.seen} {}
+
 // ---- Replication --------------------------------------------------------------------------------
 
 void witness::record_changed() { check_members(); }
@@ -72,6 +74,7 @@ void witness::commit(const entry& e, epoch leading, process_id by) {
   demand(std::size_t(safe) >= scene_.how.min_in_sync, "a message is confirmed on too few disks");
   scene_.seen.saw("entry committed");
   read(e);
+  transactions_.end_entry();
 }
 
 /// It is on that disk; or a member had it there, and a fault has taken it since.
@@ -89,12 +92,14 @@ void witness::keeps_books(const replicated_state& state) {
   auto digests = groups.digests(true);
   for (const auto& each : digests) {
     const auto c = *groups.counts_of(each.group);
-    const auto settled = c.acked + c.dead + c.for_others + c.skipped + c.dropped_unread;
+    const auto settled =
+        c.acked + c.dead + c.for_others + c.skipped + c.dropped_unread + c.filtered + c.rolled_back;
     demand((c.arrived + c.reopened).count ==
                settled.count + groups.unread_below(each.group, state.next_offset()),
            "the books of a group do not balance");
   }
   check_closed(state);
+  transactions_.check_counts(groups.transactions(), state.at().index);
   const auto place = state.at().index.value - 1;
   if (place == books_.size())
     books_.push_back(std::move(digests));
@@ -172,10 +177,13 @@ void witness::read_again() {
   messages_.clear();
   texts_.clear();
   groups_.clear();
+  filters_ = filter_oracle{scene_.seen};
+  transactions_.forget_log();
   last_change_ = closed_at_ = {};
   replicated_state state{scene_.bounds, {}, {}};
   for (const auto& e : entries_) {
     read(e);
+    transactions_.end_entry();
     const auto changes = state.apply(e, {}, nullptr);
     const auto* const record = std::get_if<group_record>(&changes.record);
     if (!record)
@@ -192,9 +200,12 @@ void witness::read(const entry& e) {
   demand(!is_closed() || e.message_count == 0, "a message is in the log behind its closing");
   switch (e.kind) {
   case entry_kind::group:
-    return read_closing(e);
+    return read_group(e);
   case entry_kind::messages:
+  case entry_kind::prepared:
     return read_messages(e);
+  case entry_kind::decision:
+    return read_decision(e);
   case entry_kind::delivery:
     return read_delivery(e);
   case entry_kind::redrive:
@@ -203,6 +214,7 @@ void witness::read(const entry& e) {
     return read_transfer(e);
   case entry_kind::retention: {
     const auto record = decode_retention_record(e.body.view());
+    transactions_.read(e, *record);
     for (auto& [name, each] : groups_) {
       each.may_be_settled.add({{}, record->dropped_below});
       for (auto& [until, some] : each.comes_back)
@@ -219,6 +231,9 @@ void witness::read(const entry& e) {
 void witness::read_messages(const entry& e) {
   const auto body = decode_publish_body(e.body.view());
   const auto batch = read_batch(body->batch);
+  filters_.read(e, *batch);
+  if (e.kind == entry_kind::prepared)
+    transactions_.read(e, *batch);
   if (is_transfer_producer(body->producer)) {
     std::vector<std::string> texts;
     for (const auto& each : *batch)
@@ -238,6 +253,9 @@ void witness::read_messages(const entry& e) {
 void witness::read_delivery(const entry& e) {
   const auto record = decode_delivery_record(e.body.view());
   for (const auto& changes : record->groups) {
+    filters_.read(changes);
+    for (const auto& each : changes.dead)
+      transactions_.check_released(each.offset, e.index);
     const auto found = groups_.find(changes.group);
     if (found == groups_.end())
       continue; // it was deleted meanwhile
@@ -251,6 +269,8 @@ void witness::read_changes(const group_changes& changes, group& g, epoch written
            "a message is acknowledged that no consumer acknowledged");
     g.out.erase(g.out.lower_bound(range.first), g.out.lower_bound(range.end));
   }
+  for (const auto& range : changes.filtered) // the oracle of filters has checked them
+    g.settle_unseen(range, g.filtered);
   for (const auto& each : changes.dead) {
     const auto message = read_message(each.message);
     demand(message && texts_.contains(each.offset) && message->body == texts_.at(each.offset),
@@ -283,6 +303,7 @@ void witness::read_redrive(const entry& e) {
   if (added.first == added.end)
     return;
   const auto batch = read_batch(record->batch);
+  filters_.read(e, *batch);
   demand(batch->size() == record->dead_letters.size(), "a redrive has other messages than letters");
   auto offset = added.first;
   auto letter = record->dead_letters.begin();
@@ -291,48 +312,6 @@ void witness::read_redrive(const entry& e) {
     texts_[offset] = std::string{each.body};
     offset = after(offset);
   }
-}
-
-// ---- Transfers ----------------------------------------------------------------------------------
-
-void witness::read_transfer(const entry& e) {
-  const auto record = decode_transfer_record(e.body.view());
-  if (record->action == transfer_action::begin) {
-    transfer begun{e.index, {}};
-    for (const auto letter : record->what.dead_letters)
-      begun.texts.push_back(texts_.at(letter));
-    return demand(transfers_.emplace(record->what.opened, std::move(begun)).second,
-                  "two transfers have the same opening");
-  }
-  const auto found = std::ranges::find(transfers_, record->begun,
-                                       [](const auto& each) { return each.second.begun; });
-  demand(found != transfers_.end(), "a transfer ends that never began");
-  auto& ended = found->second;
-  if (record->action == transfer_action::done) {
-    scene_.seen.saw("transfer done");
-    demand(ended.arrived == std::pair{record->entry, record->first},
-           "dead letters leave that the target has not committed");
-  } else if (record->action == transfer_action::doubt) {
-    scene_.seen.saw("transfer in doubt");
-  } else if (record->reason == "given up by hand") {
-    scene_.seen.saw("transfer given up by hand");
-  } else {
-    scene_.seen.saw("transfer abandoned");
-    demand(!ended.arrived, "dead letters stay although the target has them");
-    ended.is_abandoned = true;
-  }
-}
-
-/// The target has committed this batch.
-void witness::arrives(const entry& e, producer_epoch opened,
-                      const std::vector<std::string>& texts) {
-  const auto found = transfers_.find(opened);
-  demand(found != transfers_.end(), "a batch arrives before the log tells of its transfer");
-  auto& sent = found->second;
-  demand(!sent.arrived, "a transfer arrives twice");
-  demand(!sent.is_abandoned, "a transfer arrives whose dead letters have stayed");
-  demand(sent.texts == texts, "a dead letter arrives as another message");
-  sent.arrived = {position_of(e), e.first_offset};
 }
 
 // ---- Producers ----------------------------------------------------------------------------------
@@ -435,6 +414,7 @@ void witness::group_changed(const group_record& what, const replicated_state& af
   if (what.action != group_action::create || now == state.groups.end() || g.created.value > 0)
     return;
   g.created = at;
+  g.may_be_settled.unite(transactions_.rolled_back());
   // What every group had settled before it came may be gone.
   g.may_be_settled.add({{}, now->floor});
   for (const auto& each : now->settled)
@@ -498,7 +478,9 @@ std::uint64_t witness::key_of(message_offset offset) const {
 
 // ---- The end ------------------------------------------------------------------------------------
 
-void witness::judge(const partition_snapshot& end) const {
+void witness::judge(const replicated_state& state) const {
+  const auto end = state.snapshot();
+  transactions_.check_states(state.groups().transactions());
   demand(end.at == log_.back(), "the log does not end where it was committed");
   for (const auto& each : end.groups) {
     offset_set settled{each.settled};
@@ -507,6 +489,7 @@ void witness::judge(const partition_snapshot& end) const {
     for (const auto& range : settled.ranges())
       demand(known.outside(range).empty(),
              "a group has settled a message that nobody settled for it");
+    check_unseen(each, settled);
   }
 }
 

@@ -6,7 +6,9 @@
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/replication/replicated_state.hpp"
 #include "actors/rules/replication/replication.hpp"
+#include "filter_oracle.hpp"
 #include "storage/model/entry.hpp"
+#include "transaction_oracle.hpp"
 
 #include <map>
 #include <set>
@@ -21,7 +23,7 @@ class host;
 
 class witness {
 public:
-  explicit witness(scene& s) : scene_{s} {}
+  explicit witness(scene& s);
 
   // ---- Replication
   void record_changed();
@@ -81,8 +83,14 @@ public:
     return messages_.contains(message);
   }
 
+  // ---- Filters and transactions
+  /// Follows `delivers`: the message is committed, and its group's filter lets it through.
+  /// @param applied the last entry that the delivering leader has applied
+  void releases(log_index applied, const std::string& group, message_offset what);
+  [[nodiscard]] transaction_oracle& transactions() { return transactions_; }
+
   /// At the end: every receipt stands, and no group has settled what nobody settled for it.
-  void judge(const partition_snapshot& end) const;
+  void judge(const replicated_state& state) const;
 
 private:
   struct answered_ack {
@@ -94,7 +102,16 @@ private:
     epoch leading;
     std::uint32_t attempt = 0, times = 0;
   };
+  /// Of a group's count. A message counts only if it is unsettled, which a seek makes uncertain.
+  struct count_bounds {
+    std::uint64_t least = 0, most = 0;
+    [[nodiscard]] bool hold(const tally& t) const { return least <= t.count && t.count <= most; }
+  };
   struct group {
+    /// The messages are settled without a consumer.
+    void settle_unseen(offset_range range, count_bounds& counted);
+
+    count_bounds filtered, rolled_back;
     offset_set may_be_settled; ///< acknowledged by a consumer, buried, passed by a seek, dropped
     std::map<message_offset, answered_ack> answered;
     std::map<message_offset, delivery_seen> seen;
@@ -134,10 +151,15 @@ private:
   void read_transfer(const entry& e);
   void arrives(const entry& e, producer_epoch opened, const std::vector<std::string>& texts);
   void read_again();
+  void read_group(const entry& e);
+  void read_decision(const entry& e);
+  void check_unseen(const group_snapshot& end, const offset_set& settled) const;
   void read_closing(const entry& e);
   void check_closed(const replicated_state& state) const;
 
   scene& scene_;
+  filter_oracle filters_;
+  transaction_oracle transactions_;
   std::vector<log_position> log_;      ///< committed, index 1 first
   std::vector<entry> entries_;         ///< likewise
   std::vector<log_position> given_up_; ///< by a leader by force

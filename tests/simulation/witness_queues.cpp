@@ -1,6 +1,5 @@
 // What the witness demands of first deliveries and of a closing.
 #include "scene.hpp"
-#include "storage/model/records_codec.hpp"
 #include "witness.hpp"
 
 #include <algorithm>
@@ -24,9 +23,8 @@ void witness::flags(epoch leading, log_index applied, const std::string& group,
 }
 
 void witness::read_closing(const entry& e) {
-  if (decode_group_record(e.body.view())->action != group_action::close)
-    return;
   demand(!is_closed(), "a partition is closed twice");
+  demand(transactions_.undecided() == 0, "a message is undecided in a closed partition");
   for (const auto& [name, each] : groups_)
     demand(each.may_be_settled.outside({{}, e.first_offset}).empty(),
            "a message is unsettled in a closed partition");

@@ -1,0 +1,50 @@
+// How filters and decisions settle a group's messages, as the witness sees it.
+#include "scene.hpp"
+#include "storage/model/records_codec.hpp"
+#include "witness.hpp"
+
+namespace waybill::simulation {
+
+void witness::group::settle_unseen(offset_range range, count_bounds& counted) {
+  counted.least += may_be_settled.add(range);
+  counted.most += range.end.value - range.first.value;
+  out.erase(out.lower_bound(range.first), out.lower_bound(range.end));
+}
+
+void witness::read_group(const entry& e) {
+  const auto record = decode_group_record(e.body.view());
+  filters_.read(e, *record);
+  if (record->action == group_action::close)
+    read_closing(e);
+  if (record->action == group_action::create)
+    demand(record->start <= e.first_offset, "a group misses messages that follow its creation");
+}
+
+void witness::read_decision(const entry& e) {
+  const auto record = decode_decision_record(e.body.view());
+  auto before = transactions_.rolled_back();
+  transactions_.read(e, *record);
+  for (const auto& named : record->rolled_back)
+    for (const auto& won : transactions_.rolled_back().inside(named))
+      for (const auto& range : before.outside(won))
+        for (auto& [name, g] : groups_) {
+          g.settle_unseen(range, g.rolled_back);
+          for (auto& [until, some] : g.comes_back)
+            some.remove(range);
+        }
+}
+
+void witness::releases(log_index applied, const std::string& group, message_offset what) {
+  transactions_.check_released(what, applied);
+  filters_.delivers(group, what, applied);
+}
+
+void witness::check_unseen(const group_snapshot& end, const offset_set& settled) const {
+  const auto& g = groups_.at(end.group);
+  demand(g.filtered.hold(end.counts.filtered), "a group miscounts its filtered messages");
+  demand(g.rolled_back.hold(end.counts.rolled_back), "a group miscounts its rolled-back messages");
+  for (const auto& range : transactions_.rolled_back().ranges())
+    demand(settled.outside(range).empty(), "a rolled-back message is unsettled in a group");
+}
+
+} // namespace waybill::simulation
