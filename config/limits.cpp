@@ -401,7 +401,8 @@ keys make_keys() {
   add_delivery_policy(all);
   add_delivery_bounds(all);
   add_delivery_seeks(all);
-  add_delivery_alarms, add_delivery_kinds(all);
+  add_delivery_alarms(all);
+  add_delivery_kinds(all);
   add_producers(all);
   add_partitions(all);
   add_links(all);

@@ -1,86 +1,51 @@
 // The codes' names, and the codes for which a retry can help.
 #include "storage/model/error.hpp"
 
+#include <array>
 #include <ostream>
 
 namespace waybill {
 
 std::string_view to_string(ec code) noexcept {
-  switch (code) { // without a default, so that the compiler asks for the name of a new code
-  case ec::none:
-    return "none";
-  case ec::not_leader:
-    return "not_leader";
-  case ec::overloaded:
-    return "overloaded";
-  case ec::storage_failed:
-    return "storage_failed";
-  case ec::stopping:
-    return "stopping";
-  case ec::timed_out:
-    return "timed_out";
-  case ec::disk_full:
-    return "disk_full";
-  case ec::partition_offline:
-    return "partition_offline";
-  case ec::unknown_topic:
-    return "unknown_topic";
-  case ec::topic_exists:
-    return "topic_exists";
-  case ec::unknown_group:
-    return "unknown_group";
-  case ec::unknown_partition:
-    return "unknown_partition";
-  case ec::bad_name:
-    return "bad_name";
-  case ec::bad_argument:
-    return "bad_argument";
-  case ec::message_too_large:
-    return "message_too_large";
-  case ec::batch_too_large:
-    return "batch_too_large";
-  case ec::malformed_batch:
-    return "malformed_batch";
-  case ec::limit_reached:
-    return "limit_reached";
-  case ec::fenced:
-    return "fenced";
-  case ec::number_reused:
-    return "number_reused";
-  case ec::out_of_order:
-    return "out_of_order";
-  case ec::too_old_to_know:
-    return "too_old_to_know";
-  case ec::unknown_producer:
-    return "unknown_producer";
-  case ec::lease_lost:
-    return "lease_lost";
-  case ec::not_allowed:
-    return "not_allowed";
-  case ec::damaged:
-    return "damaged";
-  case ec::directory_held:
-    return "directory_held";
-  case ec::not_found:
-    return "not_found";
-  case ec::version_unsupported:
-    return "version_unsupported";
-  case ec::unreachable:
-    return "unreachable";
-  case ec::internal:
-    return "internal";
-  case ec::rejected:
-    return "rejected";
-  case ec::extension_failed:
-    return "extension_failed";
-  case ec::under_way:
-    return "under_way";
-  case ec::in_doubt:
-    return "in_doubt";
-  case ec::already_decided:
-    return "already_decided";
-  }
-  return "unknown_code"; // a number from a newer peer
+  static constexpr auto names = std::to_array<std::string_view>({"none",
+                                                                 "not_leader",
+                                                                 "overloaded",
+                                                                 "storage_failed",
+                                                                 "stopping",
+                                                                 "timed_out",
+                                                                 "disk_full",
+                                                                 "partition_offline",
+                                                                 "unknown_topic",
+                                                                 "topic_exists",
+                                                                 "unknown_group",
+                                                                 "unknown_partition",
+                                                                 "bad_name",
+                                                                 "bad_argument",
+                                                                 "message_too_large",
+                                                                 "batch_too_large",
+                                                                 "malformed_batch",
+                                                                 "limit_reached",
+                                                                 "fenced",
+                                                                 "number_reused",
+                                                                 "out_of_order",
+                                                                 "too_old_to_know",
+                                                                 "unknown_producer",
+                                                                 "lease_lost",
+                                                                 "not_allowed",
+                                                                 "damaged",
+                                                                 "directory_held",
+                                                                 "not_found",
+                                                                 "version_unsupported",
+                                                                 "unreachable",
+                                                                 "internal",
+                                                                 "rejected",
+                                                                 "extension_failed",
+                                                                 "under_way",
+                                                                 "in_doubt",
+                                                                 "already_decided"});
+  static_assert(names.size() == static_cast<std::size_t>(ec::already_decided) + 1);
+  const auto number = static_cast<std::size_t>(code);
+  return number < names.size() ? names[number] : "unknown_code"; // from a newer peer
 }
 
 std::ostream& operator<<(std::ostream& to, ec code) { return to << to_string(code); }

@@ -272,50 +272,6 @@ Map take_map(List list) {
   return items;
 }
 
-void put(format::GroupCounts::Builder out, const group_counts& c) {
-  out.setArrived(c.arrived.count);
-  out.setAcked(c.acked.count);
-  out.setDead(c.dead.count);
-  out.setRedriven(c.redriven.count);
-  out.setPurged(c.purged.count);
-  out.setForOthers(c.for_others.count);
-  out.setExpired(c.expired);
-  out.setSkipped(c.skipped.count);
-  out.setReopened(c.reopened.count);
-  out.setDroppedUnread(c.dropped_unread.count);
-  out.setDroppedSeen(c.dropped_seen);
-  out.setFiltered(c.filtered.count);
-  out.setRolledBack(c.rolled_back.count);
-  auto sums = out.initSums();
-  sums.setArrived(c.arrived.sum);
-  sums.setAcked(c.acked.sum);
-  sums.setDead(c.dead.sum);
-  sums.setRedriven(c.redriven.sum);
-  sums.setPurged(c.purged.sum);
-  sums.setForOthers(c.for_others.sum);
-  sums.setSkipped(c.skipped.sum);
-  sums.setReopened(c.reopened.sum);
-  sums.setDroppedUnread(c.dropped_unread.sum);
-  sums.setFiltered(c.filtered.sum);
-  sums.setRolledBack(c.rolled_back.sum);
-}
-group_counts take(format::GroupCounts::Reader in) {
-  const auto sums = in.getSums();
-  return {.arrived = {in.getArrived(), sums.getArrived()},
-          .acked = {in.getAcked(), sums.getAcked()},
-          .dead = {in.getDead(), sums.getDead()},
-          .redriven = {in.getRedriven(), sums.getRedriven()},
-          .purged = {in.getPurged(), sums.getPurged()},
-          .for_others = {in.getForOthers(), sums.getForOthers()},
-          .expired = in.getExpired(),
-          .skipped = {in.getSkipped(), sums.getSkipped()},
-          .reopened = {in.getReopened(), sums.getReopened()},
-          .dropped_unread = {in.getDroppedUnread(), sums.getDroppedUnread()},
-          .dropped_seen = in.getDroppedSeen(),
-          .filtered = {in.getFiltered(), sums.getFiltered()},
-          .rolled_back = {in.getRolledBack(), sums.getRolledBack()}};
-}
-
 void put(format::Skipped::Builder out, const skipped_item& item) {
   out.setUntil(stamp_of(item.first));
   put_list([&](unsigned n) { return out.initRanges(n); }, item.second);

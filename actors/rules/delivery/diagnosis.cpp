@@ -71,8 +71,8 @@ found no_consumer(const group_facts& f) {
     return std::nullopt;
   return finding{
       cause::no_consumer,
-      waits(messages) + oldest(f) + ", and group " + g.group +
-          " has no consumer: start its consumers.",
+      (g.unexamined > 0 ? "At most " : "") + waits(messages) + oldest(f) + ", and group " +
+          g.group + " has no consumer: start its consumers.",
       command("browse", f.topic), // `consume` would take the messages from the real consumers
       messages,
       f.first,
@@ -139,6 +139,8 @@ std::string reason_of(const repeated_failure& each) {
     return "when the partition's leader changed";
   case failed_because::expired:
     return "because they expired";
+  case failed_because::filter:
+    return "because the filter cannot evaluate them";
   }
   return "for an unknown reason";
 }
@@ -165,11 +167,13 @@ found behind_key(const group_facts& f) {
   const auto& g = f.state;
   if (g.behind == 0 || g.behind < g.ready || !f.first)
     return std::nullopt;
+  const bool may_be_undecided = g.undecided > 0;
   return finding{cause::behind_key,
-                 waits(g.behind) +
-                     " behind an earlier message with the same key; the first unsettled one is " +
-                     id_of(f, *f.first) + ".",
-                 trace(f, *f.first),
+                 waits(g.behind) + " behind an earlier message with the same key" +
+                     (may_be_undecided
+                          ? ", which may be an undecided one."
+                          : "; the first unsettled one is " + id_of(f, *f.first) + "."),
+                 may_be_undecided ? command("transaction list", f.topic) : trace(f, *f.first),
                  g.behind,
                  f.first,
                  g.oldest};
@@ -231,9 +235,16 @@ found slow(const group_facts& f) {
 finding nothing(const group_facts& f) {
   const auto& g = f.state;
   const auto left = g.ready + g.leased + g.delayed;
-  finding what{cause::nothing, left == 0 ? "Nothing is stuck: all messages are settled."
-                                         : "Nothing is stuck: " + counted(left, "message") +
-                                               (left == 1 ? " is" : " are") + " in progress."};
+  finding what{cause::nothing, "Nothing is stuck: all messages are settled."};
+  if (left > 0)
+    what.says = "Nothing is stuck: " + counted(left, "message") + (left == 1 ? " is" : " are") +
+                " in progress.";
+  else if (g.undecided > 0)
+    what.says = "Nothing is stuck: all committed messages are settled.";
+  if (g.undecided > 0) {
+    what.says += " " + waits(g.undecided) + " for a producer's decision.";
+    what.command = command("transaction list", f.topic);
+  }
   if (g.dead_held > 0) {
     what.says += " " + counted(g.dead_held, "dead letter") +
                  (g.dead_held == 1 ? " waits" : " wait") + " for an operator.";

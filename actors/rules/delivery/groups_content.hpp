@@ -4,6 +4,7 @@
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
 
 #include <map>
 #include <string>

@@ -5,7 +5,6 @@
 
 #include "actors/rules/books_marks.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
-#include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/error.hpp"
 
 #include <map>
@@ -19,6 +18,7 @@
 namespace waybill {
 
 class group;
+class transaction_table;
 
 /// Hears what committed entries change, right after each change. A follower has no listener.
 class groups_listener {
