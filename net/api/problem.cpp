@@ -47,7 +47,8 @@ const std::map<ec, meaning>& meanings() {
       {ec::rejected, {422, "An interceptor has refused the message"}},
       {ec::extension_failed, {503, "An interceptor has not responded"}},
       {ec::under_way, {409, "The dead letter is being redriven"}},
-      {ec::in_doubt, {409, "It is unknown whether the dead letter has arrived"}}};
+      {ec::in_doubt, {409, "It is unknown whether the dead letter has arrived"}},
+      {ec::already_decided, {409, "The transaction has the opposite outcome"}}};
   return all;
 }
 
@@ -93,6 +94,13 @@ problem current_problem() {
   } catch (const std::exception& e) {
     return problem{{ec::internal, e.what()}};
   }
+}
+
+ec code_named(std::string_view name) {
+  for (const auto& each : meanings())
+    if (to_string(each.first) == name)
+      return each.first;
+  return ec::internal;
 }
 
 std::optional<std::string> error_page(std::string_view code) {

@@ -38,6 +38,8 @@ template <class T>
 [[nodiscard]] problem bad_argument(const std::string& why);
 /// The problem that the exception being handled stands for. Call within a `catch`.
 [[nodiscard]] problem current_problem();
+/// The inverse of `to_string`; `internal` for a name that is not known.
+[[nodiscard]] ec code_named(std::string_view name);
 /// The page that a problem's `type` names. None: there is no such code.
 [[nodiscard]] std::optional<std::string> error_page(std::string_view code);
 

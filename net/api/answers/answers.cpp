@@ -33,6 +33,9 @@ WAYBILL_TABLE(
             .or_absent(),
         WAYBILL_JSON(done, "done", "Leases that were settled").or_absent(),
         WAYBILL_JSON(lost, "lost", "Leases that were no longer valid").or_absent(),
+        WAYBILL_JSON(items, "items", "For a commit or rollback: the result for each receipt")
+            .or_absent()
+            .one_of("[TransactionDecision]"),
     });
 
 WAYBILL_TABLE(
@@ -107,6 +110,10 @@ WAYBILL_TABLE(
         WAYBILL_JSON(gaps, "gaps"),
         WAYBILL_JSON(missing, "missing", "Partitions that are currently unavailable"),
     });
+WAYBILL_TABLE(transaction_page, "ListTransactionsAnswer", "",
+              {WAYBILL_JSON(items, "items").one_of("[Transaction]"), WAYBILL_JSON(next, "*"),
+               WAYBILL_JSON(missing, "missing",
+                            "Partitions that are unavailable, and that this page has skipped")});
 WAYBILL_TABLE(shown_trace, "MessageTrace", "",
               {
                   WAYBILL_JSON(trace, "*"),
@@ -135,7 +142,12 @@ WAYBILL_TABLE(leased_message, "LeasedMessage", "",
                   WAYBILL_JSON(until, "until", "When the lease expires"),
               });
 WAYBILL_TABLE(taken_messages, "TakenMessages", "",
-              {WAYBILL_JSON(messages, "messages").one_of("[LeasedMessage]")});
+              {WAYBILL_JSON(messages, "messages").one_of("[LeasedMessage]"),
+               WAYBILL_JSON(created_in, "created_in",
+                            "Partitions in which this take has created the group; only with "
+                            "`broadcast` or a filter. After an instance's first take, it means "
+                            "that its group had expired, and that it has missed messages")
+                   .or_absent()});
 WAYBILL_TABLE(settled_leases, "SettledLeases", "",
               {WAYBILL_JSON(done, "done"), WAYBILL_JSON(lost, "lost")});
 
@@ -151,12 +163,13 @@ json answer_schemas() {
   admin::schema_set all;
   for (const auto add :
        {admin::add_audit_schemas, admin::add_cluster_schemas, admin::add_definition_schemas,
-        admin::add_group_schemas, admin::add_letter_move_schemas, admin::add_placement_schemas,
-        admin::add_purge_schemas, admin::add_seek_schemas, admin::add_topic_schemas,
-        admin::add_upgrade_schemas, admin::add_user_schemas, add_overview_schemas})
+        admin::add_filter_schemas, admin::add_group_schemas, admin::add_letter_move_schemas,
+        admin::add_placement_schemas, admin::add_purge_schemas, admin::add_seek_schemas,
+        admin::add_topic_schemas, admin::add_transaction_schemas, admin::add_upgrade_schemas,
+        admin::add_user_schemas, add_overview_schemas})
     add(all);
   all.add<session_answer, logout_answer, live_frame, job_answer, published_messages, leased_message,
-          taken_messages, settled_leases>();
+          taken_messages, settled_leases, transaction_page>();
   all.add_object("Problem", {&table_for<problem_answer>(), &table_for<problem_progress>()});
   all.add_choice("JobResult", "LetterMove AuditedPartition");
   const auto* const next = &table_for<next_page>();

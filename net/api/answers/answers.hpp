@@ -39,11 +39,12 @@ struct problem_answer {
   std::string_view detail;
 };
 WAYBILL_HAS_TABLE(problem_answer);
-/// What a failed publish or settle adds to its problem.
+/// What a failed publish, settle or decision adds to its problem.
 struct problem_progress {
   std::string_view outcome{};
   std::optional<std::vector<std::optional<std::string>>> receipts{};
   std::optional<std::vector<std::string>> done{}, lost{};
+  raw_json items{};
 };
 WAYBILL_HAS_TABLE(problem_progress);
 
@@ -103,6 +104,12 @@ struct browse_summary {
   std::vector<missing_partition> missing;
 };
 WAYBILL_HAS_TABLE(browse_summary);
+struct transaction_page {
+  raw_json items;
+  next_page next;
+  std::vector<missing_partition> missing;
+};
+WAYBILL_HAS_TABLE(transaction_page);
 struct shown_trace {
   admin::trace_view trace;
   raw_json message{};
@@ -138,6 +145,7 @@ struct leased_message {
 WAYBILL_HAS_TABLE(leased_message);
 struct taken_messages {
   raw_json messages;
+  std::vector<std::uint32_t> created_in{};
 };
 WAYBILL_HAS_TABLE(taken_messages);
 struct settled_leases {

@@ -43,6 +43,9 @@ WAYBILL_TABLE(
         WAYBILL_JSON(under_replicated, "under_replicated", "Partitions with a replica out of sync"),
         WAYBILL_JSON(late, "*"),
         WAYBILL_JSON(held_bytes, "held_bytes", held_bytes_help).or_null(),
+        WAYBILL_JSON(unexamined, "unexamined",
+                     "Of ready, those that the group's filter has not seen yet"),
+        WAYBILL_JSON(undecided, "undecided", "Prepared, and neither committed nor rolled back"),
     });
 WAYBILL_TABLE(
     group_row, "GroupRow",
@@ -58,6 +61,8 @@ WAYBILL_TABLE(
         WAYBILL_JSON(held_back, "held_back",
                      "Too many messages are stuck, so the group gets no new ones"),
         WAYBILL_JSON(late, "*"),
+        WAYBILL_JSON(filtered, "filtered", "Messages that did not match the group's filter, ever"),
+        WAYBILL_JSON(rolled_back, "rolled_back", "Prepared messages that were rolled back, ever"),
     });
 WAYBILL_TABLE(partition_backlog, "", "",
               {WAYBILL_JSON(group, "*"), WAYBILL_JSON(out_per_s, "out_per_s")});
@@ -72,20 +77,21 @@ WAYBILL_TABLE(partition_row, "PartitionRow",
                   WAYBILL_JSON(late, "*"),
                   WAYBILL_JSON(held_bytes, "held_bytes", held_bytes_help).or_null(),
               });
-WAYBILL_TABLE(books_row, "BooksRow",
-              "The last audit of a partition: that of its worst replica, or else the newest. The "
-              "counters are absent if there are no books.",
-              {
-                  WAYBILL_JSON(topic, "topic"),
-                  WAYBILL_JSON(partition, "partition"),
-                  WAYBILL_JSON(verdict, "verdict").one_of("differ unread unchecked balance"),
-                  WAYBILL_JSON(checked, "checked").or_null(),
-                  WAYBILL_JSON(node, "node", "The node whose replica was read").or_null(),
-                  WAYBILL_JSON(books, "*").only("confirmed live dropped entries at").or_absent(),
-                  WAYBILL_JSON(faults, "faults"),
-                  WAYBILL_JSON(groups, "groups"),
-                  WAYBILL_JSON(late, "*"),
-              });
+WAYBILL_TABLE(
+    books_row, "BooksRow",
+    "The last audit of a partition: that of its worst replica, or else the newest. The "
+    "counters are absent if there are no books.",
+    {
+        WAYBILL_JSON(topic, "topic"),
+        WAYBILL_JSON(partition, "partition"),
+        WAYBILL_JSON(verdict, "verdict").one_of("differ unread unchecked balance"),
+        WAYBILL_JSON(checked, "checked").or_null(),
+        WAYBILL_JSON(node, "node", "The node whose replica was read").or_null(),
+        WAYBILL_JSON(books, "*").only("confirmed live dropped entries at transactions").or_absent(),
+        WAYBILL_JSON(faults, "faults"),
+        WAYBILL_JSON(groups, "groups"),
+        WAYBILL_JSON(late, "*"),
+    });
 WAYBILL_TABLE(books_sum, "BooksSum", "Partitions by audit result",
               {
                   WAYBILL_JSON(differ, "differ"),

@@ -43,6 +43,7 @@ struct topic_row {
   std::uint64_t offline = 0, not_confirming = 0, under_replicated = 0;
   staleness late;
   std::optional<std::uint64_t> held_bytes;
+  std::uint64_t unexamined = 0, undecided = 0;
 };
 WAYBILL_HAS_TABLE(topic_row);
 struct group_row {
@@ -52,6 +53,7 @@ struct group_row {
   std::optional<std::int64_t> empty_in_s;
   bool held_back = false;
   staleness late;
+  std::uint64_t filtered = 0, rolled_back = 0;
 };
 WAYBILL_HAS_TABLE(group_row);
 struct partition_backlog {

@@ -36,7 +36,7 @@ struct browsed_partition {
 class message_page {
 public:
   explicit message_page(const call& c) : c_{c} {
-    if (key_ || filter_.is_set())
+    if (is_searched_by_leaders() || filter_.is_set())
       expect_contents(c);
     c.by()->require({need::kind::read, topic_});
     const auto topic = c.depot().describe_topic(topic_);
@@ -82,11 +82,20 @@ public:
     else if (way_ == direction::backwards && !c_.text("after"))
       newer = link(direction::forwards, [](const auto& each) { return each.end; });
     return page_json(std::move(items), next_page{has_more ? further : ""},
-                     browse_summary{newer, key_ ? passed_messages() : looked_at, passed_gaps(),
-                                    std::move(missing_)});
+                     browse_summary{newer, is_searched_by_leaders() ? passed_messages() : looked_at,
+                                    passed_gaps(), std::move(missing_)});
   }
 
 private:
+  static std::string expression_in(const call& c) {
+    admin::filter_request request;
+    c.read(admin::filter_arguments(request));
+    return admin::filter_of(request).value_or("");
+  }
+
+  /// Then the partitions send only the hits.
+  [[nodiscard]] bool is_searched_by_leaders() const { return key_ || !expression_.empty(); }
+
   static std::size_t size_of(const browsed_message& m) {
     auto bytes = m.key.size() + m.body.size();
     for (const auto& [name, value] : m.headers)
@@ -189,7 +198,8 @@ private:
             .key = key_,
             .messages_max = static_cast<std::uint32_t>(filter_.is_set() ? 1'000 : c_.limit()),
             .bytes_max = static_cast<std::uint32_t>(
-                std::min(one_look_bytes_max, all_looks_bytes_max / partitions_.size()))};
+                std::min(one_look_bytes_max, all_looks_bytes_max / partitions_.size())),
+            .filter = expression_};
   }
 
   void look(browsed_partition& p) {
@@ -202,7 +212,7 @@ private:
     p.end = p.end.value_or(page.end);
     p.reached = goes_back ? page.first : page.next;
     p.is_over = goes_back ? page.first == message_offset{} : page.next >= *p.end;
-    searched_ += key_ ? question.bytes_max : 0; // the node has read more than it has sent
+    searched_ += is_searched_by_leaders() ? question.bytes_max : 0;
     for (const auto& each : page.messages)
       searched_ += size_of(each);
     if (goes_back)
@@ -236,8 +246,8 @@ private:
     return true;
   }
 
-  /// The messages between this page's beginning and the next one's. In a search by key the
-  /// partitions have read all of them, and sent only the hits.
+  /// The messages between this page's beginning and the next one's. In a search by the
+  /// leaders, they have read all of them.
   [[nodiscard]] std::uint64_t passed_messages() const {
     std::uint64_t passed = 0;
     for (const auto& p : partitions_) {
@@ -282,6 +292,7 @@ private:
   const call& c_;
   const std::string topic_ = c_.name("topic");
   const std::optional<std::string> key_ = c_.text("key");
+  const std::string expression_ = expression_in(c_); ///< empty: none
   const message_filter filter_{c_};
   const std::chrono::steady_clock::time_point until_ =
       std::chrono::steady_clock::now() + page_within;

@@ -39,11 +39,18 @@ reply set_group(call& c) {
   const auto topic = c.name("topic"), group = c.name("group");
   admin::group_request request;
   c.read(admin::set_group_arguments(request));
+  const auto policy = admin::policy_of(request);
+  std::optional<admin::filter_trial> trial;
+  if (!policy.filter.value_or("").empty()) {
+    c.by()->require({need::kind::manage, topic});
+    if (c.node().shows_bodies) // its counts would tell what is hidden
+      trial = admin::try_filter(c.depot(), topic, group, *policy.filter);
+  }
   if (!request.from.empty() && request.from != "earliest" &&
       admin::is_new_group(c.depot(), topic, group))
-    admin::make_group(c.depot(), {topic, group, request.from});
-  c.depot().set_group(topic, group, request.policy);
-  return describe_group(c);
+    admin::make_group(c.depot(), {topic, group, request.from}, policy);
+  c.depot().set_group(topic, group, policy);
+  return admin::changed_group_json(topic, admin::find_group(c.depot(), topic, group), trial);
 }
 
 reply seek_group(call& c) {

@@ -53,8 +53,9 @@ json shown_message(const call& c, const std::string& topic, browsed_message m,
     m.body.resize(end);
   }
   const bool is_cut = c.node().shows_bodies && whole > body_max;
-  return without_hidden(
-      c, json_of(shown_browsed{{admin::view_of(topic, m), m.settled}, whole, is_cut}));
+  const admin::browsed_view view{admin::view_of(topic, m), m.settled,
+                                 admin::uncommitted_word(m.transaction), m.filter_error};
+  return without_hidden(c, json_of(shown_browsed{view, whole, is_cut}));
 }
 
 } // namespace waybill::api::commands

@@ -16,6 +16,7 @@ using endpoints = std::vector<endpoint>;
 [[nodiscard]] endpoints group_endpoints();
 [[nodiscard]] endpoints letter_endpoints(jobs& work);
 [[nodiscard]] endpoints browse_endpoints();
+[[nodiscard]] endpoints transaction_endpoints();
 [[nodiscard]] endpoints proof_endpoints(jobs& work);
 [[nodiscard]] endpoints cluster_endpoints(jobs& work);
 [[nodiscard]] endpoints user_endpoints();

@@ -2,10 +2,12 @@
 #include "net/api/messages/outgoing.hpp"
 
 #include "net/admin/message_record.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/problem.hpp"
 #include "storage/model/bytes.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/filter_verdict.hpp"
 #include "storage/model/records_codec.hpp"
 #include "storage/model/text_encoding.hpp"
 
@@ -24,6 +26,20 @@ std::optional<wall_time> time_argument(const call& c, const std::string& name) {
     throw bad_argument("`" + name + "` must be a time such as 2026-01-31T12:00:00Z, not `" +
                        http::shown(*text) + "`; in a query, + is written %2B");
   return at;
+}
+
+/// What the query, or one message of a JSON list, says beyond the format of `waybill export`.
+struct message_options {
+  std::string tag{}; ///< empty: none
+  std::optional<transaction_name> transaction{};
+
+  [[nodiscard]] admin::argument_list arguments() {
+    return {admin::tag_argument(tag), admin::prepare_argument(transaction)};
+  }
+};
+
+bool has_tag(const headers& all) {
+  return std::ranges::any_of(all, [](const auto& each) { return each.first == tag_header; });
 }
 
 /// What the query says of every message.
@@ -66,14 +82,21 @@ bool has_trace_context(const outgoing_message& m) {
 /// Checks each message as it comes: the query's part is copied into every one of them.
 class message_list {
 public:
-  explicit message_list(const call& c) : pattern_{pattern_in(c)}, limits_{c.node().bounds.net} {}
+  explicit message_list(const call& c) : pattern_{pattern_in(c)}, limits_{c.node().bounds.net} {
+    c.read(defaults_.arguments());
+    if (!defaults_.tag.empty() && has_tag(pattern_.headers))
+      throw bad_argument("the query has `tag` and a header of that name: give only one of them");
+  }
 
-  void add(outgoing_message m) {
+  void add(outgoing_message m, const message_options& own = {}) {
     if (all_.size() == limits_.batch_messages_max)
       throw problem{
           {ec::batch_too_large, "a request can have at most " + std::to_string(all_.size()) +
                                     " messages (net.batch-messages-max): send it in parts"}};
-    complete(m);
+    if (!own.tag.empty() && (has_tag(m.headers) || has_tag(pattern_.headers)))
+      throw bad_argument(next_name() + " has `tag` and a header of that name: give only one");
+    complete(m, own.tag.empty() ? defaults_.tag : own.tag);
+    add_transaction(m, own.transaction ? own.transaction : defaults_.transaction);
     const auto bytes = bytes_of_message(m);
     if (bytes > limits_.message_bytes_max)
       throw problem{{ec::message_too_large, next_name() + " has " + std::to_string(bytes) +
@@ -92,15 +115,30 @@ public:
   [[nodiscard]] std::string next_name() const {
     return "message " + std::to_string(all_.size() + 1);
   }
-  [[nodiscard]] std::vector<outgoing_message> take() { return std::move(all_); }
+  [[nodiscard]] request_messages take() { return {std::move(all_), std::move(transactions_)}; }
 
 private:
   static constexpr std::uint64_t header_bytes = 16; ///< in a batch, beside its name and value
 
-  void complete(outgoing_message& m) const {
+  void add_transaction(const outgoing_message& m, const std::optional<transaction_name>& name) {
+    if (!all_.empty() && name.has_value() == transactions_.empty())
+      throw bad_argument(next_name() + (name ? " has" : " lacks") +
+                         " `prepare`, unlike message 1: send prepared and plain messages in "
+                         "separate requests");
+    if (!name)
+      return;
+    if (m.has_times())
+      throw bad_argument(next_name() + " is prepared, so it cannot have a delay or an expiry");
+    bytes_ += name->group.size() + name->id.size();
+    transactions_.push_back(*name);
+  }
+
+  void complete(outgoing_message& m, const std::string& tag) const {
     if (m.key.empty())
       m.key = pattern_.key;
     m.headers.insert(m.headers.begin(), pattern_.headers.begin(), pattern_.headers.end());
+    if (!tag.empty() && !has_tag(m.headers))
+      m.headers.emplace_back(tag_header, tag);
     m.partition = pattern_.partition;
     if (!m.deliver_at)
       std::tie(m.deliver_at, m.delay) = std::tie(pattern_.deliver_at, pattern_.delay);
@@ -110,7 +148,9 @@ private:
 
   const outgoing_message pattern_;
   const net_limits& limits_;
+  message_options defaults_;
   std::vector<outgoing_message> all_;
+  std::vector<transaction_name> transactions_;
   std::uint64_t bytes_ = 0;
 };
 
@@ -135,22 +175,41 @@ void add_lines(std::string_view body, message_list& to) {
   }
 }
 
+/// Takes them out of `record`, which the format of `waybill export` then fits.
+message_options extract_options(json& record, const message_list& list) {
+  message_options found;
+  auto given = json::object();
+  for (const auto* name : {"tag", "prepare"})
+    if (const auto field = record.find(name); field != record.end()) {
+      given[name] = std::move(*field);
+      record.erase(field);
+    }
+  try {
+    if (!given.empty())
+      admin::read_request(given, found.arguments());
+  } catch (const client_error& e) {
+    throw bad_argument(list.next_name() + " cannot be read: " + e.what());
+  }
+  return found;
+}
+
 void add_records(std::string_view body, message_list& to) {
-  const auto list = parse_body(body);
+  auto list = parse_body(body);
   if (!list.is_array())
     throw bad_argument(
         R"(with as=json the body must be a list, such as [{"key":"a","body":"b"}]; `jq -s .` makes one from lines)");
-  for (const auto& each : list) {
+  for (auto& each : list) {
+    const auto options = extract_options(each, to);
     auto read = admin::parse_message(json_line(each), admin::import_as::it_was);
     if (!read)
       throw bad_argument(to.next_name() + " cannot be read: " + read.error().detail);
-    to.add(*std::move(read));
+    to.add(*std::move(read), options);
   }
 }
 
 } // namespace
 
-std::vector<outgoing_message> messages_in(const call& c) {
+request_messages messages_in(const call& c) {
   message_list list{c};
   const auto as = c.required("as");
   if (as == "one")
@@ -159,16 +218,16 @@ std::vector<outgoing_message> messages_in(const call& c) {
     add_lines(c.request().body, list);
   else
     add_records(c.request().body, list);
-  auto all = list.take();
-  if (all.empty())
+  auto messages = list.take();
+  if (messages.all.empty())
     throw bad_argument("the body holds no message: send at least one");
-  return all;
+  return messages;
 }
 
-std::uint64_t request_digest(const std::vector<outgoing_message>& all) {
+std::uint64_t request_digest(const request_messages& messages) {
   std::string bytes;
   byte_writer out{bytes};
-  for (const auto& m : all) {
+  for (const auto& m : messages.all) {
     out.text(m.key);
     out.text(m.body);
     out.u64(m.headers.size());
@@ -181,6 +240,10 @@ std::uint64_t request_digest(const std::vector<outgoing_message>& all) {
       out.u64(static_cast<std::uint64_t>(at.value_or(wall_time{}).time_since_epoch().count()));
     for (const auto& span : {m.delay, m.time_to_live})
       out.u64(static_cast<std::uint64_t>(span.value_or(milliseconds{}).count()));
+  }
+  for (const auto& each : messages.transactions) {
+    out.text(each.group);
+    out.text(each.id);
   }
   return hash_of(bytes).low;
 }
@@ -195,16 +258,19 @@ trace_context trace_context_of(const http::request& what) {
   return found;
 }
 
-std::string batch_at(const std::vector<outgoing_message>& all,
-                     const std::vector<std::size_t>& places, const trace_context& trace,
-                     const net_limits& limits) {
+std::string batch_at(const request_messages& messages, const std::vector<std::size_t>& places,
+                     const trace_context& trace, const net_limits& limits) {
+  const auto& all = messages.all;
   const auto trace_bytes = bytes_of_headers(trace);
   // By all messages, so that the partitions' batches together are bounded too.
   const bool is_traced = !trace.empty() && trace_bytes * all.size() <= limits.batch_bytes_max;
   std::vector<message_view> views;
   std::vector<message_spans> times;
+  std::vector<transaction_name> transactions;
   for (const auto place : places) {
     const auto& m = all[place];
+    if (!messages.transactions.empty())
+      transactions.push_back(messages.transactions[place]);
     if (m.has_times())
       times.push_back({static_cast<std::uint32_t>(views.size()), m.delay.value_or(milliseconds{}),
                        m.time_to_live.value_or(milliseconds{}), m.deliver_at.value_or(wall_time{}),
@@ -214,9 +280,10 @@ std::string batch_at(const std::vector<outgoing_message>& all,
         bytes_of_message(m) + trace_bytes <= limits.message_bytes_max)
       views.back().headers.insert(views.back().headers.end(), trace.begin(), trace.end());
   }
-  auto batch = batch_of_messages(views, times);
+  auto batch = transactions.empty() ? batch_of_messages(views, times)
+                                    : batch_of_prepared(views, transactions);
   if (is_traced && batch.size() > limits.batch_bytes_max)
-    return batch_at(all, places, {}, limits);
+    return batch_at(messages, places, {}, limits);
   return batch;
 }
 

@@ -5,11 +5,16 @@
 
 namespace waybill::api {
 
-/// One at least, each within the node's limits. @throws problem
-[[nodiscard]] std::vector<outgoing_message> messages_in(const call& c);
-/// Equal for equal messages, however their request was written. It is kept in logs, so it must
-/// never change.
-[[nodiscard]] std::uint64_t request_digest(const std::vector<outgoing_message>& all);
+struct request_messages {
+  std::vector<outgoing_message> all{};
+  std::vector<transaction_name> transactions{}; ///< one for each message; empty: none is prepared
+};
+
+/// One at least, each within the node's limits. @throws problem, client_error
+[[nodiscard]] request_messages messages_in(const call& c);
+/// Equal for equal messages and transactions, however their request was written. It is kept in
+/// logs, so it must never change.
+[[nodiscard]] std::uint64_t request_digest(const request_messages& messages);
 
 /// A request's W3C trace context, as headers of a message; empty: it has none.
 using trace_context = std::vector<std::pair<std::string_view, std::string_view>>;
@@ -18,7 +23,7 @@ using trace_context = std::vector<std::pair<std::string_view, std::string_view>>
 
 /// The serialised batch of the messages at these places. A message without a trace context of its
 /// own gets `trace`, unless that would break a limit: tracing never makes a publish fail.
-[[nodiscard]] std::string batch_at(const std::vector<outgoing_message>& all,
+[[nodiscard]] std::string batch_at(const request_messages& messages,
                                    const std::vector<std::size_t>& places,
                                    const trace_context& trace, const net_limits& limits);
 

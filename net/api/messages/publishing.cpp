@@ -31,7 +31,7 @@ hash128 scoped_key(const call& c) {
 }
 
 /// Without its `split`.
-frontend::request_to_publish sender_of(const call& c, const std::vector<outgoing_message>& all) {
+frontend::request_to_publish sender_of(const call& c, const request_messages& messages) {
   auto topic = c.name("topic");
   const auto number = c.number("number");
   const bool has_key = c.request().headers.contains("idempotency-key");
@@ -42,7 +42,7 @@ frontend::request_to_publish sender_of(const call& c, const std::vector<outgoing
         "a request takes an Idempotency-Key, or a producer and a number, but not both");
   if (has_key)
     return {std::move(topic), deduplication::by_key, request_producer_of(scoped_key(c)),
-            batch_number{request_digest(all)}};
+            batch_number{request_digest(messages)}};
   if (!number)
     return {std::move(topic), deduplication::none, std::string{request_producer}};
   auto name = c.name("producer");
@@ -53,7 +53,7 @@ frontend::request_to_publish sender_of(const call& c, const std::vector<outgoing
 
 struct parsed_messages {
   std::string topic;
-  std::vector<outgoing_message> all;
+  request_messages content;
   trace_context trace;
   net_limits limits;
 };
@@ -63,8 +63,8 @@ result<std::vector<request_batch>> split(const parsed_messages& messages,
   const auto [count, home] = placement;
   std::vector<request_batch> batches{{home}};
   std::map<std::uint32_t, std::size_t> found{{home, 0}};
-  for (std::size_t position = 0; position < messages.all.size(); ++position) {
-    const auto& m = messages.all[position];
+  for (std::size_t position = 0; position < messages.content.all.size(); ++position) {
+    const auto& m = messages.content.all[position];
     const auto partition =
         m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count));
     if (partition >= count)
@@ -79,7 +79,7 @@ result<std::vector<request_batch>> split(const parsed_messages& messages,
   for (auto& each : batches) {
     if (!each.positions.empty())
       each.bytes =
-          shared_bytes{batch_at(messages.all, each.positions, messages.trace, messages.limits)};
+          shared_bytes{batch_at(messages.content, each.positions, messages.trace, messages.limits)};
     if (each.bytes.size() > messages.limits.batch_bytes_max)
       return failure{ec::batch_too_large,
                      "as a batch the messages have " + std::to_string(each.bytes.size()) +
@@ -144,14 +144,15 @@ reply format_receipts(const publish_summary& request, const frontend::publish_re
 
 void start_publishing(request_limit& limit, const call& c, responder respond) {
   c.by()->require({need::kind::publish, c.name("topic")});
-  auto all = messages_in(c);
-  auto request = sender_of(c, all);
-  publish_summary summary{request.topic, all.size(), note_on(c, all)};
+  auto messages = messages_in(c);
+  auto request = sender_of(c, messages);
+  request.is_prepared = !messages.transactions.empty();
+  publish_summary summary{request.topic, messages.all.size(), note_on(c, messages.all)};
   // A numbered repeat is known by its batch's bytes, and a retry has another span.
   auto trace =
       request.repeats == deduplication::by_number ? trace_context{} : trace_context_of(c.request());
-  request.split = std::bind_front(
-      split, parsed_messages{request.topic, std::move(all), std::move(trace), c.node().bounds.net});
+  request.split = std::bind_front(split, parsed_messages{request.topic, std::move(messages),
+                                                         std::move(trace), c.node().bounds.net});
   c.node().requests->publish(
       c.by()->login(), std::move(request),
       [&edges = *c.node().metrics.edges, summary = std::move(summary),

@@ -2,6 +2,7 @@
 #include "net/api/messages/operations.hpp"
 #include "storage/model/records_codec.hpp"
 
+#include "net/admin/requests.hpp"
 #include "net/api/answers/answers.hpp"
 
 namespace waybill::api {
@@ -16,6 +17,26 @@ milliseconds wait_of(const call& c) {
     throw bad_argument("`wait` must be at most " + to_string(limit_value{most}) +
                        " (http.wait-max): use a shorter wait, and poll again");
   return wait;
+}
+
+std::string take_filter(const call& c) {
+  admin::filter_request request;
+  c.read(admin::filter_arguments(request));
+  return admin::filter_of(request).value_or("");
+}
+
+/// The node cannot know which instance asks, so the client puts that in the group's name. Instances
+/// that shared a name would each get only a part of the messages.
+void read_broadcast(const call& c, frontend::request_to_take& request) {
+  request.is_broadcast = c.flag("broadcast").value_or(false);
+  const auto& group = request.group;
+  if (request.is_broadcast && (group.find('.') == std::string::npos || group.ends_with('.')))
+    throw bad_argument("with `broadcast`, each instance needs a group of its own: name it "
+                       "GROUP.INSTANCE, such as " +
+                       group.substr(0, group.find('.')) + ".web-1");
+  if (c.has("expires") && !request.is_broadcast)
+    throw bad_argument("`expires` goes with `broadcast`; for another group, set it with PATCH");
+  request.expires = c.span("expires").value_or(milliseconds{0});
 }
 
 /// Reads a batch once for all its messages.
@@ -54,7 +75,7 @@ reply format_messages(const std::string& topic, const frontend::take_report& rep
     leased.message.attempt = each.attempt;
     messages.push_back(json_of(leased));
   }
-  return json_of(taken_messages{{std::move(messages)}});
+  return json_of(taken_messages{{std::move(messages)}, report.created});
 }
 
 } // namespace
@@ -75,7 +96,9 @@ void take_messages(request_limit& limit, const call& c, responder respond) {
       .messages_max = c.count("max"),
       .wait = wait_of(c),
       .lease = lease_span(c, "lease"),
-      .has_gone = c.request().from.has_gone};
+      .has_gone = c.request().from.has_gone,
+      .filter = take_filter(c)};
+  read_broadcast(c, request);
   c.node().requests->take(
       login, std::move(request),
       [&node = c.node(), who = login.who, topic = on.topic,

@@ -68,7 +68,7 @@ void add_group_operations(operation_table& table) {
       .add("PATCH /v1/topics/{topic}/groups/{group}", "setGroup",
            "Set a group's delivery settings; creates the group if it does not exist")
       .with_body(admin::set_group_arguments(group))
-      .returns("GroupDetails");
+      .returns("SetGroupAnswer");
   table
       .add("DELETE /v1/topics/{topic}/groups/{group}", "deleteGroup",
            "Delete a group, with its position and its dead letters")
@@ -133,6 +133,7 @@ void add_letter_operations(operation_table& table) {
 void add_browse_operations(operation_table& table) {
   table.tag = "browsing";
   using enum value_type;
+  admin::filter_request filter;
   table
       .add("GET /v1/topics/{topic}/messages", "browseMessages",
            "Browse messages without consuming them")
@@ -152,6 +153,7 @@ void add_browse_operations(operation_table& table) {
                     "Only messages whose body is JSON with this value: /customer/id=17"}
                .list(conditions_max),
            body_max_argument("4096")})
+      .with_query(admin::filter_arguments(filter))
       .paged()
       .returns("BrowseMessagesAnswer");
   table.add("GET /v1/topics/{topic}/traces", "traceKey", "Trace the newest messages with a key")

@@ -1,5 +1,7 @@
-// The operations for logging in, publishing and consuming.
+// The operations for logging in, publishing, consuming and transactions.
 #include "net/api/openapi/operation.hpp"
+
+#include "net/admin/requests.hpp"
 
 namespace waybill::api {
 
@@ -8,6 +10,9 @@ namespace {
 constexpr std::string_view settle_notes =
     "200: all leases were processed. Otherwise the problem has `done` and `lost`; with 409 "
     "lease_lost, each lease is in one of them.";
+constexpr std::string_view decision_notes =
+    "200: every message has this outcome, from this request or an earlier one. Otherwise the "
+    "problem has each result in `items`; 409 already_decided means the opposite outcome.";
 constexpr std::string_view message_list_schema =
     R"({"type": "array", "items": {"$ref": "#/components/schemas/MessageToPublish"}})";
 constexpr std::string_view body_schemas = R"({
@@ -19,7 +24,10 @@ constexpr std::string_view body_schemas = R"({
       "headers": {"oneOf": [{"type": "array", "items": {"$ref": "#/components/schemas/SentHeader"}},
                             {"type": "object", "additionalProperties": {"type": "string"}}]},
       "body": {"type": "string"}, "body_base64": {"type": "string"},
-      "deliver_at": {"type": "string"}, "expires": {"type": "string"}}},
+      "deliver_at": {"type": "string"}, "expires": {"type": "string"},
+      "tag": {"type": "string", "description": "Sets the header `tag`"},
+      "prepare": {"type": "string",
+                  "description": "GROUP/ID of its transaction; all messages have one, or none"}}},
   "SentHeader": {
     "type": "object", "additionalProperties": false, "required": ["name"],
     "properties": {"name": {"type": "string"}, "name_base64": {"type": "string"},
@@ -64,6 +72,8 @@ void add_session_operations(operation_table& table) {
 void add_publish_operations(operation_table& table) {
   table.tag = "messages";
   using enum value_type;
+  std::string tag;
+  std::optional<transaction_name> transaction;
   table
       .add("POST /v1/topics/{topic}/messages", "publishMessages",
            "Publish, and get a receipt for each message")
@@ -88,6 +98,7 @@ void add_publish_operations(operation_table& table) {
            argument{"number", count,
                     "The sequence number of this request; it must increase from request to request"}
                .within({1, INT64_MAX})})
+      .with_query({admin::tag_argument(tag), admin::prepare_argument(transaction)})
       .with_headers(
           {argument{"Idempotency-Key", text,
                     "A retry with this key returns the original receipts, for at least ten minutes"}
@@ -105,11 +116,14 @@ void add_publish_operations(operation_table& table) {
 void add_consume_operations(operation_table& table) {
   table.tag = "messages";
   using enum value_type;
+  admin::filter_request filter;
   const argument lease{"lease", duration,
                        "The duration of the lease from now; by default the group's setting"};
   table
       .add("POST /v1/topics/{topic}/groups/{group}/take", "takeMessages",
            "Receive messages of a group under a lease; creates the group if it does not exist")
+      .with_notes("A new group gets the filter that is given. A group that has another filter "
+                  "refuses the take.")
       .with_query(
           {argument{"max", count, "Maximum number of messages in the response"}
                .within({1, 1'000})
@@ -119,6 +133,14 @@ void add_consume_operations(operation_table& table) {
            lease,
            {"consumer", text,
             "A consumer name to show to operators; by default the user and its address"}})
+      .with_query(admin::filter_arguments(filter))
+      .with_query({{"broadcast", flag,
+                    "The group is one instance's, and is named GROUP.INSTANCE: it starts at the "
+                    "end of the topic, and expires"},
+                   argument{"expires", duration,
+                            "With `broadcast`: a new group is deleted after this long without a "
+                            "take; by default 1h"}
+                       .within({1, UINT64_MAX})})
       .returns("TakenMessages");
   add_settling(table, "ack", "ackLeases",
                "Acknowledge messages: the group never receives them again");
@@ -135,6 +157,31 @@ void add_consume_operations(operation_table& table) {
                "Return unprocessed messages: they are redelivered, and no attempt is counted");
 }
 
+void add_transaction_operations(operation_table& table) {
+  table.tag = "transactions";
+  admin::transactions_request request;
+  std::vector<std::string> receipts;
+  table
+      .add("GET /v1/topics/{topic}/transactions", "listTransactions",
+           "List the undecided messages, by partition and offset")
+      .with_notes("Your own; with the grant `manage`, those of all users.")
+      .with_query(admin::list_transactions_arguments(request))
+      .paged()
+      .returns("ListTransactionsAnswer");
+  const auto add_decision = [&](std::string_view path, std::string_view id,
+                                std::string_view summary) {
+    table.add(path, id, summary)
+        .with_notes(decision_notes)
+        .with_body(admin::decide_arguments(receipts))
+        .returns("TransactionsDecided")
+        .needs_body = true;
+  };
+  add_decision("POST /v1/topics/{topic}/transactions/commit", "commitTransactions",
+               "Commit prepared messages: the groups receive them");
+  add_decision("POST /v1/topics/{topic}/transactions/rollback", "rollBackTransactions",
+               "Roll back prepared messages: no group ever receives them");
+}
+
 } // namespace
 
 json message_body_schemas() { return json::parse(body_schemas); }
@@ -143,6 +190,7 @@ void add_message_operations(operation_table& table) {
   add_session_operations(table);
   add_publish_operations(table);
   add_consume_operations(table);
+  add_transaction_operations(table);
 }
 
 } // namespace waybill::api

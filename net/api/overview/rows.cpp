@@ -18,8 +18,8 @@ bool is_not_confirming(const partition_view& view) {
 shown::staleness staleness_of(const lateness& late) { return {late.is_stale, late.as_of}; }
 
 group_backlog backlog_from(const pictured_group& group) {
-  return {group.name,    group.ready, group.oldest,   group.leased,
-          group.delayed, group.dead,  group.consumers};
+  return {group.name, group.ready,     group.oldest,    group.leased,    group.delayed,
+          group.dead, group.consumers, group.undecided, group.unexamined};
 }
 
 partition_info partition_from(const glance& by, const pictured_topic& topic,
@@ -84,7 +84,8 @@ topic_totals::topic_totals(const glance& by, const pictured_topic& topic) {
   for (const auto& each : topic.groups)
     if (by.sees(topic, each.name)) {
       ++groups;
-      ready = std::max(ready, each.ready);
+      if (each.ready > ready)
+        std::tie(ready, unexamined) = std::tie(each.ready, each.unexamined);
       dead += each.dead;
       oldest = earlier_of({oldest, each.oldest});
       out += each.rates.out;
@@ -92,6 +93,7 @@ topic_totals::topic_totals(const glance& by, const pictured_topic& topic) {
   for (const auto& each : topic.partitions) {
     const auto& view = each.report->view;
     held += view.held;
+    undecided += view.transactions.undecided;
     if (held_bytes && each.report->held_bytes)
       *held_bytes += *each.report->held_bytes;
     else
@@ -148,7 +150,9 @@ json topic_row(const glance& by, const pictured_topic& topic) {
                                   .not_confirming = sum.not_confirming,
                                   .under_replicated = sum.under_replicated,
                                   .late = staleness_of(topic.late),
-                                  .held_bytes = sum.held_bytes});
+                                  .held_bytes = sum.held_bytes,
+                                  .unexamined = sum.unexamined,
+                                  .undecided = sum.undecided});
 }
 
 json group_row(const pictured_topic& topic, const pictured_group& group) {
@@ -162,7 +166,9 @@ json group_row(const pictured_topic& topic, const pictured_group& group) {
                                   shown_rate(group.rates.dead),
                                   empty_in_s,
                                   group.is_held_back,
-                                  staleness_of(topic.late)});
+                                  staleness_of(topic.late),
+                                  group.filtered,
+                                  group.rolled_back});
 }
 
 json partition_row(const glance& by, const pictured_topic& topic,

@@ -16,8 +16,9 @@ struct topic_totals {
   topic_totals(const glance& by, const pictured_topic& topic);
 
   std::uint64_t groups = 0;
-  std::uint64_t ready = 0; ///< of the group that has most
-  std::uint64_t dead = 0, held = 0;
+  std::uint64_t ready = 0;      ///< of the group that has most
+  std::uint64_t unexamined = 0; ///< of that group
+  std::uint64_t dead = 0, held = 0, undecided = 0;
   std::optional<std::uint64_t> held_bytes = 0; ///< none: not known of some partition
   wall_time oldest{};
   double out = 0;
