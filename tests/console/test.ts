@@ -9,6 +9,7 @@ import { Depot } from "./depot";
 import { doors } from "./doors";
 import { failure, picture } from "./failure";
 import { questions } from "./questions";
+import { messageKinds } from "./message_kinds";
 import type { Tests } from "./scene";
 import { openShop } from "./shop";
 import { ways } from "./ways";
@@ -51,7 +52,7 @@ await run(async () => {
   };
   await Promise.all([
     inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts }),
-    inTurn({ ...doors, ...dailyAlone }),
+    inTurn({ ...doors, ...dailyAlone, ...messageKinds }),
   ]);
   await inTurn(failure);
   assert.ok(passed > 0 && failed === 0, `${failed} of ${passed + failed} tests have failed`);

@@ -47,6 +47,7 @@ const screens: Record<ScreenName, FunctionComponent<Names>> = {
   messages: Messages,
   message: deferred("Message"),
   publish: deferred("Publish"),
+  transactions: deferred("Transactions"),
   deadLetters: DeadLetters,
   letters: deferred("Letters"),
   consumers: Consumers,

@@ -15,7 +15,7 @@ import { number, sentence } from "../text/units";
 /** Each with the key that leads there after `g`, and the screens that lie below it. */
 export const sections: { words: string; key: string; screens: [ScreenName, ...ScreenName[]] }[] = [
   { words: "Overview", key: "o", screens: ["overview"] },
-  { words: "Topics", key: "t", screens: ["topics", "topic", "messages", "message", "publish"] },
+  { words: "Topics", key: "t", screens: ["topics", "topic", "messages", "message", "publish", "transactions"] },
   { words: "Groups", key: "g", screens: ["groups", "group"] },
   { words: "Consumers", key: "c", screens: ["consumers"] },
   { words: "Dead letters", key: "d", screens: ["deadLetters", "letters"] },

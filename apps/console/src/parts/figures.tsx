@@ -64,10 +64,34 @@ export function Waited({ row }: { row: Partial<Dated> & { oldest: string | null 
   return <>{span(Math.max(Math.round((until - msOf(row.oldest)) / 1000), 1) * 1000)}</>;
 }
 
+/** Messages that a group's filter has not seen yet may not match. */
+const Lag = ({ row }: { row: { ready: number; unexamined: number } }) => (
+  <>
+    {row.unexamined > 0 && <None>at most </None>}
+    <Count of={row.ready} />
+  </>
+);
+
+/** Nothing while there are none, as on topics without transactions. */
+export const undecidedFigure = ({ topic, undecided }: Schema["GroupRow" | "TopicRow"]) => ({
+  Undecided: undecided > 0 && (
+    <a href={linkTo("transactions", { topic })}>
+      <Count of={undecided} />
+    </a>
+  ),
+});
+
+export const transactionWords = {
+  committed: "committed",
+  undecided: "undecided",
+  "rolled-back": "rolled back",
+  unknown: "decided, outcome unknown",
+};
+
 export const backlogFigures = (row: Schema["GroupRow" | "TopicRow"]) => ({
   Lag: (
     <>
-      <Count of={row.ready} /> <AsOf row={row} />
+      <Lag row={row} /> <AsOf row={row} />
     </>
   ),
   Oldest: <Waited row={row} />,
@@ -80,8 +104,10 @@ export function EmptyIn({ row }: { row: Schema["GroupRow"] }) {
   return row.empty_in_s === 0 ? <None /> : <>{span(row.empty_in_s * 1000)}</>;
 }
 
-export const backlogColumns: Column<Partial<Dated> & { ready: number; oldest: string | null; out_per_s: number }>[] = [
-  { title: "Lag", look: "number", sort: ["waiting", "descending"], cell: (row) => <Count of={row.ready} /> },
+type Backlog = Pick<Schema["GroupRow"], "ready" | "unexamined" | "oldest" | "out_per_s">;
+
+export const backlogColumns: Column<Partial<Dated> & Backlog>[] = [
+  { title: "Lag", look: "number", sort: ["waiting", "descending"], cell: (row) => <Lag row={row} /> },
   { title: "Oldest", look: "number", sort: ["oldest", "descending"], cell: (row) => <Waited row={row} /> },
   { title: "Acked/s", look: "number", sort: ["out", "descending"], cell: (row) => <Rate of={row.out_per_s} /> },
 ];
@@ -191,6 +217,7 @@ export function Advice({ text }: { text: string }) {
 export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
   const [, topic, group] = /([\w.-]+)#\d+(?:, group ([\w.-]+))?/.exec(alarm.subject) ?? [];
   if (!topic) return null;
+  if (alarm.alarm === "transaction-undecided") return <a href={linkTo("transactions", { topic })}>{topic}</a>;
   const screen = !group ? "topic" : alarm.alarm.includes("letters") ? "letters" : "group";
   return <a href={linkTo(screen, { topic, group })}>{group ? `${topic} / ${group}` : topic}</a>;
 }

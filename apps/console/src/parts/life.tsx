@@ -4,7 +4,7 @@ import { linkTo, linkToMessage } from "../data/address";
 import { at, problemOf, send, type Schema } from "../data/api";
 import { useAsked, type Known } from "../data/live";
 import { counted, span } from "../text/units";
-import { Said } from "./figures";
+import { Said, transactionWords } from "./figures";
 import { Card, Notice, When } from "./layout";
 import { Foreign, MessageLink, msOf, None, State, Time, type Tone } from "./text";
 
@@ -14,6 +14,7 @@ const standings: Record<Trace["groups"][number]["now"], [Tone, string]> = {
   ready: ["plain", "ready"],
   out: ["plain", "unacked"],
   delayed: ["warning", "delayed"],
+  undecided: ["warning", "undecided"],
   "dead-letter": ["bad", "dead letter"],
   settled: ["good", "done"],
 };
@@ -112,13 +113,14 @@ export function Proof({ receipt, round }: { receipt: string; round?: number }) {
   }, [receipt, round]);
   return (
     <When known={known}>
-      {({ verdict, detail, replicas }) => (
+      {({ verdict, detail, replicas, transaction }) => (
         <>
           <p class="large">
             <Verdict word={verdict} />
             {verdict === "in-log" &&
               `, on ${counted(replicas.filter((each) => each.verdict === verdict).length, "replica")}`}
           </p>
+          {transaction && <p>Its transaction is {transactionWords[transaction]}.</p>}
           {detail && verdict !== "in-log" && (
             <p>
               <Said text={detail} />

@@ -35,6 +35,9 @@ const fates = [
   "for_others",
   "skipped",
   "dropped_unread",
+  "filtered",
+  "undecided",
+  "rolled_back",
 ] as const;
 
 function GroupEquation({ books }: { books: Row["groups"][number] }) {
@@ -52,7 +55,18 @@ function GroupEquation({ books }: { books: Row["groups"][number] }) {
   );
 }
 
-function Equations({ row: { confirmed, live = 0, dropped = 0, groups, faults } }: { row: Row }) {
+function TransactionEquation({ of }: { of: Schema["TransactionTotals"] }) {
+  const { prepared, undecided, committed, rolled_back, expired } = of;
+  return (
+    <p class="quiet">
+      prepared {number(prepared)} {prepared === undecided + committed + rolled_back + expired ? "=" : "≠"} undecided{" "}
+      {number(undecided)} + committed {number(committed)} + rolled back {number(rolled_back)} + expired{" "}
+      {number(expired)}
+    </p>
+  );
+}
+
+function Equations({ row: { confirmed, live = 0, dropped = 0, transactions, groups, faults } }: { row: Row }) {
   return (
     <>
       {confirmed === undefined ? (
@@ -64,6 +78,7 @@ function Equations({ row: { confirmed, live = 0, dropped = 0, groups, faults } }
           <Bar parts={[live, dropped]} />
         </>
       )}
+      {transactions && transactions.prepared > 0 && <TransactionEquation of={transactions} />}
       {groups.map((books) => (
         <GroupEquation books={books} />
       ))}

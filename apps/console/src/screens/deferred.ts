@@ -3,4 +3,5 @@ export { Books } from "./books";
 export { Letters } from "./letters";
 export { Message } from "./message";
 export { Publish } from "./publish";
+export { Transactions } from "./transactions";
 export { UserDetails, Users } from "./users";

@@ -13,6 +13,7 @@ import {
   NodeLink,
   NotKnown,
   toTopic,
+  undecidedFigure,
 } from "../parts/figures";
 import { charts, History } from "../parts/history";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
@@ -66,6 +67,9 @@ const Whole = ({ row }: { row: Row }) => (
         Consumers: <Count of={row.consumers} />,
         Delayed: <Count of={row.delayed} />,
         "Dead letters": <Dead row={row} />,
+        Filtered: row.filtered > 0 && <Count of={row.filtered} />,
+        ...undecidedFigure(row),
+        "Rolled back": row.rolled_back > 0 && <Count of={row.rolled_back} />,
       }}
     />
     <Diagnosis row={row} />

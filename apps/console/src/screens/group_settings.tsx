@@ -6,12 +6,70 @@ import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
 import { Action, Button, Field, numberIn, useWork, type Entered } from "../parts/forms";
 import { Card, Facts, Trouble, When } from "../parts/layout";
+import { Foreign, State } from "../parts/text";
 import { counted, number, span, sum } from "../text/units";
 
 type Place = Pick<Schema["GroupRow"], "topic" | "group">;
 
+function Trial({ of: { tried, matched, invalid, unwanted } }: { of: Schema["FilterTrial"] }) {
+  return (
+    <State tone={invalid + unwanted > 0 ? "warning" : "good"}>
+      Of the newest {counted(tried, "message")}, the filter matches {number(matched)}.
+      {invalid > 0 && ` It cannot evaluate ${number(invalid)}; such messages become dead letters.`}
+      {unwanted > 0 && ` No group gets ${number(unwanted)} of them.`}
+    </State>
+  );
+}
+
+function ChangeFilter(props: Place & { filter: string; changed: (trial?: Schema["FilterTrial"]) => void }) {
+  const { topic, group } = props;
+  const change = async ({ filter = "" }: Entered) =>
+    props.changed((await send("patch", "/v1/topics/{topic}/groups/{group}", { topic, group }, { filter })).trial);
+  return (
+    <Action
+      label="Set filter"
+      title={`Filter of ${group}`}
+      verb="Set the filter"
+      whyNot={whyNot("manage", { topic })}
+      run={change}
+    >
+      <p>
+        The group skips messages that do not match, and the topic may then delete them. Try the expression under
+        Messages first. An empty field removes the filter.
+      </p>
+      <label class="field">
+        <span>SQL filter</span>
+        <textarea name="filter" rows={3} spellcheck={false} defaultValue={props.filter} />
+      </label>
+    </Action>
+  );
+}
+
+function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPolicy"] }) {
+  const { filter, expires_ms } = policy;
+  return (
+    <Facts
+      of={{
+        "Lease duration": span(policy.lease_ms),
+        Attempts: number(policy.attempts),
+        "Retry delay": `${span(policy.delay_ms)}, times ${policy.factor}, up to ${span(policy.max_delay_ms)}`,
+        Ordering: policy.ordered ? "by key" : "none",
+        Filter: filter ? (
+          <a href={linkTo("messages", { topic, filter })}>
+            <Foreign text={filter} />
+          </a>
+        ) : (
+          "none"
+        ),
+        Expires: expires_ms ? `after ${span(expires_ms)} without a consumer` : "never",
+      }}
+    />
+  );
+}
+
 function Policy({ topic, group }: Place) {
   const [round, setRound] = useState(0);
+  const [trial, setTrial] = useState<Schema["FilterTrial"]>();
   const known = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), { round });
   const change = async ({ attempts, ...rest }: Entered) => {
     await send(
@@ -35,22 +93,21 @@ function Policy({ topic, group }: Place) {
       <Field label="Attempts" name="attempts" type="number" min={0} />
       <Field label="First retry delay" name="delay" placeholder="such as 2s" />
       <Field label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
+      <Field label="Delete the group after this long without a consumer" name="expires" placeholder="1h; 0 is never" />
     </Action>
   );
+  const filterAction = known.data && (
+    <ChangeFilter
+      topic={topic}
+      group={group}
+      filter={known.data.policy.filter}
+      changed={(made) => (setTrial(made), setRound(round + 1))}
+    />
+  );
   return (
-    <Card title="Settings" aside={action}>
-      <When known={known}>
-        {({ policy }) => (
-          <Facts
-            of={{
-              "Lease duration": span(policy.lease_ms),
-              Attempts: number(policy.attempts),
-              "Retry delay": `${span(policy.delay_ms)}, times ${policy.factor}, up to ${span(policy.max_delay_ms)}`,
-              Ordering: policy.ordered ? "by key" : "none",
-            }}
-          />
-        )}
-      </When>
+    <Card title="Settings" aside={[filterAction, action]}>
+      <When known={known}>{({ policy }) => <PolicyFacts topic={topic} policy={policy} />}</When>
+      <p role="status">{trial && trial.tried > 0 && <Trial of={trial} />}</p>
     </Card>
   );
 }

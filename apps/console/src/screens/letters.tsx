@@ -38,6 +38,7 @@ const whys: Record<Reason["why"], string> = {
   disconnected: "consumer disconnected",
   "leader-changed": "leader changed",
   expired: "message expired",
+  filter: "filter could not be evaluated",
 };
 
 const toggled = (all: string[], one: string) =>

@@ -4,7 +4,7 @@ import { go, linkTo, linkToMessage, linkWith, useQuery, type Names } from "../da
 import { at, request, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
 import { Bytes, bytesIn } from "../parts/bytes";
-import { Said, toTopic } from "../parts/figures";
+import { Said, toTopic, transactionWords } from "../parts/figures";
 import { Action, Button, useWork } from "../parts/forms";
 import { Card, Choice, Empty, Facts, Screen, Trouble, When } from "../parts/layout";
 import { Life, Proof, useTrace } from "../parts/life";
@@ -134,6 +134,16 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
           Producer: trace.producer && (
             <>
               <Foreign text={trace.producer} />, batch {trace.batch}, {(trace.place ?? 0) + 1} of {trace.messages}
+            </>
+          ),
+          Transaction: trace.transaction && (
+            <>
+              {transactionWords[trace.transaction]}
+              {trace.transaction_group && (
+                <p>
+                  <Foreign text={trace.transaction_group} /> / <Bytes of={bytesIn(trace, "transaction_id")} />
+                </p>
+              )}
             </>
           ),
           "Redriven from": trace.came_from && <MessageLink id={trace.came_from} />,

@@ -1,16 +1,16 @@
 // Did it arrive, and what was in it? Looking takes nothing from any group.
 import { useEffect, useState } from "preact/hooks";
 import { change, go, linkTo, linkWith, useQuery, type Names } from "../data/address";
-import { at, problemOf, read, type Answered, type Link, type Schema } from "../data/api";
+import { at, problemOf, read, type Answered, type Link, type Problem, type Schema } from "../data/api";
 import { useCell } from "../data/cell";
 import { zone } from "../data/choices";
 import { useAsked, type Known } from "../data/live";
 import { Bytes, bytesIn } from "../parts/bytes";
-import { Said, toTopic } from "../parts/figures";
+import { Said, toTopic, transactionWords } from "../parts/figures";
 import { Button, enteredIn, Field, numberIn } from "../parts/forms";
 import { Empty, Notice, Screen, Trouble, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
-import { MessageLink, None, Size, Time } from "../parts/text";
+import { Foreign, MessageLink, None, Size, State, Time } from "../parts/text";
 import { command } from "../text/foreign";
 import { clock, counted, fromClock, number } from "../text/units";
 
@@ -19,8 +19,19 @@ type Page = Answered<"/v1/topics/{topic}/messages">;
 
 export const pageOfMessages = { limit: 50, body_max: 400 };
 
+const Identity = ({ row: { id, transaction, filter_error } }: { row: Row }) => (
+  <>
+    <MessageLink id={id} /> {transaction && <span class="badge">{transactionWords[transaction]}</span>}
+    {filter_error && (
+      <State tone="warning">
+        <Foreign text={filter_error} />
+      </State>
+    )}
+  </>
+);
+
 export const messageColumns: Column<Row>[] = [
-  { title: "Message", cell: (row) => <MessageLink id={row.id} /> },
+  { title: "Message", cell: (row) => <Identity row={row} /> },
   { title: "Published", cell: (row) => <Time at={row.published} exact /> },
   { title: "Key", cell: (row) => <Bytes of={bytesIn(row, "key")} most={40} /> },
   {
@@ -111,8 +122,24 @@ function Filters() {
       {field("text", "Text in the body")}
       {field("header", "Header", "name=value")}
       {field("json", "JSON value", "/customer/id=17")}
+      {field("filter", "SQL filter", "TAGS = 'paid' AND amount > 100")}
       <Button look="main">Filter</Button>
     </form>
+  );
+}
+
+/** Marks the column that the node's error names. */
+function WrongColumn({ filter, problem }: { filter: string; problem: Problem | undefined }) {
+  const [, column] = /^the filter is wrong at column (\d+)/.exec(problem?.detail ?? "") ?? [];
+  if (!column) return null;
+  const [characters, at] = [[...filter], Number(column) - 1];
+  return (
+    <code>
+      <Foreign text={characters.slice(0, at).join("")} />
+      <mark>
+        <Foreign text={characters.slice(at).join("") || "…"} />
+      </mark>
+    </code>
   );
 }
 
@@ -167,7 +194,7 @@ function Found({ topic, page, filtered }: { topic: string; page: Page; filtered:
 }
 
 export function Messages({ topic }: Names) {
-  const { from, partition, key, text, header, json, after } = useQuery();
+  const { from, partition, key, text, header, json, filter, after } = useQuery();
   const wish = {
     topic,
     from,
@@ -176,6 +203,7 @@ export function Messages({ topic }: Names) {
     text,
     header: header ? [header] : [],
     json: json ? [json] : [],
+    filter,
   };
   const known = useAsked(at("/v1/topics/{topic}/messages", { ...wish, ...pageOfMessages, after }));
   const actions = (
@@ -190,8 +218,9 @@ export function Messages({ topic }: Names) {
     <Screen title="Messages" within={toTopic(topic)} actions={actions}>
       <div class="card">
         <Filters />
+        {filter && <WrongColumn filter={filter} problem={known.problem} />}
         <When known={known}>
-          {(page) => <Found topic={topic} page={page} filtered={Boolean(key ?? text ?? header ?? json)} />}
+          {(page) => <Found topic={topic} page={page} filtered={Boolean(key ?? text ?? header ?? json ?? filter)} />}
         </When>
       </div>
     </Screen>

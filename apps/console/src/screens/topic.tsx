@@ -16,6 +16,7 @@ import {
   NotKnown,
   Rate,
   Said,
+  undecidedFigure,
 } from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { charts, History } from "../parts/history";
@@ -173,6 +174,7 @@ function Whole({ row }: { row: Schema["TopicRow"] }) {
           "Acked/s": <Rate of={row.out_per_s} />,
           "Published/s": <Rate of={row.in_per_s} />,
           "Dead letters": <Count of={row.dead} />,
+          ...undecidedFigure(row),
           "Stored messages": <Count of={row.held_messages} />,
           Size: <StoredBytes row={row} />,
         }}
@@ -212,6 +214,9 @@ export function Topic({ topic }: Names) {
     <>
       <a class="button" href={linkTo("messages", { topic })}>
         Messages
+      </a>
+      <a class="button" href={linkTo("transactions", { topic })}>
+        Transactions
       </a>
       <a class="button" href={linkTo("publish", { topic })}>
         Publish
