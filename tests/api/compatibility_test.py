@@ -20,6 +20,7 @@ from support.programs import free_port
 ORDERS = "/v1/topics/orders"
 BILLING = f"{ORDERS}/groups/billing"
 LETTERS = f"{BILLING}/dead-letters"
+SALES = "/v1/topics/sales"
 PASSWORD = "a password of 27 characters\n"
 WITHOUT_JSON = {"waybill help"}
 
@@ -92,6 +93,43 @@ def messages(r: Recorder) -> None:
     bury(r.api, BILLING, ["declined"] * 3)
     r.api.call("POST", f"{BILLING}/take?wait=20s")
     r.values["dead"] = r.api.items(LETTERS)[0]["id"].rpartition("/")[2]
+
+
+def filters(r: Recorder) -> None:
+    r.api.call("PUT", SALES, body={"keep": "1h"})
+    r.run_all("""
+        publish sales --body text --tag paid --header amount=120
+        group set sales shipping --tag paid,refunded --expires 1d
+        group set sales audit --filter 'amount > 100'
+        group set sales audit --filter 'amount >'
+        group set sales audit --no-filter
+        consume sales --group shipping --tag paid,refunded --max 1
+        consume sales --group shipping --filter 'amount > 100' --max 1
+        browse sales --filter 'amount > 100'""")
+    r.ask(f"POST {SALES}/messages?tag=paid", "text")
+    r.ask_all(f"""
+        PATCH {SALES}/groups/mail {{"tag": ["paid"], "expires": "1d"}}
+        PATCH {SALES}/groups/mail {{"filter": "amount >"}}
+        POST {SALES}/groups/mail/take?tag=paid&wait=20s
+        POST {SALES}/groups/mail/take?filter=amount>100
+        POST {SALES}/groups/cache.web-1/take?broadcast=true&expires=1d
+        GET {SALES}/messages?filter=amount>100""")
+
+
+def transactions(r: Recorder) -> None:
+    r.values["first"] = r.run("publish sales --body text --prepare shop/order-1")[0]["receipt"]
+    r.values["second"] = r.ask(f"POST {SALES}/messages?prepare=shop/order-2", "text")["receipts"][0]
+    r.api.call("POST", f"{SALES}/messages?prepare=shop/order-3", body="text")
+    r.ask(f"GET {SALES}/transactions?group=shop&older=0")
+    r.run_all("""
+        transaction list sales
+        transaction commit {first}
+        transaction rollback {second}
+        transaction commit {second}
+        transaction check sales --group shop --older 0 --once --exec 'echo commit'""")
+    r.ask(f"POST {SALES}/transactions/commit", {"receipts": [r.values["first"]]}, "with a receipt")
+    r.ask(f"POST {SALES}/transactions/rollback", {"receipts": [r.values["second"]]}, "with a receipt")
+    r.ask(f"POST {SALES}/transactions/rollback", {"receipts": [r.values["first"]]}, "with a committed receipt")
 
 
 def views(r: Recorder) -> None:
@@ -300,7 +338,7 @@ def main() -> None:
         consumer = bare_amqp.Connection(amqp_port)
         consumer.declare("jobs")
         consumer.subscribe()
-        for cases in (topics, messages, views, backups, removals, users, definitions, databases, tools):
+        for cases in (topics, messages, views, backups, removals, users, definitions, databases, filters, transactions, tools):
             cases(r)
         consumer.close()
         lost_messages(r, s)

@@ -25,7 +25,7 @@ class Recorder:
         kind = title.startswith("waybill")
         is_first_error = error and not any(any(each["status"].values()) for name, each in self.entries.items()
                                            if name.startswith("waybill") == kind)
-        if error and (is_first_error or "outcome" in error or "lost" in error):
+        if error and (is_first_error or error.keys() & {"outcome", "lost", "items"}):
             add_shape(entry, error, "$error")
         for each in objects:
             add_shape(entry, each)
