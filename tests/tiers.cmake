@@ -11,6 +11,7 @@ set(WAYBILL_QUICK_TESTS
   small_rules_test producers_rules_test replication_rules_test log_rules_test link_rules_test
   ledger_rules_test delivery_rules_test delivery_model_test transfers_rules_test
   replicated_state_test history_rules_test access_rules_test coordination_rules_test amqp_rules_test
+  filter_rules_test
   # Storage
   nouns_test store_test segments_test fault_env_test storage_faults_test
   # Actors

@@ -53,5 +53,6 @@ waybill_long_run(backup_s3 HOURS 1 PROGRAMS waybilld waybill
 waybill_long_run(backup_fuzz HOURS 1 COMMAND ${tests}/backup/fuzz/run 1800)
 waybill_long_run(threads HOURS 2 PROGRAMS waybill COMMAND ${tests}/long/threads ${apps})
 waybill_long_run(fuzz HOURS 2 COMMAND ${tests}/amqp/fuzz/run 3600)
+waybill_long_run(filter_fuzz HOURS 1 COMMAND ${tests}/filter/fuzz/run 900)
 waybill_long_run(restore_speed HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/restore_speed.py --bin ${apps})
