@@ -25,6 +25,8 @@ void check_policy(const policy_change& change) {
     refuse("the backoff factor must be 1 or more");
   if (change.jitter && !(*change.jitter >= 0 && *change.jitter <= 1))
     refuse("the jitter must be a fraction from 0 to 1");
+  if (change.expires && change.expires->count() < 0)
+    refuse("a group's expiry must be 0 (never) or more");
 }
 
 /// The contract reads negative values as "unchanged", so such a mistake would pass in silence.
@@ -120,13 +122,30 @@ purged admin_api::purge_topic(const std::string& topic, std::uint32_t partition,
 // ---- Groups -------------------------------------------------------------------------------------
 
 std::vector<group_info> admin_api::list_groups(const std::string& topic) {
-  return ask(*this, model::list_groups_request{topic});
+  auto groups = ask(*this, model::list_groups_request{topic});
+  for (auto& each : groups) { // an older node tells neither
+    each.policy.filter = each.policy.filter.value_or("");
+    each.policy.expires = each.policy.expires.value_or(milliseconds{0});
+  }
+  return groups;
 }
 
 void admin_api::set_group(const std::string& topic, const std::string& group,
                           const policy_change& change) {
   check_policy(change);
-  ask(*this, model::set_group_request{topic, group, change});
+  if (change.filter || change.expires)
+    ask(*this, model::configure_group_request{topic, group, change});
+  else
+    ask(*this, model::set_group_request{topic, group, change});
+}
+
+void admin_api::ensure_group(const std::string& topic, const std::string& group,
+                             const policy_change& change) {
+  if (!change.filter)
+    return set_group(topic, group, change);
+  check_policy(change);
+  ask(*this, model::configure_group_request{
+                 .topic = topic, .group = group, .policy = change, .keep_filter = true});
 }
 
 void admin_api::saw_dropped(const std::string& topic, const std::string& group) {

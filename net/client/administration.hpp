@@ -101,7 +101,7 @@ public:
                                                    std::span<const message_offset> offsets);
   /// Commits or rolls back prepared messages, of any topics. The first decision about a message
   /// wins, and repeating it succeeds. A receipt with the outcome `unknown` is left as it is.
-  /// @returns a result for each, in their order, and throws nothing. `already_decided`: the
+  /// @returns a result for each, in their order: refusals are not thrown. `already_decided`: the
   /// opposite holds. `too_old_to_know`: the outcome is forgotten. If `retry_can_help`, the decision
   /// may or may not hold: repeat it
   [[nodiscard]] std::vector<result<void>> decide(std::span<const receipt_decision> decisions);

@@ -5,6 +5,7 @@
 #include "storage/format.capnp.h"
 #include "storage/model/assert.hpp"
 
+#include <capnp/any.h>
 #include <capnp/serialize.h>
 #include <kj/debug.h>
 #include <kj/exception.h>
@@ -31,17 +32,31 @@ std::string copy_of(capnp::Data::Reader data) {
   return {reinterpret_cast<const char*>(data.begin()), data.size()};
 }
 
+/// Calls `visit` with the name and the value of each header that is sent.
+template <class Visit>
+void for_each_header(const outgoing_message& m, Visit visit) {
+  static const std::string tag_name{tag_header};
+  for (const auto& [name, value] : m.headers)
+    if (m.tag.empty() || name != tag_name)
+      visit(name, value);
+  if (!m.tag.empty())
+    visit(tag_name, m.tag);
+}
+
 void write_message(format::Message::Builder to, const outgoing_message& from) {
   if (!from.key.empty())
     to.setKey(bytes_in(from.key));
-  if (!from.headers.empty()) {
-    auto list = to.initHeaders(static_cast<unsigned>(from.headers.size()));
-    for (unsigned i = 0; i < list.size(); ++i) {
-      const auto& [name, value] = from.headers[i];
-      list[i].setName(capnp::Text::Reader(name.c_str(), name.size()));
+  unsigned count = 0;
+  for_each_header(from, [&count](const std::string&, const std::string&) { ++count; });
+  if (count > 0) {
+    auto list = to.initHeaders(count);
+    unsigned next = 0;
+    for_each_header(from, [&](const std::string& name, const std::string& value) {
+      auto header = list[next++];
+      header.setName(capnp::Text::Reader(name.c_str(), name.size()));
       if (!value.empty())
-        list[i].setValue(bytes_in(value));
-    }
+        header.setValue(bytes_in(value));
+    });
   }
   if (!from.body.empty())
     to.setBody(bytes_in(from.body));
@@ -151,19 +166,25 @@ result<std::vector<read_message>> read_plain(kj::ArrayPtr<const kj::byte> batch,
 
 std::size_t bytes_of(const outgoing_message& m) {
   auto bytes = m.key.size() + m.body.size();
-  for (const auto& [name, value] : m.headers)
+  for_each_header(m, [&bytes](const std::string& name, const std::string& value) {
     bytes += name.size() + value.size();
+  });
   return bytes;
 }
 
 std::size_t words_of(const outgoing_message& m) {
   // A Message is three pointers; a list of structs has a tag; a Text ends with a zero.
   auto words = 3 + words_for(m.key.size()) + words_for(m.body.size());
-  if (!m.headers.empty())
+  if (!m.headers.empty() || !m.tag.empty())
     words += words_of_tag;
-  for (const auto& [name, value] : m.headers)
+  for_each_header(m, [&words](const std::string& name, const std::string& value) {
     words += 2 + words_for(name.size() + 1) + words_for(value.size());
+  });
   return m.has_times() ? words + words_of_times + words_of_tag : words;
+}
+
+std::size_t words_of(const transaction_name& name) {
+  return 2 + words_for(name.group.size() + 1) + words_for(name.id.size() + 1);
 }
 
 std::size_t encoded_bytes(const outgoing_batch& b) {
@@ -177,7 +198,10 @@ void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into) {
   const auto words = into.size() / word_bytes;
   auto flat = kj::arrayPtr(reinterpret_cast<capnp::word*>(into.begin()), words);
   capnp::FlatMessageBuilder builder{flat.slice(1, words)};
-  auto batch = builder.initRoot<format::Batch>();
+  // A plain batch has no pointer to transactions: it may repeat the bytes of an older release.
+  auto batch = builder.getRoot<capnp::AnyPointer>()
+                   .initAsAnyStruct(0, b.transactions.empty() ? 2 : 3)
+                   .as<format::Batch>();
   auto list = batch.initMessages(static_cast<unsigned>(messages.size()));
   for (unsigned i = 0; i < list.size(); ++i)
     write_message(list[i], messages[i].message);
@@ -186,6 +210,14 @@ void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into) {
     for (unsigned i = 0, next = 0; next < timed; ++i)
       if (messages[i].message.has_times())
         write_times(times[next++], i, messages[i].message);
+  }
+  if (!b.transactions.empty()) {
+    auto names = batch.initTransactions(list.size());
+    for (unsigned i = 0; i < names.size(); ++i) {
+      const auto& [group, id] = b.transactions[i];
+      names[i].setGroup(capnp::Text::Reader(group.c_str(), group.size()));
+      names[i].setId(capnp::Text::Reader(id.c_str(), id.size()));
+    }
   }
   builder.requireFilled();
   // The table of segments: one of them (its count less one is 0), and its size in words.

@@ -31,6 +31,8 @@ struct pending_message {
 struct outgoing_batch {
   std::uint32_t partition = 0;
   std::vector<pending_message> messages;
+  /// Of a prepared batch, one for each message; else empty.
+  std::vector<transaction_name> transactions;
   batch_done done;               ///< of a batch that the caller numbered
   bool is_numbered = false;      ///< by the caller
   std::size_t message_bytes = 0; ///< key, headers, body: counted against `waiting_bytes_max`
@@ -60,6 +62,9 @@ struct outgoing_batch {
 [[nodiscard]] std::size_t words_of(const outgoing_message& m);
 /// Segment table, root, two pointers to lists, the tag of the messages' list.
 inline constexpr std::size_t empty_batch_words = 5;
+/// Words that a prepared message adds for its name, and those that the list of names adds.
+[[nodiscard]] std::size_t words_of(const transaction_name& name);
+inline constexpr std::size_t empty_names_words = 2;
 /// The size of the batch as one flat array of one segment.
 [[nodiscard]] std::size_t encoded_bytes(const outgoing_batch& b);
 /// Writes that array. @pre `into` has its size, holds zeros, and is aligned to a word

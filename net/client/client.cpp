@@ -2,6 +2,7 @@
 #include "net/client/client_impl.hpp"
 #include "net/client/producer_impl.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace waybill {
@@ -44,9 +45,24 @@ consumer client::subscribe(const std::string& topic, const std::string& group,
       consumer::impl::open(impl_->core, impl_->line, topic, group, std::move(options))};
 }
 
+std::string broadcast_group(const std::string& group, const std::string& instance) {
+  auto name = instance;
+  if (name.empty()) {
+    name = client_parts::host_name();
+    std::ranges::replace_if(
+        name,
+        [](char c) {
+          return !is_valid_name(std::string{'a', c});
+        },
+        '-');
+  }
+  return group + "." + name;
+}
+
 void client::stop() {
   const std::lock_guard lock{impl_->mutex};
   impl_->is_stopped = true;
+  impl_->stopped.notify_all();
   for (const auto& each : impl_->consuming)
     each->interrupt();
 }

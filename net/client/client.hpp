@@ -9,6 +9,7 @@
 #include "net/client/client_options.hpp"
 #include "net/client/users.hpp"
 #include "storage/model/error.hpp"
+#include "storage/model/filter_verdict.hpp"
 #include "storage/model/types.hpp"
 
 #include <chrono>
@@ -158,8 +159,10 @@ public:
 
   /// As `send`, but no group gets the message before its receipt is committed, and no timeout
   /// decides: run `client::check_back` too. The message must have no times. For a `decision_error`
-  /// the producer keeps undecided messages, the newest 10,000 within `waiting_bytes_max`.
-  /// @param name has a group and an id of 1 to 128 bytes each
+  /// the producer keeps those of its newest 10,000 prepared messages that are undecided, within
+  /// `waiting_bytes_max`.
+  /// @param name has a group and an id, each 1 to 128 bytes of UTF-8 without control characters;
+  /// the group has no slash
   receipt prepare(transaction_name name, outgoing_message m);
   std::future<receipt> prepare_async(transaction_name name, outgoing_message m);
   /// `done` gets the message, so the producer does not keep it.
@@ -218,7 +221,7 @@ public:
     return std::nullopt;
   }
   /// The header `tag`; empty: none.
-  [[nodiscard]] std::string_view tag() const noexcept { return header("tag").value_or(""); }
+  [[nodiscard]] std::string_view tag() const noexcept { return header(tag_header).value_or(""); }
   [[nodiscard]] const std::string& body() const noexcept { return body_; }
   [[nodiscard]] std::uint32_t attempt() const noexcept { return attempt_; } ///< 1: the first
   /// True if no consumer of the group can have had the message. A first attempt may lack this: the

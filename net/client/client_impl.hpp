@@ -1,10 +1,11 @@
-// A client's inside: the thread that it shares with its producers and consumers, and the `consume`
+// A client's inside: the thread that it shares with its producers and consumers, and the
 // calls that `stop` must reach.
 #pragma once
 
 #include "net/client/consumer_impl.hpp"
 #include "net/client/core.hpp"
 
+#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -17,6 +18,7 @@ struct client::impl {
   std::mutex mutex;
   std::set<std::shared_ptr<consumer::impl>> consuming; ///< under the mutex
   bool is_stopped = false;                             ///< under the mutex; never reset
+  std::condition_variable stopped;
 };
 
 } // namespace waybill

@@ -16,6 +16,7 @@ using client_parts::steady_clock;
 namespace {
 
 constexpr std::chrono::hours for_ever{24 * 365};
+constexpr std::chrono::hours broadcast_expires{1};
 
 consume_options sane(consume_options o) {
   if (o.name.empty())
@@ -23,7 +24,19 @@ consume_options sane(consume_options o) {
   o.credit_messages = std::max(o.credit_messages, 1u);
   o.credit_bytes = std::max<std::size_t>(o.credit_bytes, 1);
   o.threads = std::max(o.threads, 1u);
+  if (o.broadcast && !o.expires)
+    o.expires = broadcast_expires;
   return o;
+}
+
+void check_consume_options(const consume_options& o) {
+  const auto refuse = [](const char* why) { throw client_error{{ec::bad_argument, why}}; };
+  if (o.on_request && o.exclusive)
+    refuse("a consumer on request cannot be exclusive: set one of the two");
+  if (!o.instance.empty() && !o.broadcast)
+    refuse("only a broadcast has instances: set `broadcast` too");
+  if (o.expires && o.expires->count() < 0)
+    refuse("a group's expiry must be 0 (never) or more");
 }
 
 } // namespace
@@ -74,10 +87,10 @@ consumer::impl::open(std::shared_ptr<core> owner, std::shared_ptr<lifeline> line
                      const std::string& topic, const std::string& group, consume_options options,
                      const std::function<void(std::shared_ptr<impl>)>& begun) {
   owner->must_not_be_on_loop("subscribing");
-  if (options.on_request && options.exclusive)
-    throw client_error{
-        {ec::bad_argument, "a consumer on request cannot be exclusive: set one of the two"}};
-  auto made = std::make_shared<impl>(owner, std::move(line), topic, group, std::move(options));
+  check_consume_options(options);
+  auto name = options.broadcast ? broadcast_group(group, options.instance) : group;
+  auto made =
+      std::make_shared<impl>(owner, std::move(line), topic, std::move(name), std::move(options));
   if (begun)
     begun(made);
   const auto until = steady_clock::now() + owner->options.call_timeout;

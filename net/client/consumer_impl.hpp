@@ -157,6 +157,9 @@ private:
 
   // consumer_subscription.cpp: the loop
   void subscribe_now();
+  template <class Request>
+  void send_subscription(Request request, client_parts::link& net);
+  void group_created(const std::vector<std::uint32_t>& partitions);
   void subscribe_later();
   void subscribed(wire::SubscribeOutcome::Reader outcome);
   void subscription_refused(const failure& why, bool retry);

@@ -24,6 +24,14 @@ std::size_t bytes_of(const client_parts::read_message& m) {
   return bytes;
 }
 
+std::vector<std::uint32_t> created_in(wire::SubscribeOutcome::Reader outcome) {
+  std::vector<std::uint32_t> partitions;
+  if (outcome.isOk())
+    for (const auto each : outcome.getOk().getCreated())
+      partitions.push_back(each);
+  return partitions;
+}
+
 wire_failure unknown_answer() {
   return {{ec::internal, "the node sent a type of response that this library does not know"},
           false};
@@ -53,6 +61,12 @@ public:
   kj::Promise<void> leasesEnded(LeasesEndedContext context) override {
     if (const auto self = owner_.lock())
       self->leases_ended(generation_, context.getParams().getPartition());
+    return kj::READY_NOW;
+  }
+
+  kj::Promise<void> groupCreated(GroupCreatedContext context) override {
+    if (const auto self = owner_.lock())
+      self->group_created({context.getParams().getPartition()});
     return kj::READY_NOW;
   }
 
@@ -111,6 +125,18 @@ void consumer::impl::subscribe_now() {
   if (!net || is_finished_)
     return;
   subscription_gone();
+  if (options_.filter.empty() && !options_.expires) // a broadcast always has an expiry
+    return send_subscription(net->session().subscribeRequest(), *net);
+  auto request = net->session().subscribeWithRequest();
+  request.setFilter(capnp::Text::Reader{options_.filter.c_str(), options_.filter.size()});
+  request.setBroadcast(options_.broadcast);
+  request.setExpiresMs(
+      static_cast<std::uint64_t>(options_.expires.value_or(milliseconds{0}).count()));
+  send_subscription(kj::mv(request), *net);
+}
+
+template <class Request>
+void consumer::impl::send_subscription(Request request, client_parts::link& net) {
   std::uint64_t generation = 0;
   std::uint32_t credit = 0;
   {
@@ -120,7 +146,6 @@ void consumer::impl::subscribe_now() {
     generation = generation_;
     credit = told_credit_ = pace_.asked();
   }
-  auto request = net->session().subscribeRequest();
   request.setTopic(topic_);
   request.setGroup(group_);
   request.setConsumer(options_.name);
@@ -133,19 +158,40 @@ void consumer::impl::subscribe_now() {
   is_asking_ = true;
   told_lost_ = false;
   const auto id = ++asked_;
-  net->tasks().add(net->timer()
-                       .timeoutAfter(client_parts::to_kj(subscribe_timeout), request.send())
-                       .then(
-                           [self = shared_from_this(), id](auto&& response) {
-                             if (auto* heard = self->over())
-                               heard->heard();
-                             if (id == self->asked_ && !self->is_finished_)
-                               self->subscribed(response.getOutcome());
-                           },
-                           [self = shared_from_this(), id](kj::Exception&& e) {
-                             if (id == self->asked_ && !self->is_finished_ && self->over())
-                               self->subscription_refused(client_parts::to_failure(e), true);
-                           }));
+  net.tasks().add(net.timer()
+                      .timeoutAfter(client_parts::to_kj(subscribe_timeout), request.send())
+                      .then(
+                          [self = shared_from_this(), id](auto&& response) {
+                            if (auto* heard = self->over())
+                              heard->heard();
+                            self->group_created(created_in(response.getOutcome()));
+                            if (id == self->asked_ && !self->is_finished_)
+                              self->subscribed(response.getOutcome());
+                          },
+                          [self = shared_from_this(), id](kj::Exception&& e) {
+                            const auto why = client_parts::to_failure(e);
+                            if (id == self->asked_ && !self->is_finished_ && self->over())
+                              self->subscription_refused(why, why.code != ec::version_unsupported);
+                          }));
+}
+
+/// Also for a subscription that has ended since: the next one finds the group, and tells nothing.
+void consumer::impl::group_created(const std::vector<std::uint32_t>& partitions) {
+  if (partitions.empty() || is_finished_)
+    return;
+  if (!options_.group_created) {
+    if (partitions_ > 0 && is_asking_) // this consumer has been subscribed before
+      core_->log("group '" + group_ + "' of '" + topic_ +
+                 "' had expired or was deleted, and is created anew: it may have missed messages");
+    return;
+  }
+  try {
+    options_.group_created(partitions);
+  } catch (const std::exception& e) {
+    core_->log(std::string{"a callback of the program threw: "} + e.what());
+  } catch (...) {
+    core_->log("a callback of the program threw");
+  }
 }
 
 void consumer::impl::subscribe_later() {

@@ -240,12 +240,14 @@ kj::Duration to_kj(steady_clock::duration span) {
   return std::max<std::int64_t>(ns, 0) * kj::NANOSECONDS;
 }
 
-std::string process_name() {
+std::string host_name() {
   char host[256] = {};
   if (::gethostname(host, sizeof host - 1) != 0)
     host[0] = '\0';
-  return std::string{host[0] ? host : "host"} + "-" + std::to_string(::getpid());
+  return host[0] ? host : "host";
 }
+
+std::string process_name() { return host_name() + "-" + std::to_string(::getpid()); }
 
 std::string span_text(steady_clock::duration span) {
   const auto ms = std::chrono::round<milliseconds>(span).count();

@@ -123,6 +123,7 @@ private:
 };
 
 [[nodiscard]] kj::Duration to_kj(steady_clock::duration span);
+[[nodiscard]] std::string host_name();
 /// The host's name and the process id.
 [[nodiscard]] std::string process_name();
 /// For people: `30 s`, `250 ms`.

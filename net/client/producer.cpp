@@ -299,23 +299,46 @@ std::optional<failure> never_delivered(const outgoing_message& m) {
   return std::nullopt;
 }
 
+/// Likewise for a message that the node would not prepare.
+std::optional<failure> never_prepared(const transaction_name& name, const outgoing_message& m) {
+  if (m.has_times())
+    return failure{ec::bad_argument, "a prepared message cannot have a delay or an expiry"};
+  if (const auto why = objection_to(name))
+    return failure{ec::bad_argument, *why};
+  return std::nullopt;
+}
+
 } // namespace
 
-void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how) {
-  const auto bytes = client_parts::bytes_of(m);
-  const auto words = client_parts::words_of(m);
-  const auto wait = wait_of(m.deliver_at, m.delay);
-  std::unique_lock lock{mutex_};
+/// Checks a message, and waits for room.
+std::optional<failure> producer::impl::admit(std::unique_lock<std::mutex>& lock,
+                                             const outgoing_message& m, std::size_t bytes,
+                                             const transaction_name* name) {
   auto why = objection(m, bytes);
-  if (!why &&
-      m.has_times()) // numbered batches skip this check: they may be repeats, so the node decides
+  if (!why && name)
+    why = never_prepared(*name, m);
+  // Numbered batches skip this check: they may be repeats, so the node decides.
+  if (!why && m.has_times())
     why = never_delivered(m);
   if (!why && numbering_ == numbering::callers)
     why = failure{ec::bad_argument, "this producer's batches are numbered by its caller: "
                                     "use another producer for messages without a number"};
-  if (!why)
-    why = wait_for_room(lock, bytes, 1);
-  if (why) {
+  if (why)
+    return why;
+  if (name && !core_->on_loop()) // decisions never block, so prepares must not outrun them
+    changed_.wait(lock, [this] {
+      return waiting_decisions_ <= options_.waiting_messages_max || closed_failure();
+    });
+  return wait_for_room(lock, bytes, 1);
+}
+
+void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how,
+                            transaction_name* name) {
+  const auto bytes = client_parts::bytes_of(m);
+  const auto words = client_parts::words_of(m) + (name ? client_parts::words_of(*name) : 0);
+  const auto wait = wait_of(m.deliver_at, m.delay);
+  std::unique_lock lock{mutex_};
+  if (auto why = admit(lock, m, bytes, name)) {
     lock.unlock();
     refuse(std::move(m), std::move(done), std::move(*why));
     return;
@@ -327,15 +350,18 @@ void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how
   const auto count_max = std::min(options_.batch_messages_max, limits_.batch_messages_max);
   bool is_news = false;
   if (l->open && ((l->open->words + words) * sizeof(capnp::word) > bytes_max ||
-                  !l->open->waits.admits(wait))) {
+                  !l->open->waits.admits(wait) || l->open->transactions.empty() != !name)) {
     seal(partition);
     is_news = true;
   }
   if (!l->open) {
     l->open = start_batch(partition);
+    l->open->words += name ? client_parts::empty_names_words : 0;
     is_news = true; // the new batch has to linger
   }
   l->open->waits.add(wait);
+  if (name)
+    l->open->transactions.push_back(std::move(*name));
   put(l->open, std::move(m), std::move(done), bytes, words);
   if (how == haste::no_lingering && !std::exchange(l->in_a_hurry, true))
     is_news = true;
@@ -345,22 +371,6 @@ void producer::impl::submit(outgoing_message&& m, message_done&& done, haste how
   }
   if (is_news)
     touch(partition);
-}
-
-std::future<receipt> producer::impl::submit(outgoing_message m, haste how) {
-  auto promised = std::make_shared<std::promise<receipt>>();
-  auto future = promised->get_future();
-  submit(
-      std::move(m),
-      [promised](result<receipt> outcome, outgoing_message sent) {
-        if (outcome)
-          promised->set_value(*std::move(outcome));
-        else
-          promised->set_exception(
-              std::make_exception_ptr(unconfirmed_error{outcome.error(), std::move(sent)}));
-      },
-      how);
-  return future;
 }
 
 std::optional<failure>

@@ -23,11 +23,14 @@
 // until the opening is answered. Then all unconfirmed batches go again over the new way: an
 // ordinary repeat, whichever copy arrives first. When a way is lost, its partitions go on over the
 // client's connection.
+//
+// Decisions about prepared messages have no numbers: the node treats a repeat like the first.
 #pragma once
 
 #include "net/client/batch.hpp"
 #include "net/client/client.hpp"
 #include "net/client/core.hpp"
+#include "net/client/kept_messages.hpp"
 #include "net/client/link.hpp"
 #include "net/client/waiting.hpp"
 
@@ -54,8 +57,14 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
                                     const std::string& topic, producer_options options);
 
   // ---- callers --------------------------------------------------------------------------------
-  void submit(outgoing_message&& m, client_parts::message_done&& done, haste how);
-  std::future<receipt> submit(outgoing_message m, haste how);
+  /// @param name if given, the message is prepared, and the name is moved from
+  void submit(outgoing_message&& m, client_parts::message_done&& done, haste how,
+              transaction_name* name = nullptr);
+  std::future<receipt> submit(outgoing_message m, haste how, transaction_name* name = nullptr);
+  /// Gets the message too, if it was kept.
+  using decision_done = std::function<void(result<void>, std::optional<outgoing_message>)>;
+  void decide(const receipt& prepared, transaction_outcome outcome, decision_done done);
+  std::future<void> decide(const receipt& prepared, transaction_outcome outcome);
   void must_not_block(const char* call) const { core_->must_not_be_on_loop(call); }
   void submit_numbered(std::uint32_t partition, batch_number number,
                        std::vector<outgoing_message> messages, client_parts::batch_done done);
@@ -77,7 +86,7 @@ private:
     void session_up() override;
     void session_down(const failure& why) override;
     void refused(const failure& why) override;
-    [[nodiscard]] bool is_waiting() const override { return calls > 0; }
+    [[nodiscard]] bool is_waiting() const override { return calls > 0 || decision_calls > 0; }
     [[nodiscard]] bool is_up() const { return net && net->is_up(); }
     void heard() const {
       if (net)
@@ -86,8 +95,9 @@ private:
     std::weak_ptr<impl> owner;
     client_parts::link* net; ///< null: the way was given up
     std::size_t calls = 0;   ///< batches without an answer
-    std::string address{};   ///< of a single node
-    bool is_older = false;   ///< this session's node lacks `openProducerWithin`
+    std::size_t decision_calls = 0;
+    std::string address{}; ///< of a single node
+    bool is_older = false; ///< this session's node lacks `openProducerWithin`
   };
   using way_handle = std::shared_ptr<way>;
 
@@ -147,11 +157,27 @@ private:
     std::map<std::uint32_t, batch_number> lanes{};
     std::uint64_t id = 0;
   };
+  struct pending_decision {
+    receipt prepared;
+    transaction_outcome outcome;
+    decision_done done;
+    steady_time deadline;
+    std::uint64_t round; ///< of `flush`
+  };
+  using decision_list = std::vector<pending_decision>;
+  struct decision_lane {                         ///< one partition's, while it has decisions
+    std::deque<pending_decision> waiting;        ///< by deadline
+    std::map<std::uint64_t, decision_list> sent; ///< by call
+    steady_time retry_at{};                      ///< nothing is sent before
+    std::optional<failure> trouble;              ///< of the last call
+  };
   enum class remnants { go, stay };
   enum class numbering { undecided, ours, callers };
 
   // producer.cpp: callers, under the lock
   std::optional<failure> objection(const outgoing_message& m, std::size_t bytes) const;
+  std::optional<failure> admit(std::unique_lock<std::mutex>& lock, const outgoing_message& m,
+                               std::size_t bytes, const transaction_name* name);
   std::optional<failure> numbered_objection(std::uint32_t partition, batch_number number,
                                             const std::vector<outgoing_message>& messages,
                                             std::size_t& bytes, std::size_t& words) const;
@@ -180,6 +206,8 @@ private:
   void expire(std::uint32_t partition, steady_time now);
   void send_all(steady_time now);
   void send(lane& l, std::size_t at, steady_time now);
+  template <class Request>
+  void call_with_batch(Request request, const batch_handle& b, std::size_t size);
   void number(lane& l, std::size_t at);
   void answered(const batch_handle& b, std::uint64_t send_id, wire::PublishOutcome::Reader outcome);
   void turned_down(const batch_handle& b, const failure& why, bool retry);
@@ -195,6 +223,21 @@ private:
   static std::optional<std::size_t> place_of(const lane& l, const batch_handle& b);
   [[nodiscard]] failure expired_failure(const client_parts::outgoing_batch& b) const;
   [[nodiscard]] steady_time next_wake(steady_time linger_due, steady_time now) const;
+
+  // producer_decisions.cpp: the loop
+  [[nodiscard]] std::optional<failure> decision_objection(const receipt& prepared) const;
+  void collect_decisions();
+  void pump_all_decisions();
+  void pump_decisions(std::uint32_t partition);
+  void expire_decisions(std::uint32_t partition, steady_time now);
+  [[nodiscard]] bool send_decisions(std::uint32_t partition, steady_time now);
+  void call_decide(std::uint32_t partition, const way_handle& over, steady_time now);
+  [[nodiscard]] decision_list take_sent(std::uint32_t partition, std::uint64_t call);
+  void decisions_answered(decision_list sent, const way_handle& over,
+                          wire::DecideOutcome::Reader outcome);
+  void decisions_failed(decision_list sent, const failure& why);
+  void settle_decisions(decision_list some, const result<void>& outcome);
+  void end_decisions(const failure& why);
 
   // producer_ways.cpp: the loop
   void join(client_parts::link& net);
@@ -258,6 +301,7 @@ private:
   const wire::Naming naming_;
   producer_options options_;
   const std::uint64_t instance_;
+  client_parts::kept_messages kept_{options_.waiting_bytes_max};
 
   std::mutex numbered_; ///< of `submit_numbered`; taken before `mutex_`
   mutable std::mutex mutex_;
@@ -275,7 +319,10 @@ private:
   std::size_t waiting_bytes_ = 0;
   std::size_t waiting_messages_ = 0;
   std::uint64_t round_ = 0;
-  std::map<std::uint64_t, std::size_t> unsettled_; ///< batches, by round
+  std::map<std::uint64_t, std::size_t> unsettled_; ///< batches and decisions, by round
+  decision_list new_decisions_;                    ///< to be taken over by the loop
+  std::size_t waiting_decisions_ = 0;              ///< not settled yet
+  bool takes_decisions_ = true; ///< also while closing: a confirm's callback may decide
   bool is_closing_ = false;
   std::optional<failure> final_; ///< nothing can be sent any more
   client_parts::node_limits limits_;
@@ -304,7 +351,10 @@ private:
   bool is_finding_ = false;                  ///< at this moment
   steady_time find_at_{};                    ///< not before
   milliseconds find_pause_{0};
+  std::map<std::uint32_t, decision_lane> decision_lanes_;
+  std::optional<std::uint64_t> confirming_round_; ///< of the batch whose callbacks are running
   std::unique_ptr<client_parts::waker> waker_;
+  std::unique_ptr<client_parts::waker> decision_waker_;
   std::optional<batch_compressor> compressor_; ///< made for the first batch that needs it
 };
 

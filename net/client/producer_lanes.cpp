@@ -240,7 +240,17 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   ++b->open_ends;
   ++l.over->calls;
   const auto size = b->compressed ? b->compressed->size() : client_parts::encoded_bytes(*b);
-  auto request = l.holder->publishRequest(capnp::MessageSize{size / sizeof(capnp::word) + 32, 1});
+  const capnp::MessageSize hint{size / sizeof(capnp::word) + 32, 1};
+  *l.over->net->load() += size;
+  if (b->transactions.empty())
+    call_with_batch(l.holder->publishRequest(hint), b, size);
+  else
+    call_with_batch(l.holder->prepareRequest(hint), b, size);
+}
+
+template <class Request>
+void producer::impl::call_with_batch(Request request, const batch_handle& b, std::size_t size) {
+  const auto& l = lanes_[b->partition];
   request.setPartition(b->partition);
   request.setNumber(b->number.value);
   request.setPrevious(b->previous.value);
@@ -250,7 +260,6 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   else
     client_parts::encode_batch(*b, bytes);
   const auto load = l.over->net->load();
-  *load += size;
   core_->net()->tasks().add(request.send().then(
       [self = shared_from_this(), b, id = b->current_send, over = l.over, load,
        size](auto&& response) {
@@ -268,8 +277,9 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
         if (client_parts::is_disconnect(e))
           return;
         over->heard();
+        const auto why = client_parts::to_failure(e);
         if (!b->is_settled && id == b->current_send)
-          self->turned_down(b, client_parts::to_failure(e), true);
+          self->turned_down(b, why, why.code != ec::version_unsupported);
         self->pump_soon();
       }));
 }
@@ -332,6 +342,7 @@ void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Re
   if (auto* const books = core_->books(); books && b->number > l.earlier)
     books->add({topic_, b->partition, {}, r.entry.written.value, 0},
                {message_offset{first}, message_offset{first + b->messages.size()}});
+  confirming_round_ = b->round;
   std::vector<receipt> all;
   if (b->is_numbered)
     all.reserve(b->messages.size());
@@ -345,6 +356,7 @@ void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Re
   }
   if (b->done)
     guarded([&] { b->done(std::move(all)); });
+  confirming_round_.reset();
   b->messages.clear();
   count_out(*b);
 }

@@ -462,6 +462,7 @@ void producer::impl::fail_all(const failure& why) {
   }
   for (const auto& b : take_everything())
     settle_failed(b, why, true);
+  end_decisions(why);
 }
 
 void producer::impl::finish(std::vector<leftover>& into, left_behind what) {
@@ -479,7 +480,10 @@ void producer::impl::finish(std::vector<leftover>& into, left_behind what) {
                             : failure{ec::stopping, "closed before it was sent"};
     settle_failed(b, why, what == left_behind::nobody_asks);
   }
+  end_decisions({ec::stopping, "the producer was closed before the decision was confirmed: it may "
+                               "or may not hold, so repeat it"});
   waker_.reset();
+  decision_waker_.reset();
 }
 
 } // namespace waybill

@@ -42,6 +42,11 @@ void producer::impl::join(client_parts::link& net) {
         if (const auto self = weak.lock())
           self->pump();
       });
+  decision_waker_ =
+      std::make_unique<client_parts::waker>(net.timer(), net.tasks(), [weak = weak_from_this()] {
+        if (const auto self = weak.lock())
+          self->pump_all_decisions();
+      });
   home_ = std::make_shared<way>(weak_from_this(), net);
   net.add(home_);
 }

@@ -300,7 +300,10 @@ std::uint64_t ends::consume_in_steps(client& depot, const std::string& topic,
   const auto routine = with_routine_timeout(db);
   auto first = routine();
   make_tables(*first);
-  const auto source = ("inbox of " + group).substr(0, 128);
+  // Instances of a broadcast may share a database, and each does its own work.
+  const auto own_group =
+      options.consume.broadcast ? broadcast_group(group, options.consume.instance) : group;
+  const auto source = ("inbox of " + own_group).substr(0, 128);
   once_counts own_counts;
   const once_call call{routine, work, options, options.counts ? *options.counts : own_counts,
                        [&](const std::string& line) {
@@ -318,7 +321,7 @@ std::uint64_t ends::consume_in_steps(client& depot, const std::string& topic,
   consuming.ack_linger = std::max(consuming.ack_linger, once_ack_linger);
   return depot.consume_together(
       topic, group, options.together,
-      [&](std::span<const message> all) { return workers.settle(group, all); }, consuming);
+      [&](std::span<const message> all) { return workers.settle(own_group, all); }, consuming);
 }
 
 } // namespace waybill

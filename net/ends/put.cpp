@@ -47,6 +47,14 @@ void check_message(const std::string& topic, const outgoing_message& m) {
     throw client_error{{ec::bad_argument, "the message for " + topic + " has " + *objection}};
 }
 
+/// The table has no column for the tag, so it goes as the header that a producer would send.
+headers tagged_headers(const outgoing_message& m) {
+  auto all = m.headers;
+  std::erase_if(all, [](const auto& each) { return each.first == tag_header; });
+  all.emplace_back(tag_header, m.tag);
+  return all;
+}
+
 const std::string insert_row =
     "INSERT INTO waybill_outbox (topic, part, key, headers, body, deliver_at, delay_ms, expires, "
     "ttl_ms) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)";
@@ -103,7 +111,8 @@ std::vector<sql_value> ends::outbox_values(const std::string& topic, const outgo
   values.emplace_back(topic);
   values.push_back(m.partition ? sql_value{std::int64_t{*m.partition}} : sql_value{});
   values.emplace_back(blob{m.key});
-  values.emplace_back(headers_to_json(m.headers));
+  values.emplace_back(m.tag.empty() ? headers_to_json(m.headers)
+                                    : headers_to_json(tagged_headers(m)));
   values.emplace_back(blob{m.body});
   values.insert(values.end(), {column_of(m.deliver_at), column_of(m.delay), column_of(m.expires),
                                column_of(m.time_to_live)});

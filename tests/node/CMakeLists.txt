@@ -22,6 +22,7 @@ node_test(compression_test node_delivery_tests compression_test.cpp)
 node_test(topic_retention_test node_delivery_tests retention_test.cpp)
 node_test(origin_test node_delivery_tests origin_test.cpp)
 node_test(queue_test node_delivery_tests queue_test.cpp)
+node_test(message_kinds_test node_delivery_tests message_kinds_test.cpp)
 
 node_test(power_cut_test node_service_tests power_cut_test.cpp)
 node_test(rudeness_test node_service_tests rudeness_test.cpp)

@@ -71,6 +71,10 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &close_if_empty_request::call,
                                  &list_groups_request::call,
                                  &set_group_request::call,
+                                 &configure_group_request::call,
+                                 &decide_request::call,
+                                 &list_undecided_request::call,
+                                 &browse_filtered_request::call,
                                  &delete_group_request::call,
                                  &saw_dropped_request::call,
                                  &seek_group_request::call,
@@ -107,8 +111,8 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &list_amqp_definitions_request::call,
                                  &declare_amqp_request::call})
     CHECK(left.erase(wire::method_of(*call).getProto().getName().cStr()) == 1);
-  CHECK(left ==
-        std::set<std::string>{"close", "openProducer", "openProducerWithin", "ping", "subscribe"});
+  CHECK(left == std::set<std::string>{"close", "openProducer", "openProducerWithin", "ping",
+                                      "subscribe", "subscribeWith"});
 }
 
 TEST_CASE("a setting that is not given is sent as unchanged, and 0 as 0") {
@@ -129,6 +133,21 @@ TEST_CASE("a setting that is not given is sent as unchanged, and 0 as 0") {
   CHECK(read.delay == milliseconds{0});
   CHECK(read.jitter == 0.0);
   CHECK(read.ordered == false);
+}
+
+TEST_CASE("removing a filter differs from leaving it unchanged") {
+  policy_change change;
+  const bool is_removed = GENERATE(false, true);
+  if (is_removed) {
+    change.filter = "";
+    change.expires = milliseconds{0};
+  }
+  generated<session::ConfigureGroupParams> params;
+  CHECK(params.written(configure_group_request{"t", "g", change}).getPolicy().getHasFilter() ==
+        is_removed);
+  const auto read = params.request<configure_group_request>().policy;
+  CHECK(read.filter == change.filter);
+  CHECK(read.expires == change.expires);
 }
 
 TEST_CASE("a dry run of a seek is never read as a seek") {
