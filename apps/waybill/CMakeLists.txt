@@ -28,15 +28,15 @@ add_library(waybill_commands STATIC
   all_commands.cpp command.cpp
   alarms/alarms.cpp alarms/node_alarms.cpp
   amqp/amqp.cpp
-  audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/lost_messages.cpp audit/trace.cpp
+  audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/lost_messages.cpp audit/prepared_lines.cpp audit/trace.cpp
   audit/receipts_input.cpp audit/trace_text.cpp audit/verify.cpp
   backup/backup_run.cpp backup/backup_verify.cpp backup/commands.cpp
-  bench/commands.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
+  bench/commands.cpp bench/filter_pass.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   browse/browse.cpp browse/browse_text.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/finalize.cpp cluster/status.cpp cluster/up.cpp
   cluster/wholeness.cpp
   common/access.cpp common/advice.cpp common/help.cpp common/known_names.cpp common/options.cpp
-  consume/consume.cpp consume/consume_exec.cpp consume/consume_options.cpp
+  consume/consume.cpp consume/consume_exec.cpp consume/consume_options.cpp consume/joining.cpp
   copy/acknowledger.cpp copy/command.cpp copy/copy_run.cpp copy/partition_copier.cpp copy/routing.cpp
   definitions/definitions.cpp
   dlq/dlq.cpp dlq/letter_moves.cpp
@@ -44,13 +44,14 @@ add_library(waybill_commands STATIC
   group/backlog.cpp group/group.cpp group/group_seek.cpp group/why_text.cpp
   node/node.cpp node/node_can_stop.cpp node/partition.cpp node/partition_moves.cpp node/rebalance.cpp
   publish/input_options.cpp publish/line_sender.cpp publish/other_input.cpp publish/publish.cpp
-  publish/publish_options.cpp
+  publish/preparing.cpp publish/publish_options.cpp
   restore/commands.cpp restore/definitions.cpp restore/from_archive.cpp restore/from_cluster.cpp
   restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp
   restore/read_ahead.cpp restore/standby_source.cpp restore/target.cpp
   tables/database_arguments.cpp tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp
   tables/parts.cpp tables/relay_command.cpp
   topic/topic.cpp topic/topic_purge.cpp
+  transaction/transaction.cpp transaction/transaction_check.cpp
   user/certs.cpp user/certs_folder.cpp user/login.cpp user/user.cpp user/user_views.cpp
   work/behind_inbox.cpp work/bound_statement.cpp work/http_line.cpp work/init_process.cpp work/post.cpp
   work/sql_work.cpp work/work.cpp work/worker.cpp work/worker_process.cpp)
@@ -63,11 +64,11 @@ waybill_precompile_product(cli HEADERS <nlohmann/json.hpp> OWN <apps/waybill/com
                            LIBRARIES nlohmann_json::nlohmann_json)
 # Only the unit `parser` includes CLI11.
 waybill_units(waybill_commands PRECOMPILED cli PRECOMPILED_HOT std
-  HOT messages "/(consume|export|import|line_sender|other_input|publish)[.]"
+  HOT messages "/(consume|export|import|line_sender|other_input|preparing|publish)[.]"
   HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing)"
   COLD parser "^all_commands|^common/(advice|help|options)[.]"
   COLD restore "^restore/"
-  COLD workers "^(copy|tables|work)/"
+  COLD workers "^(copy|tables|transaction|work)/"
   COLD cluster "^(bench|cluster|node|user)/|^alarms/node_alarms"
   COLD topics "^(browse|definitions|dlq|group|topic)/|^audit/(lost|trace)")
 

@@ -23,3 +23,8 @@ waybill_program_test(peers_secured
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/secured connect bench --bin ${PROJECT_BINARY_DIR}/apps
           --rounds 1 --clients 2000 --seconds 0.5
   PROGRAMS waybilld waybill waybill-connect-bench LABELS peers)
+
+# What transactions and filters cost: `messaging --help`. Likewise.
+waybill_program_test(peers_messaging
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/messaging --bin ${PROJECT_BINARY_DIR}/apps --rounds 1 --seconds 0.2
+  PROGRAMS waybilld waybill LABELS peers)

@@ -63,7 +63,7 @@ void add_common(command_spec& command, const std::shared_ptr<wanted>& w) {
       ->type_name("N")
       ->check(whole_number(0, 1'000'000))
       ->capture_default_str();
-  if (!is_stamped)
+  if (w->what.warm_up > milliseconds{0})
     add_duration(command, "--warm-up", w->warm_up,
                  "Warm-up time, which is not measured (" + to_string(w->what.warm_up) + ")");
   command
@@ -83,6 +83,11 @@ void add_window(command_spec& command, const std::shared_ptr<wanted>& w) {
   add_compress(command, w->what.compress_level);
   add_duration(command, "--linger", w->linger,
                "How long a batch waits for more messages (" + to_string(w->what.linger) + ")");
+}
+
+void add_transactional(command_spec& command, const std::shared_ptr<wanted>& w) {
+  command.add_flag("--transactional", w->what.is_transactional,
+                   "Prepare each message, and count it when it is committed");
 }
 
 struct about {
@@ -114,17 +119,20 @@ void add_bench_commands(command_spec& app, context& c) {
              "Example: waybill bench publish --floor-dir /var/lib/waybill");
 
   auto w = usual(workload::publish);
-  add_window(add(all, c, w,
-                 {"publish", "W1: publish throughput and cost per message",
-                  "waybill bench publish --size 1024 --window 4000 --json"}),
-             w);
-  add(all, c, usual(workload::latency),
-      {"latency", "W2: confirm latency, one message at a time",
-       "waybill bench latency --floor-dir /var/lib/waybill"});
-  w = usual(workload::end_to_end);
   auto* command = &add(all, c, w,
-                       {"end-to-end", "W3: as W1, with a consumer that acknowledges each message",
-                        "waybill bench end-to-end --seconds 20"});
+                       {"publish", "W1: publish throughput and cost per message",
+                        "waybill bench publish --size 1024 --window 4000 --json"});
+  add_window(*command, w);
+  add_transactional(*command, w);
+  w = usual(workload::latency);
+  command = &add(all, c, w,
+                 {"latency", "W2: confirm latency, one message at a time",
+                  "waybill bench latency --floor-dir /var/lib/waybill"});
+  add_transactional(*command, w);
+  w = usual(workload::end_to_end);
+  command = &add(all, c, w,
+                 {"end-to-end", "W3: as W1, with a consumer that acknowledges each message",
+                  "waybill bench end-to-end --seconds 20"});
   add_window(*command, w);
   add_number(*command, "--prefetch", w->what.prefetch, 1'000'000,
              "Maximum unacked messages of the consumer");
@@ -142,6 +150,11 @@ void add_bench_commands(command_spec& app, context& c) {
                   "waybill bench fan-in --producers 8"});
   add_number(*command, "--producers", w->what.producers, 1'000,
              "Number of producers, each with its own topic");
+  add_window(*command, w);
+  w = usual(workload::filter);
+  command = &add(all, c, w,
+                 {"filter", "How fast a tag filter that matches 1 % passes over a backlog",
+                  "waybill bench filter --messages 1000000"});
   add_window(*command, w);
 }
 

@@ -46,6 +46,10 @@ void load::run(const extent& e) {
 void load::send(std::uint64_t number, clock::time_point at) {
   outgoing_message m;
   m.body = bodies_.make({number, at});
+  if (plan_.what == workload::filter)
+    m.tag = number % matching_one_in == 0 ? matching_tag : "usual";
+  if (plan_.is_transactional)
+    return transact(std::move(m), number, at);
   if (plan_.what == workload::latency) {
     try {
       to_.send(std::move(m));
@@ -61,6 +65,32 @@ void load::send(std::uint64_t number, clock::time_point at) {
     else
       give_up(number, r.error().detail);
   });
+}
+
+void load::transact(outgoing_message m, std::uint64_t number, clock::time_point at) {
+  transaction_name name{"bench", std::to_string(number)};
+  if (plan_.what == workload::latency) {
+    try {
+      to_.commit(to_.prepare(std::move(name), std::move(m)));
+      count(at);
+    } catch (const client_error& e) {
+      give_up(number, e.what());
+    }
+    return;
+  }
+  const auto committed = [this, number, at](const result<void>& r) {
+    if (r)
+      count(at);
+    else
+      give_up(number, r.error().detail);
+  };
+  to_.prepare_async(std::move(name), std::move(m),
+                    [this, committed](result<receipt> r, const outgoing_message&) {
+                      if (r)
+                        to_.commit_async(*r, committed);
+                      else
+                        committed(r.error());
+                    });
 }
 
 void load::give_up(std::uint64_t number, const std::string& why) {

@@ -57,6 +57,8 @@ private:
   void give_up(std::uint64_t number, const std::string& why);
   /// Returns when the message is on its way; for W2, when it is confirmed.
   void send(std::uint64_t number, clock::time_point at);
+  /// Likewise, but the message is prepared, and then committed.
+  void transact(outgoing_message m, std::uint64_t number, clock::time_point at);
 
   const plan plan_;
   const body_maker& bodies_;

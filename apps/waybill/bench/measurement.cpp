@@ -1,6 +1,7 @@
 // Runs one measurement, from its topics to its row of figures.
 #include "apps/waybill/bench/measurement.hpp"
 
+#include "apps/waybill/bench/filter_pass.hpp"
 #include "apps/waybill/bench/load.hpp"
 #include "apps/waybill/bench/receiver.hpp"
 #include "apps/waybill/common/signals.hpp"
@@ -100,10 +101,16 @@ private:
       for (auto& each : loads_)
         each.forget();
     }
+    const extent whole{plan_.span, plan_.messages_min, plan_.messages};
+    if (plan_.what == workload::filter)
+      run_all(whole);
     const auto before = read_before(depot_);
     start_ = clock::now();
     is_warm_ = true;
-    run_with_consumer({plan_.span, plan_.messages_min, plan_.messages});
+    if (plan_.what == workload::filter)
+      passed_ = pass_over_backlog(depot_, topics_.front().name(), loads_.front().confirmed());
+    else
+      run_with_consumer(whole);
     const auto spent = cost_between(before, read_after(depot_));
     if (!spent)
       throw client_error{spent.error()};
@@ -144,10 +151,20 @@ private:
     }
     if (receiver_)
       count_deliveries(loads_.front());
+    if (passed_)
+      count_passed();
     if (stop_signal::requested())
       faults_.emplace_back("Interrupted: these are partial results.");
     else if (row_.messages == 0)
       faults_.emplace_back("No message was confirmed.");
+  }
+
+  void count_passed() {
+    if (*passed_ < row_.messages)
+      faults_.push_back(
+          counted(row_.messages - *passed_, "message") +
+          " neither delivered nor filtered: check the node's log, and run `waybill audit`.");
+    row_.messages = *passed_;
   }
 
   void count_deliveries(const load& sent) {
@@ -180,13 +197,15 @@ private:
     if (receiver_)
       count = receiver_->arrived();
     const double took = since_start();
-    const auto span = is_warm_ ? plan_.span : plan_.warm_up;
+    const auto span = is_warm_ || plan_.what == workload::filter ? plan_.span : plan_.warm_up;
     const double fraction =
         is_warm_ && plan_.messages
             ? static_cast<double>(count) / static_cast<double>(*plan_.messages * plan_.producers)
             : took * 1e3 / static_cast<double>(std::max<milliseconds::rep>(span.count(), 1));
-    return (is_warm_ ? "" : "Warming up: ") +
-           progress_text({count, "message", took, std::min(fraction, 1.0)});
+    const auto* const phase = plan_.what == workload::filter ? "Backlog: "
+                              : is_warm_                     ? ""
+                                                             : "Warming up: ";
+    return phase + progress_text({count, "message", took, std::min(fraction, 1.0)});
   }
 
   [[nodiscard]] double since_start() const {
@@ -201,6 +220,7 @@ private:
   std::list<load> loads_;
   std::vector<producer> idle_;
   std::optional<receiver> receiver_;
+  std::optional<std::uint64_t> passed_; ///< messages that the group with a filter has settled
   row row_;
   std::vector<std::string> faults_;
   // Read by the progress thread as well.

@@ -24,6 +24,8 @@ std::string base_name(const plan& p) {
     return "W3-paced-" + std::to_string(p.rate) + "/s";
   case workload::fan_in:
     return "W4-fan-in-" + std::to_string(p.producers) + "x" + std::to_string(p.producers);
+  case workload::filter:
+    return "filter-1-in-" + std::to_string(matching_one_in);
   }
   return {};
 }
@@ -57,6 +59,9 @@ plan usual_plan(workload what) {
     p.warm_up = seconds{1};
     p.producers = 8;
     break;
+  case workload::filter:
+    p.span = seconds{3};
+    break;
   }
   return p;
 }
@@ -81,6 +86,8 @@ std::string row_name(const plan& p) {
   auto name = base_name(p);
   if (p.what != workload::publish && p.size != usual.size)
     name += "-" + size_name(p.size);
+  if (p.is_transactional)
+    name += "-transactional";
   if (p.window != usual.window)
     name += "-window-" + std::to_string(p.window);
   if (p.batch != usual.batch)

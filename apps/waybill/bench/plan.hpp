@@ -14,7 +14,8 @@ enum class workload : std::uint8_t {
   latency,    ///< W2: one message at a time
   end_to_end, ///< W3: W1 with a consumer that acknowledges beside it
   paced,      ///< W3 at a fixed rate
-  fan_in      ///< W4: several producers, a topic and a connection each
+  fan_in,     ///< W4: several producers, a topic and a connection each
+  filter      ///< a group with a tag filter passes over a backlog
 };
 
 /// The content of bodies.
@@ -41,7 +42,12 @@ struct plan {
   milliseconds span{8'000};                ///< of publishing; messages under way are awaited
   std::uint64_t messages_min = 0;          ///< go on until so many were sent, 30 s at most
   std::optional<std::uint64_t> messages{}; ///< send so many instead, however long it takes
+  bool is_transactional = false;           ///< a message is prepared, and counts when committed
 };
+
+/// In the workload `filter`, one message in so many has the tag that the group wants.
+constexpr std::uint64_t matching_one_in = 100;
+constexpr const char* matching_tag = "rare";
 
 /// A workload's default plan: the one that tests/peers runs against other brokers.
 [[nodiscard]] plan usual_plan(workload what);

@@ -59,6 +59,14 @@ bool is_about_latency(const row& r) {
   return r.what.what == workload::latency || r.what.what == workload::paced;
 }
 
+const char* messages_of(const row& r) {
+  if (r.what.what == workload::filter)
+    return "messages delivered or filtered";
+  if (r.what.is_transactional)
+    return "messages prepared and committed";
+  return r.delivered ? "messages delivered" : "messages confirmed";
+}
+
 const char* latency_of(const row& r) { return r.delivered ? "to delivery" : "to confirm"; }
 
 } // namespace
@@ -119,7 +127,7 @@ std::string row_text(const row& r) {
   };
   const auto p = [&](double part) { return fixed(in_ms(r.latency.percentile(part)), 3); };
   table t{{{row_name(r.what)}, {"", align::right}}};
-  t.add({r.delivered ? "messages delivered" : "messages confirmed", grouped(r.messages)});
+  t.add({messages_of(r), grouped(r.messages)});
   t.add({"body", grouped(r.what.size) + " B"});
   t.add({"seconds", fixed(r.spent.seconds, 2)});
   t.add({"messages/s", grouped(static_cast<std::uint64_t>(per_second(r)))});
@@ -146,7 +154,8 @@ std::string row_text(const row& r) {
 std::vector<std::string> doubts(const row& r) {
   std::vector<std::string> found;
   const auto reached = is_about_latency(r) ? times_small_floor(r) : of_large_floor(r);
-  if (!reached && r.messages > 0 && !r.floors.empty())
+  const bool writes = r.what.what != workload::filter;
+  if (writes && !reached && r.messages > 0 && !r.floors.empty())
     found.push_back("These results are far above the disk baseline, so the machine was too busy "
                     "while the baseline was measured. Run the benchmark again on an idle machine.");
   if (const auto noise = noise_of(r.spent, r.cores); noise && *noise > noise_max)
