@@ -25,7 +25,7 @@ set(WAYBILL_QUICK_TESTS
   receipts_test power_cut_test supervision_test rudeness_test group_reset_test transfer_test
   limits_test extensions_test consumers_test amqp_test access_test node_stats_test stop_test
   http_front_test answers_test openings_test compression_test topic_retention_test trace_test
-  origin_test queue_test
+  origin_test queue_test message_kinds_test
   # What released programs depend on
   api_compatibility
   # Simulated histories
