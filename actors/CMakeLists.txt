@@ -105,7 +105,7 @@ add_library(waybill_actors STATIC
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
-  partition/leading/drop_counter.cpp session/edge_survey.cpp)
+  partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp session/edge_survey.cpp)
 target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping CAF::core
                       PRIVATE waybill_tls zookeeper::zookeeper_mt)
 
@@ -131,7 +131,7 @@ waybill_units(waybill_figures
 waybill_units(waybill_actors PRECOMPILED caf
   HOT leader "^partition/partition_leader"
   HOT leading "^(context|extension_board|limit_gauge|partition/delivery_pump)"
-  HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines))[.]"
+  HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines)|transaction_alarms)[.]"
   HOT sessions "^session/((consumer|producer)_session|transaction_calls)"
   HOT storage "^node/storage_|^partition/replica_follower"
   HOT links "^crossing|^links/(far_actors|link)|^node/node_link"

@@ -83,12 +83,12 @@
   X(audit_answer, 4)                                                                               \
   X(standing, 3)                                                                                   \
   X(story_step, 11)                                                                                \
-  X(message_story, 14)                                                                             \
+  X(message_story, 17, 14)                                                                         \
   X(found_messages, 4)                                                                             \
   X(browse_wish, 11, 9)                                                                            \
   X(outcome_range, 2)                                                                              \
   X(filter_error, 2)                                                                               \
-  X(browsed_messages, 12, 9)                                                                       \
+  X(browsed_messages, 11, 9)                                                                       \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \
   X(log_slice, 5)                                                                                  \

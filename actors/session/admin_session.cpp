@@ -7,7 +7,10 @@
 #include "actors/session/backup_calls.hpp"
 #include "actors/session/count_sum.hpp"
 #include "actors/session/edge_survey.hpp"
+#include "actors/session/filter_checks.hpp"
+#include "actors/session/transaction_calls.hpp"
 #include "actors/topic_leaders.hpp"
+#include "config/lent_thread.hpp"
 
 #include <algorithm>
 #include <map>
@@ -42,6 +45,7 @@ struct admin_session_state : admin_letter_calls {
 
   std::map<call_id, caf::actor_addr> audits; ///< under way, with the leader that runs each
   std::set<caf::actor_addr> watched;         ///< leaders
+  transaction_calls transactions{*this};
 
   // ---- Topics -----------------------------------------------------------------------------------
 
@@ -187,6 +191,10 @@ struct admin_session_state : admin_letter_calls {
           call, failure{ec::bad_name, "\"" + what.group +
                                           "\" is not a valid group name: use 1 to 128 characters "
                                           "of a-z A-Z 0-9 . _ -, not beginning with a dot"});
+    const group_settings settings{what.change.filter.value_or(""),
+                                  what.change.expires.value_or(milliseconds{0})};
+    if (const auto why = bad_settings(settings, *args.node))
+      return answer(call, *why);
     at_every_leader(call, what.topic, [this, what](const partition_leader_actor& leader) {
       return self->request(leader, patience(), atom::group_v, what.group, what.change);
     });
@@ -298,6 +306,11 @@ struct admin_session_state : admin_letter_calls {
     });
   }
 
+  // ---- Transactions -----------------------------------------------------------------------------
+
+  void operator()(call_id call, const decide_call& what) { transactions.decide(call, what); }
+  void operator()(call_id call, const list_undecided_call& what) { transactions.list(call, what); }
+
   // ---- The books --------------------------------------------------------------------------------
 
   void operator()(call_id call, const audit_call& what) {
@@ -324,6 +337,7 @@ struct admin_session_state : admin_letter_calls {
   /// A leader whose node is gone never answers, so clients that wait for its books must ask the
   /// next.
   void leader_down(const caf::actor_addr& which) {
+    transactions.leader_down(which);
     watched.erase(which);
     for (auto each = audits.begin(); each != audits.end();)
       if (each->second == which) {
@@ -360,6 +374,8 @@ struct admin_session_state : admin_letter_calls {
   }
 
   void operator()(call_id call, const browse_call& what) {
+    if (const auto why = bad_filter(what.wish.filter, *args.node))
+      return answer(call, *why);
     forward_to_leader(call, what, atom::read_v, what.wish);
   }
 
@@ -431,6 +447,7 @@ admin_session(admin_session_actor::stateful_pointer<admin_session_state> self,
   auto& state = self->state;
   state.self = self;
   state.args = std::move(args);
+  lent_thread::admit(*self); // for decisions; no other call lends a thread
   self->set_down_handler([&state](const caf::down_msg& down) { state.leader_down(down.source); });
   return {
       [&state](atom::admin, call_id call, const admin_call& what) {

@@ -58,6 +58,26 @@ namespace waybill {
                                      std::to_string(asked)};
 }
 
+/// Without credit, and not exclusive.
+[[nodiscard]] inline join_request join_request_of(const subscribe_call& what,
+                                                  consumer_id consumer) {
+  constexpr milliseconds broadcast_expires = std::chrono::hours{1};
+  const auto& settings = what.settings;
+  const bool uses_default = settings.is_broadcast && settings.expires == milliseconds{0};
+  return {.group = what.group,
+          .consumer = consumer,
+          .name = what.consumer,
+          .filter = settings.filter,
+          .expires = uses_default ? broadcast_expires : settings.expires,
+          .starts_at_end = settings.is_broadcast};
+}
+
+[[nodiscard]] inline failure not_created(const subscribe_call& what, std::uint32_t partition) {
+  return {ec::timed_out, partition_text(what.topic, partition) + " has not confirmed the group \"" +
+                             what.group +
+                             "\": check that enough of its replicas are in sync, and try again"};
+}
+
 /// For a client without zstd. A batch goes out whole only if at least half of it is wanted. So the
 /// credit bounds its bytes, as it does for a plain batch.
 inline void make_plain(chunk& c) {

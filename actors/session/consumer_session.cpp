@@ -1,17 +1,14 @@
 // The consumer session: joining, deliveries, credit, leaders that end, and leaving.
 #include "actors/session/consumer_session.hpp"
 
-#include "actors/rules/delivery/credit_shares.hpp"
-#include "actors/rules/delivery/held_messages.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/session/consumer_checks.hpp"
-#include "actors/topic_leaders.hpp"
+#include "actors/session/consumer_partitions.hpp"
+#include "actors/session/filter_checks.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 namespace waybill {
 
@@ -23,53 +20,14 @@ constexpr milliseconds idle_rebalance_interval{250};
 /// How long a subscription that has joined some partitions waits for those without a leader, or
 /// whose leader does not answer.
 constexpr milliseconds joining_patience{1'000};
+/// How long a subscription with group settings waits for leaders that have not created its group.
+constexpr milliseconds group_creation_timeout{5'000};
 constexpr milliseconds look_up_pause_max{1'000};
 
 } // namespace
 
-struct consumer_session_state {
+struct consumer_session_state : consumer_partitions {
   static inline const char* name = "consumer-session";
-
-  struct place {
-    partition_leader_actor leader; ///< none: it is being looked up
-    bool joined = false;
-    held_messages held;
-  };
-  struct asked {
-    call_id call;
-    std::uint32_t partition = 0;
-    std::vector<offset_range> ranges;
-    bool releases = false;
-  };
-
-  consumer_session_actor::stateful_pointer<consumer_session_state> self;
-  consumer_session_args args;
-  topic_id topic;
-  milliseconds lease{};
-  std::vector<place> places;
-  leader_watch watch;
-  std::map<caf::actor_addr, std::uint32_t> numbers; ///< of leaders: their places
-  std::size_t joined_count = 0;
-  std::size_t awaited_count = 0; ///< leaders that may still join during the opening
-  /// Leases ran out in these partitions, and the client has been silent since.
-  std::set<std::uint32_t> lapsed;
-  std::optional<credit_shares> shares;
-  std::map<std::uint64_t, asked> unanswered; ///< by question
-  std::vector<chunks> waiting; ///< deliveries that came before every leader was joined
-  std::uint64_t next_question = 1;
-  bool opening = true, ending = false;
-  std::optional<call_id> closing;      ///< the client's call that ends the session
-  bool has_left = false;               ///< every leader has let the consumer go
-  std::optional<failure> last_refusal; ///< of a leader
-  std::optional<milliseconds> ticks_at, rebalances_at, looks_at, opens_by;
-  milliseconds look_up_pause = look_up_again;
-  std::uint32_t granted = 0;        ///< credit: messages
-  std::size_t fruitless_rounds = 0; ///< rebalancing rounds since the last delivery
-  bool is_paused = false;           ///< no leader has credit
-  std::uint32_t takes_from = 0;     ///< partitions that takes have asked
-
-  [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
-  [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
 
   // ---- The beginning ----------------------------------------------------------------------------
 
@@ -77,6 +35,8 @@ struct consumer_session_state {
     args = std::move(a);
     is_paused = what().is_paused;
     if (const auto why = bad_subscription(what(), args.node->bounds.delivery))
+      return refuse(*why);
+    if (const auto why = bad_settings(what().settings, *args.node))
       return refuse(*why);
     look_up_topic(self, args.node, what().topic,
                   [this](const topic_ptr& found, const failure* why) {
@@ -102,7 +62,8 @@ struct consumer_session_state {
     shares.emplace(places.size(), granted, what().credit_bytes);
     if (const auto* why = not_ready(found))
       return refuse(*why);
-    opens_by = now_of(*self).steady + joining_patience;
+    opening_since = now_of(*self).steady;
+    opens_by = opening_since + joining_patience;
     for (std::uint32_t number = 0; number < places.size(); ++number) {
       const auto& partition = found.partitions[number];
       awaited_count += partition.leader || !partition.out_of_service;
@@ -120,18 +81,29 @@ struct consumer_session_state {
     numbers[leader.address()] = number;
     watch.add(*self, number, leader);
     const auto share = is_paused ? credit_share{} : shares->share(number);
-    self->request(leader, patience(), atom::join_v, caf::actor_cast<receiver_actor>(self),
-                  join_request{what().group, args.consumer, what().consumer, share.messages,
-                               share.bytes, what().is_sole && !is_paused})
-        .then(
-            [this, number, leader](milliseconds group_lease) {
-              if (places[number].leader == leader) // else the leader has ended meanwhile
-                joined(number, group_lease);
-            },
-            [this, number, leader](const caf::error& error) {
-              if (places[number].leader == leader)
-                not_joined(number, to_failure(error));
-            });
+    auto request = join_request_of(what(), args.consumer);
+    request.credit_messages = share.messages;
+    request.credit_bytes = share.bytes;
+    request.is_sole = what().is_sole && !is_paused;
+    const auto receiver = caf::actor_cast<receiver_actor>(self);
+    const auto on_joined = [this, number, leader](const join_result& told) {
+      if (told.created && opening)
+        created.insert(number);
+      else if (told.created)
+        args.port->group_created(what().subscription, number);
+      if (places[number].leader == leader) // else the leader has ended meanwhile
+        joined(number, told.lease);
+    };
+    const auto on_error = [this, number, leader](const caf::error& error) {
+      if (places[number].leader == leader)
+        not_joined(number, to_failure(error));
+    };
+    if (what().settings.any())
+      self->request(leader, patience(), atom::subscribe_v, receiver, request)
+          .then(on_joined, on_error);
+    else
+      self->request(leader, patience(), atom::join_v, receiver, request)
+          .then([on_joined](milliseconds group_lease) { on_joined({group_lease}); }, on_error);
   }
 
   void joined(std::uint32_t number, milliseconds group_lease) {
@@ -140,7 +112,24 @@ struct consumer_session_state {
     if (!opening)
       tell(number, shares->share(number)); // the share may have changed by now
     else if (joined_count >= awaited_count)
+      open_unless_awaited(now_of(*self).steady);
+  }
+
+  /// A group with settings must exist wherever there is a leader: a broadcast would miss what is
+  /// published there after the opening.
+  void open_unless_awaited(milliseconds now) {
+    const auto awaited =
+        std::ranges::find_if(places, [](const place& p) { return p.leader && !p.joined; });
+    if (what().settings.any() && awaited != places.end()) {
+      if (now - opening_since >= group_creation_timeout)
+        return refuse(not_created(what(), static_cast<std::uint32_t>(awaited - places.begin())));
+      opens_by = now + look_up_again;
+    } else if (joined_count == 0) {
+      refuse(last_refusal.value_or(
+          failure{ec::not_leader, "no leader of \"" + what().topic + "\" responds; try again"}));
+    } else {
       open();
+    }
   }
 
   /// Opens with the partitions that have a leader. The rest are joined as soon as they have one.
@@ -148,8 +137,11 @@ struct consumer_session_state {
     if (!std::exchange(opening, false))
       return;
     opens_by.reset();
-    args.port->answer(args.opening,
-                      subscribed{self, lease, static_cast<std::uint32_t>(places.size()), topic});
+    args.port->answer(args.opening, subscribed{self,
+                                               lease,
+                                               static_cast<std::uint32_t>(places.size()),
+                                               topic,
+                                               {created.begin(), created.end()}});
     for (auto& early : waiting)
       args.port->deliver(what().subscription, std::move(early));
     waiting.clear();
@@ -158,7 +150,7 @@ struct consumer_session_state {
 
   void not_joined(std::uint32_t number, const failure& why) {
     if (why.code == ec::limit_reached || why.code == ec::unknown_topic ||
-        (opening && !is_of_one_partition(why.code)))
+        why.code == ec::bad_argument || (opening && !is_of_one_partition(why.code)))
       return give_up(why);
     last_refusal = why;
     lost(number);
@@ -243,12 +235,6 @@ struct consumer_session_state {
       if (places[number].joined)
         self->send(places[number].leader, atom::settle_v,
                    settle_request{0, args.consumer, settle_kind::extend, {}, {}, {}});
-  }
-
-  /// Settled or lost: either way this consumer no longer holds the messages.
-  void release(std::uint32_t partition, const std::vector<offset_range>& ranges) {
-    const auto freed = places[partition].held.release(ranges);
-    shares->released(partition, freed.messages, freed.bytes);
   }
 
   // ---- Credit -----------------------------------------------------------------------------------
@@ -342,10 +328,8 @@ struct consumer_session_state {
     ticks_at.reset();
     if (opens_by && *opens_by <= now) {
       opens_by.reset();
-      if (opening && joined_count == 0)
-        return refuse(last_refusal.value_or(
-            failure{ec::not_leader, "no leader of \"" + what().topic + "\" responds; try again"}));
-      open();
+      if (opening)
+        open_unless_awaited(now);
     }
     if (looks_at && *looks_at <= now) {
       looks_at.reset();
@@ -398,11 +382,6 @@ struct consumer_session_state {
     end_if_idle();
   }
 
-  void look_up_soon() {
-    if (!looks_at)
-      looks_at = now_of(*self).steady + look_up_pause;
-  }
-
   /// Looks up the partitions without a leader, as long as there are any. Even a partition with a
   /// damaged copy may get another leader.
   void look_up_lost() {
@@ -439,23 +418,6 @@ struct consumer_session_state {
   void leave(leaving how, std::function<void()> then) {
     ending = true;
     ask_every_leader(std::move(then), atom::leave_v, args.consumer, how);
-  }
-
-  /// Calls `then` when all leaders have answered, or are gone.
-  template <class... Words>
-  void ask_every_leader(std::function<void()> then, Words... words) {
-    const auto left = std::make_shared<std::size_t>(1);
-    const auto one_less = [left, then] {
-      if (--*left == 0)
-        then();
-    };
-    for (const auto& p : places)
-      if (p.leader) {
-        ++*left;
-        self->request(p.leader, patience(), words...)
-            .then([one_less](done) { one_less(); }, [one_less](const caf::error&) { one_less(); });
-      }
-    one_less();
   }
 
   /// The client's last call; its earlier calls are answered first.

@@ -4,11 +4,10 @@
 #include "actors/access/reserved_producers.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/serving/opening_wait.hpp"
+#include "actors/session/producer_checks.hpp"
 #include "actors/topic_leaders.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
-#include "storage/model/compression.hpp"
-#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -31,6 +30,7 @@ struct producer_session_state {
   producer_session_actor::stateful_pointer<producer_session_state> self;
   producer_session_args args;
   topic_id topic;
+  durability confirms = durability::replicated;
   std::vector<place> places;
   leader_watch watch;
   struct asked {
@@ -92,6 +92,7 @@ struct producer_session_state {
 
   void open_everywhere(const topic_view& found) {
     topic = found.id;
+    confirms = found.confirms;
     places.resize(found.partitions.size());
     if (args.producer.id != topic_id{} && args.producer.id != topic)
       return refuse({ec::unknown_topic, "the topic \"" + topic_name() +
@@ -261,27 +262,20 @@ struct producer_session_state {
     return std::nullopt;
   }
 
-  /// A compressed batch must meet the same limits as a plain one. The decompressed copy is dropped
-  /// when this returns.
-  [[nodiscard]] result<checked_batch> check(std::string_view batch) const {
-    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
-    const batch_limits bounds{limits.batch_messages_max, limits.message_bytes_max};
-    if (!is_compressed(batch))
-      return check_batch(batch, bounds);
-    const auto plain = decompress_batch(batch, limits.batch_bytes_max);
-    return plain ? check_batch(*plain, bounds) : plain.error();
-  }
-
   void turn_away(call_id call, const failure& why) const {
     ++args.node->figures->refused[static_cast<std::size_t>(why.code)];
     args.port->answer(call, why);
   }
 
   void publish(call_id call, std::uint32_t partition, batch_number number, batch_number previous,
-               shared_bytes batch) {
-    if (const auto why = refusal(partition, batch))
+               shared_bytes batch, batch_kind kind) {
+    auto why = refusal(partition, batch);
+    if (!why && kind == batch_kind::prepared)
+      why = bad_prepare(*args.node, topic_name(), confirms);
+    if (why)
       return turn_away(call, *why);
-    const auto checked = check(batch.view());
+    const auto checked =
+        check_sent(batch.view(), kind, limits_of_producer(args.node->bounds, args.producer.name));
     if (!checked)
       return turn_away(call, checked.error());
     if (interceptor &&
@@ -301,15 +295,18 @@ struct producer_session_state {
                             checked->messages,
                             checked->timed,
                             {}};
+    request.is_prepared = kind == batch_kind::prepared;
     if (interceptor)
       return offer(partition, std::move(request), batch);
     request.body = body_of(request, std::move(batch), std::nullopt);
     pass_on(places[partition], std::move(request));
   }
 
-  [[nodiscard]] static shared_bytes body_of(const publish_request& r, shared_bytes batch,
-                                            std::optional<hash128> sent) {
-    const publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
+  [[nodiscard]] shared_bytes body_of(const publish_request& r, shared_bytes batch,
+                                     std::optional<hash128> sent) const {
+    publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
+    if (r.is_prepared)
+      body.user = args.producer.transaction_owner;
     return encode_publish_body(body, std::move(batch));
   }
 
@@ -326,7 +323,7 @@ struct producer_session_state {
     WAYBILL_ASSERT(plain); // it was checked
     auto messages = read_batch(plain->view());
     WAYBILL_ASSERT(messages);
-    const auto weight = weight_of(*messages) + plain->size();
+    const auto weight = parsed_weight(*messages) + plain->size();
     const auto what = interceptor->in_hand.hold(
         std::make_shared<const offered_batch>(topic_name(), partition, args.producer.name, *plain,
                                               *std::move(messages)),
@@ -355,14 +352,6 @@ struct producer_session_state {
                      unjudged(late ? "did not answer within extensions.interceptor-timeout"
                                    : "failed (" + to_failure(why).detail + ")"));
             });
-  }
-
-  /// The memory that parsing adds to a batch. Even an empty batch takes room in a mailbox.
-  [[nodiscard]] static std::uint64_t weight_of(const std::vector<message_view>& messages) {
-    std::uint64_t weight = sizeof(offered_batch) + 256;
-    for (const auto& each : messages)
-      weight += sizeof each + each.headers.size() * sizeof each.headers.front();
-    return weight;
   }
 
   /// The batch is not even shown: an interceptor that hangs keeps the batches that it was asked
@@ -454,7 +443,8 @@ struct producer_session_state {
     auto changed = with_headers(what.plain.view(), answer.changed);
     if (!changed)
       return not_allowed(changed.error());
-    if (const auto fits = check(*changed); !fits)
+    const auto kind = what.request.is_prepared ? batch_kind::prepared : batch_kind::plain;
+    if (const auto fits = check_sent(*changed, kind, limits); !fits)
       return not_allowed(fits.error());
     if (changed->size() > limits.batch_bytes_max)
       return not_allowed({ec::batch_too_large, "more than net.batch-bytes-max allows"});
@@ -608,7 +598,11 @@ producer_session(producer_session_actor::stateful_pointer<producer_session_state
       [&state](atom::published, publish_outcomes& outcomes) { state.published(outcomes); },
       [&state](atom::publish, call_id call, std::uint32_t partition, batch_number number,
                batch_number previous, shared_bytes& batch) {
-        state.publish(call, partition, number, previous, std::move(batch));
+        state.publish(call, partition, number, previous, std::move(batch), batch_kind::plain);
+      },
+      [&state](atom::prepare, call_id call, std::uint32_t partition, batch_number number,
+               batch_number previous, shared_bytes& batch) {
+        state.publish(call, partition, number, previous, std::move(batch), batch_kind::prepared);
       },
       [&state](atom::close, call_id call) { state.close(call); },
       [self](atom::vanished) { self->quit(); },

@@ -2,9 +2,14 @@
 // is slow to compile.
 #include "net/frontend/session.hpp"
 
+#include "config/lent_thread.hpp"
+
 namespace waybill::frontend {
 
 void session::ask(admin_call request, reply then) {
+  std::optional<lent_thread> here;
+  if (const auto* const decide = std::get_if<decide_call>(&request))
+    here.emplace(std::span{decide->request.decisions}.size_bytes());
   if (const auto call = expect(std::move(then)); may_send(call))
     caf::anon_send(caf::actor_cast<admin_session_actor>(actor_), atom::admin_v, call,
                    std::move(request));

@@ -48,15 +48,23 @@ delete_group_call to_call(const model::delete_group_request& r) { return {r.topi
 saw_dropped_call to_call(const model::saw_dropped_request& r) { return {r.topic, r.group}; }
 explain_group_call to_call(const model::explain_group_request& r) { return {r.topic, r.group}; }
 
+policy_update update_of(const policy_change& from) {
+  return {.lease = from.lease,
+          .delay = from.delay,
+          .delay_max = from.delay_max,
+          .attempts_max = from.attempts_max,
+          .factor = from.factor,
+          .jitter = from.jitter,
+          .ordered = from.ordered};
+}
 set_group_call to_call(const model::set_group_request& r) {
-  set_group_call call{r.topic, r.group, {}};
-  call.change.lease = r.policy.lease;
-  call.change.attempts_max = r.policy.attempts_max;
-  call.change.delay = r.policy.delay;
-  call.change.factor = r.policy.factor;
-  call.change.delay_max = r.policy.delay_max;
-  call.change.jitter = r.policy.jitter;
-  call.change.ordered = r.policy.ordered;
+  return {r.topic, r.group, update_of(r.policy)};
+}
+set_group_call to_call(const model::configure_group_request& r) {
+  set_group_call call{r.topic, r.group, update_of(r.policy)};
+  call.change.filter = r.policy.filter;
+  call.change.expires = r.policy.expires;
+  call.change.keep_filter = r.keep_filter;
   return call;
 }
 
@@ -70,6 +78,20 @@ seek_group_call to_call(const model::seek_group_request& r) {
   target.only_look = r.dry_run_target.has_value();
   target.for_good = r.for_good;
   return {r.topic, r.group, r.partition, target};
+}
+
+// ---- Transactions -------------------------------------------------------------------------------
+
+decide_call to_call(const model::decide_request& r) {
+  decide_call call{r.topic, r.partition};
+  call.request.decisions.reserve(r.decisions.size());
+  for (const auto& each : r.decisions)
+    call.request.decisions.push_back({each.offset, each.entry, each.commit});
+  return call;
+}
+list_undecided_call to_call(const model::list_undecided_request& r) {
+  return {
+      r.topic, r.partition, {.group = r.group, .older = r.older, .from = r.from, .most = r.most}};
 }
 
 // ---- Dead letters -------------------------------------------------------------------------------
@@ -126,6 +148,12 @@ browse_call to_call(const model::browse_request& r) {
   call.wish.only_places = question.only_places;
   call.wish.accepts_compressed = r.accepts_compressed;
   call.wish.wants_groups = question.with_groups;
+  call.wish.shows_uncommitted = r.accepts_uncommitted;
+  return call;
+}
+browse_call to_call(const model::browse_filtered_request& r) {
+  auto call = to_call(r.browse);
+  call.wish.filter = r.filter;
   return call;
 }
 
@@ -193,7 +221,8 @@ template <class Request, class View>
 typename Request::answer to_answer(const Request& request, const View& view) {
   if constexpr (std::is_same_v<Request, model::describe_topic_request>)
     return to_model(view.at(0));
-  else if constexpr (std::is_same_v<Request, model::list_dead_letters_request>)
+  else if constexpr (std::is_same_v<Request, model::list_dead_letters_request> ||
+                     std::is_same_v<Request, model::audit_request>)
     return to_model(view, request);
   else if constexpr (std::is_same_v<View, typename Request::answer>)
     return view;
@@ -296,6 +325,8 @@ constexpr route by_frontend() {
 }
 
 constexpr route routes[]{
+    by_session<model::decide_request>(), // first: it comes as often as publishes
+    by_session<model::list_undecided_request>(),
     by_session<model::create_topic_request>(),
     by_session<model::set_topic_request>(),
     by_session<model::list_topics_request>(),
@@ -306,6 +337,7 @@ constexpr route routes[]{
     by_session<model::close_if_empty_request>(),
     by_session<model::list_groups_request>(),
     by_session<model::set_group_request>(),
+    by_session<model::configure_group_request>(),
     by_session<model::delete_group_request>(),
     by_session<model::saw_dropped_request>(),
     by_session<model::seek_group_request>(),
@@ -321,6 +353,7 @@ constexpr route routes[]{
     by_session<model::trace_request>(),
     by_session<model::find_messages_request>(),
     by_session<model::browse_request>(),
+    by_session<model::browse_filtered_request>(),
     by_session<model::list_nodes_request>(),
     by_session<model::find_nodes_request>(),
     by_session<model::node_stats_request>(),

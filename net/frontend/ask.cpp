@@ -56,6 +56,9 @@ std::optional<failure> client_context::prepare(admin_call& request) const {
   if (const auto* const redrive = std::get_if<redrive_call>(&request);
       redrive && redrive->offsets.size() > asked_letters_max)
     return too_many("dead letters", asked_letters_max);
+  if (const auto* const decide = std::get_if<decide_call>(&request);
+      decide && decide->request.decisions.size() > decisions_per_request_max)
+    return too_many("decisions", decisions_per_request_max);
   if (const auto* const move = std::get_if<move_partition_call>(&request);
       move && move->wish.nodes.size() > asked_replicas_max)
     return too_many("nodes", asked_replicas_max);
@@ -90,7 +93,18 @@ void client_context::ask(admin_call request, callback<client_answer> then) {
       std::move(refused));
 }
 
+std::string client_context::transaction_owner(const std::string& topic) const {
+  return may(need{need::kind::manage, topic}) ? std::string{} : who().user;
+}
+
 void client_context::ask_granted(admin_call request, callback<client_answer> then) {
+  if (auto* const listing = std::get_if<list_undecided_call>(&request))
+    listing->request.user = transaction_owner(listing->topic);
+  if (auto* const decide = std::get_if<decide_call>(&request)) {
+    decide->request.user = transaction_owner(decide->topic);
+    if (has_name() && std::exchange(decided_, decide->topic) != decide->topic)
+      node().log_access_once(event_of("transaction decide " + decide->topic));
+  }
   if (const auto* const browse = std::get_if<browse_call>(&request);
       browse && std::exchange(browsed_, browse->topic) != browse->topic)
     log_use("browse " + browse->topic);

@@ -177,6 +177,8 @@ private:
   /// Calls `then` later, unless the client has been closed by then.
   void defer(std::function<void()> then);
   [[nodiscard]] std::optional<failure> prepare(admin_call& request) const;
+  /// Whose transactions the client may list and decide; empty: everybody's.
+  [[nodiscard]] std::string transaction_owner(const std::string& topic) const;
   void ask_granted(admin_call request, callback<client_answer> then);
   /// Delays what a backup has read until `deliver-bytes` allows it.
   void answer_within_rate(client_answer&& answer, const callback<client_answer>& then);
@@ -196,6 +198,7 @@ private:
   std::shared_ptr<append_queue> appends_; ///< null until the first `append`
   std::function<void()> login_revoked_;
   std::string browsed_; ///< the topic of the last browse: its pages share a line in the access log
+  std::string decided_; ///< likewise, of the last decision
   bool has_backed_up_ = false; ///< a backup gets one line in the access log for each connection
   bool is_closed_ = false, is_counted_ = false;
 };

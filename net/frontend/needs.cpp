@@ -30,6 +30,8 @@ struct terms_by_call {
     return {{{see_group, c.topic, c.group}}};
   }
   call_terms operator()(const browse_call& c) const { return {{{read, c.topic}}}; }
+  call_terms operator()(const decide_call& c) const { return {{{publish, c.topic}}}; }
+  call_terms operator()(const list_undecided_call& c) const { return {{{publish, c.topic}}}; }
   call_terms operator()(const audit_call& c) const { return {{{look, c.topic}}}; }
   /// Every audit asks this, so a caller without the grant gets an empty list and no refusal.
   call_terms operator()(const audit_edges_call&) const { return {}; }

@@ -39,6 +39,7 @@ producer::producer(std::shared_ptr<client_context> client, open_producer_call re
       std::move(refusal),
       [client = client_.get(), request = std::move(request), options](session& to) mutable {
         request.user = options.has_node_name || client->administers() ? "" : client->who().user;
+        request.transaction_owner = client->who().user;
         to.open(std::move(request));
       },
       [then = std::move(then)](client_answer&& answer) {
@@ -69,6 +70,9 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
                  sent->then(told);
              });
   };
+  // The loop may not have reviewed its clients since the grant was revoked.
+  if (batch.is_prepared && is_open() && !client_->may(needed_grant()))
+    return session_->fail(not_granted(client_->who().user, needed_grant()), std::move(answered));
   // Refused instead of left unread, so that the connection's acks get by.
   if (is_open() && !is_memory_reserved_ && !sent->memory.try_resize(bytes.size()))
     return session_->fail({ec::overloaded,
@@ -81,8 +85,8 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
   std::optional<lent_thread> here;
   if (!is_compressed(bytes)) // else it may unpack to megabytes
     here.emplace(bytes.size());
-  session_->publish(batch.partition, batch.number, batch.previous, std::move(batch.bytes),
-                    std::move(answered));
+  std::invoke(batch.is_prepared ? &session::prepare : &session::publish, *session_, batch.partition,
+              batch.number, batch.previous, std::move(batch.bytes), std::move(answered));
 }
 
 void producer::close(std::function<void()> then) {

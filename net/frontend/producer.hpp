@@ -22,7 +22,8 @@ struct producer_info {
 struct numbered_batch {
   std::uint32_t partition = 0;
   batch_number number, previous;
-  shared_bytes bytes; ///< `batch_with_room` saves a copy
+  shared_bytes bytes;       ///< `batch_with_room` saves a copy
+  bool is_prepared = false; ///< it names a transaction for each message
 };
 
 /// Destroying it drops the pending callbacks. Their batches may still be committed.

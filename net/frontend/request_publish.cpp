@@ -245,7 +245,8 @@ private:
     if (const auto shared = shared_producer(batches)) {
       const pending<result<publish_outcome>> answer{on_};
       auto& batch = *batches.front();
-      shared->publish({batch.partition, request_.number, {}, batch.bytes}, answer.callback());
+      shared->publish({batch.partition, request_.number, {}, batch.bytes, request_.is_prepared},
+                      answer.callback());
       const auto outcome = co_await answer;
       co_return record_answer(batch, outcome);
     }
@@ -279,8 +280,9 @@ private:
         const auto previous =
             std::min(partition.last.number, batch_number{request_.number.value - 1});
         sent.emplace_back(each, pending<result<publish_outcome>>{on_});
-        through.publish({each->partition, request_.number, previous, each->bytes},
-                        sent.back().second.callback());
+        through.publish(
+            {each->partition, request_.number, previous, each->bytes, request_.is_prepared},
+            sent.back().second.callback());
       }
     }
     for (const auto& each : sent) {

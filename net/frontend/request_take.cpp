@@ -52,7 +52,7 @@ public:
     }
     if (!lent)
       co_return lent.error();
-    take_report report{std::move(messages), expires};
+    take_report report{std::move(messages), expires, joined->created};
     co_return report;
   }
 
@@ -93,7 +93,8 @@ private:
                             .credit_messages = 1,
                             .credit_bytes = 1,
                             .is_paused = true,
-                            .first_asked = static_cast<std::uint32_t>(borrower_.value >> 33)},
+                            .first_asked = static_cast<std::uint32_t>(borrower_.value >> 33),
+                            .settings = {request_.filter, request_.expires, request_.is_broadcast}},
                            {.timeout = {request_timeout}, .prefetch = request_.messages_max}, *this,
                            joined.callback());
     return joined;

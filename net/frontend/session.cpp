@@ -73,6 +73,12 @@ public:
         found->owner_->leases_ended(partition);
     });
   }
+  void group_created(subscription_id /*to*/, std::uint32_t partition) override {
+    post_([to = to_, partition] {
+      if (const auto found = to.lock(); is_heard(found))
+        found->owner_->group_created(partition);
+    });
+  }
   void session_ended(caf::actor_addr /*session*/, failure why) override {
     post_([to = to_, why = std::move(why)] {
       if (const auto found = to.lock())
@@ -198,6 +204,13 @@ void session::publish(std::uint32_t partition, batch_number number, batch_number
                       shared_bytes batch, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
     caf::anon_send(caf::actor_cast<producer_session_actor>(actor_), atom::publish_v, call,
+                   partition, number, previous, std::move(batch));
+}
+
+void session::prepare(std::uint32_t partition, batch_number number, batch_number previous,
+                      shared_bytes batch, reply then) {
+  if (const auto call = expect(std::move(then)); may_send(call))
+    caf::anon_send(caf::actor_cast<producer_session_actor>(actor_), atom::prepare_v, call,
                    partition, number, previous, std::move(batch));
 }
 

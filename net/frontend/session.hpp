@@ -30,6 +30,7 @@ public:
     virtual void settled(std::uint32_t /*partition*/, const std::vector<offset_range>& /*ranges*/) {
     }
     virtual void leases_ended(std::uint32_t /*partition*/) {}
+    virtual void group_created(std::uint32_t /*partition*/) {}
     /// Before the pending calls fail.
     virtual void ended(const failure& why) = 0;
 
@@ -56,6 +57,8 @@ public:
   // is a failure.
   void ask(admin_call request, reply then);
   void publish(std::uint32_t partition, batch_number number, batch_number previous,
+               shared_bytes batch, reply then);
+  void prepare(std::uint32_t partition, batch_number number, batch_number previous,
                shared_bytes batch, reply then);
   void settle(std::uint32_t partition, settle_request request, reply then);
   void set_credit(std::uint32_t messages, std::uint64_t bytes, reply then);

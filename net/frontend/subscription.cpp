@@ -42,7 +42,7 @@ subscription::subscription(std::shared_ptr<client_context> client, subscribe_cal
         if (!joined)
           return then(std::get<failure>(answer));
         list_as(consumer);
-        then(subscription_info{joined->lease, joined->partitions, joined->topic});
+        then(subscription_info{joined->lease, joined->partitions, joined->topic, joined->created});
       });
 }
 

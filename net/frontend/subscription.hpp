@@ -21,6 +21,7 @@ struct subscription_info {
   milliseconds lease{};
   std::uint32_t partitions = 0;
   topic_id topic;
+  std::vector<std::uint32_t> created{}; ///< as in `subscribed`
 };
 
 /// None of these may destroy the subscription; they defer that with `loop::later`.
@@ -33,6 +34,8 @@ public:
   [[nodiscard]] virtual bool is_client_alive() { return true; }
   /// What was delivered of this partition is leased no longer, and has left the buffer.
   virtual void leases_ended(std::uint32_t /*partition*/) {}
+  /// As in `client_port`.
+  virtual void group_created(std::uint32_t /*partition*/) {}
   /// The node has ended the subscription; `not_allowed`: its grant was revoked.
   virtual void ended(const failure& why) = 0;
 
@@ -78,6 +81,7 @@ private:
   void delivered(chunks what) override;
   void settled(std::uint32_t partition, const std::vector<offset_range>& ranges) override;
   void leases_ended(std::uint32_t partition) override;
+  void group_created(std::uint32_t partition) override { listener_.group_created(partition); }
   void ended(const failure& why) override;
 
   subscription_listener& listener_;

@@ -10,109 +10,6 @@ namespace waybill::frontend {
 
 namespace {
 
-std::string_view word_of(story_step::kind what) {
-  using enum story_step::kind;
-  switch (what) {
-  case received:
-    return "received";
-  case came_back:
-    return "came-back";
-  case stored:
-    return "stored";
-  case committed:
-    return "committed";
-  case leader_changed:
-    return "leader-changed";
-  case group_created:
-    return "group-created";
-  case left_out:
-    return "left-out";
-  case begun:
-    return "begun";
-  case delivered:
-    return "delivered";
-  case given_back:
-    return "given-back";
-  case failed:
-    return "failed";
-  case acked:
-    return "acked";
-  case skipped:
-    return "skipped";
-  case dropped_unread:
-    return "dropped-unread";
-  case dead:
-    return "dead";
-  case went_back:
-    return "went-back";
-  case redriven:
-    return "redriven";
-  case purged:
-    return "purged";
-  case transfer_begun:
-    return "transfer-begun";
-  case transferred:
-    return "transferred";
-  case transfer_ended:
-    return "transfer-ended";
-  case transfer_doubted:
-    return "transfer-doubted";
-  case group_removed:
-    return "group-removed";
-  }
-  return "unknown";
-}
-
-std::string_view word_of(standing::place now) {
-  switch (now) {
-  case standing::place::ready:
-    return "ready";
-  case standing::place::out:
-    return "out";
-  case standing::place::delayed:
-    return "delayed";
-  case standing::place::dead_letter:
-    return "dead-letter";
-  case standing::place::settled:
-    return "settled";
-  }
-  return "unknown";
-}
-
-std::string_view word_of(failed_because why) {
-  switch (why) {
-  case failed_because::nack:
-    return "nack";
-  case failed_because::lease_expired:
-    return "lease-expired";
-  case failed_because::disconnected:
-    return "disconnected";
-  case failed_because::leader_changed:
-    return "leader-changed";
-  case failed_because::expired:
-    return "expired";
-  }
-  return "unknown";
-}
-
-std::string_view word_of(verify_finding found) {
-  switch (found) {
-  case verify_finding::in_log:
-    return "in-log";
-  case verify_finding::dropped:
-    return "dropped";
-  case verify_finding::different:
-    return "different";
-  case verify_finding::behind:
-    return "behind";
-  case verify_finding::lost:
-    return "lost";
-  case verify_finding::unknown:
-    break;
-  }
-  return "unknown";
-}
-
 std::vector<group_backlog> backlog_of(const topic_details& topic) {
   std::map<std::string_view, group_backlog> groups;
   for (const auto& partition : topic.partitions)
@@ -123,6 +20,8 @@ std::vector<group_backlog> backlog_of(const topic_details& topic) {
       sum.with_consumers += each.leased;
       sum.delayed += each.delayed;
       sum.dead += each.dead_held;
+      sum.undecided += each.undecided;
+      sum.unexamined += each.unexamined;
       // Every partition has the same consumers.
       sum.consumers = std::max(sum.consumers, each.consumers);
       if (sum.oldest == wall_time{} || (each.oldest != wall_time{} && each.oldest < sum.oldest))
@@ -132,30 +31,6 @@ std::vector<group_backlog> backlog_of(const topic_details& topic) {
   all.reserve(groups.size());
   for (auto& [name, sum] : groups)
     all.push_back(std::move(sum));
-  return all;
-}
-
-template <class Terms>
-void copy_terms(Terms& to, const audited_group& from, std::uint64_t tally::*part) {
-  to.arrived = from.arrived.*part;
-  to.acked = from.acked.*part;
-  to.ready = from.ready.*part;
-  to.leased = from.leased.*part;
-  to.delayed = from.delayed.*part;
-  to.dead = from.dead.*part;
-  to.redriven = from.redriven.*part;
-  to.purged = from.purged.*part;
-  to.for_others = from.for_others.*part;
-  to.skipped = from.skipped.*part;
-  to.reopened = from.reopened.*part;
-  to.dropped_unread = from.dropped_unread.*part;
-}
-
-std::vector<group_standing> standings_of(const std::vector<standing>& from) {
-  std::vector<group_standing> all;
-  all.reserve(from.size());
-  for (const auto& each : from)
-    all.push_back({each.group, std::string{word_of(each.now)}});
   return all;
 }
 
@@ -182,7 +57,12 @@ partition_info to_model(const partition_view& from) {
           .replicas = from.replicas,
           .min_in_sync = from.min_in_sync,
           .longest_wait = from.longest_wait,
-          .waiting = from.state == "leading" && !from.detail.empty()};
+          .waiting = from.state == "leading" && !from.detail.empty(),
+          .transactions = {.prepared = from.transactions.prepared,
+                           .undecided = from.transactions.undecided,
+                           .committed = from.transactions.committed,
+                           .rolled_back = from.transactions.rolled_back,
+                           .expired = from.transactions.expired}};
 }
 
 topic_info to_model(const topic_details& from) {
@@ -234,7 +114,9 @@ group_info to_model(const group_details& from) {
                     .attempts_max = policy.attempts_max,
                     .factor = policy.factor,
                     .jitter = policy.jitter,
-                    .ordered = policy.ordered},
+                    .ordered = policy.ordered,
+                    .filter = policy.filter,
+                    .expires = policy.expires},
                    {}};
   for (const auto& [partition, view] : from.partitions)
     group.partitions.push_back({.partition = partition,
@@ -251,7 +133,11 @@ group_info to_model(const group_details& from) {
                                 .dropped_unread = view.counts.dropped_unread.count,
                                 .dropped_seen = view.counts.dropped_seen,
                                 .skipped = view.skipped,
-                                .skipped_until = view.skipped_until});
+                                .skipped_until = view.skipped_until,
+                                .filtered = view.counts.filtered.count,
+                                .undecided = view.undecided,
+                                .rolled_back = view.counts.rolled_back.count,
+                                .unexamined = view.unexamined});
   return group;
 }
 
@@ -277,7 +163,43 @@ std::vector<group_finding> to_model(const findings& from) {
   return all;
 }
 
+// ---- Transactions -------------------------------------------------------------------------------
+
+model::decide_answer to_model(const decide_result& from) {
+  model::decide_answer answer;
+  for (const auto& each : from.refused)
+    answer.refused.push_back({each.index, each.why});
+  return answer;
+}
+
+model::undecided_messages to_model(const undecided_list& from) {
+  model::undecided_messages page{{}, from.next, from.more};
+  page.transactions.reserve(from.transactions.size());
+  for (const auto& each : from.transactions)
+    page.transactions.push_back(
+        {each.offset, each.entry, each.group, each.id, each.user, each.prepared, each.age});
+  return page;
+}
+
 // ---- Dead letters -------------------------------------------------------------------------------
+
+std::string_view failure_word(failed_because why) {
+  switch (why) {
+  case failed_because::nack:
+    return "nack";
+  case failed_because::lease_expired:
+    return "lease-expired";
+  case failed_because::disconnected:
+    return "disconnected";
+  case failed_because::leader_changed:
+    return "leader-changed";
+  case failed_because::expired:
+    return "expired";
+  case failed_because::filter:
+    return "filter";
+  }
+  return "unknown";
+}
 
 model::dead_letter_page to_model(const letters_page& from,
                                  const model::list_dead_letters_request& request) {
@@ -288,7 +210,7 @@ model::dead_letter_page to_model(const letters_page& from,
     info.partition = request.partition;
     info.offset = each.offset;
     info.attempts = each.attempts;
-    info.why = word_of(each.why);
+    info.why = failure_word(each.why);
     info.reason = each.reason;
     info.consumer = each.consumer;
     info.first_delivered = each.first_delivered;
@@ -314,123 +236,6 @@ model::moved_dead_letters to_model(const redrive_result& from) {
   for (const auto& [offset, why] : from.left)
     moved.left.push_back({offset, why});
   return moved;
-}
-
-// ---- Audits, traces and browsing ----------------------------------------------------------------
-
-partition_books to_model(const audited_partition& from) {
-  partition_books books{.partition = from.partition.number,
-                        .confirmed = from.confirmed.count,
-                        .live = from.live.count,
-                        .dropped = from.dropped.count,
-                        .entries = from.entries,
-                        .balances = from.balances,
-                        .faults = from.faults,
-                        .groups = {},
-                        .at = from.at,
-                        .confirmed_sum = from.confirmed.sum,
-                        .live_sum = from.live.sum,
-                        .dropped_sum = from.dropped.sum,
-                        .next_offset = from.next_offset,
-                        .epochs = {},
-                        .not_compared = from.not_compared};
-  for (const auto& each : from.groups) {
-    auto& group = books.groups.emplace_back();
-    group.group = each.group;
-    group.expired = each.expired;
-    group.balances = each.balances;
-    copy_terms(group, each, &tally::count);
-    copy_terms(group.sums, each, &tally::sum);
-  }
-  for (const auto& each : from.epochs)
-    books.epochs.emplace_back(each.written.value, each.first_offset);
-  return books;
-}
-
-model::audit_state to_model(const audit_answer& from) {
-  if (from.books)
-    return {to_model(*from.books), {}};
-  return {{}, model::running_audit{from.number, {from.next, from.last}}};
-}
-
-model::edge_report to_model(const node_edges& from) { return model::report_of(from); }
-
-verification to_model(const verify_result& from) {
-  verification made;
-  made.found = from.found == verify_finding::in_log      ? verdict::in_log
-               : from.found == verify_finding::dropped   ? verdict::dropped
-               : from.found == verify_finding::different ? verdict::different
-               : from.found == verify_finding::lost      ? verdict::lost
-                                                         : verdict::unknown;
-  if (made.found != verdict::in_log && made.found != verdict::dropped)
-    made.detail = from.detail;
-  for (const auto& each : from.replicas)
-    made.replicas.push_back({each.node,
-                             std::string{each.has_answered ? word_of(each.found) : "unreachable"},
-                             each.detail});
-  return made;
-}
-
-message_trace to_model(const story_ptr& from) {
-  message_trace trace{.offset = from->offset,
-                      .is_there = from->is_there,
-                      .entry = from->entry,
-                      .producer = from->producer,
-                      .number = from->number,
-                      .place = from->place,
-                      .messages = from->messages,
-                      .bytes = from->bytes,
-                      .key = from->key,
-                      .came_from = from->came_from,
-                      .steps = {},
-                      .groups = standings_of(from->groups),
-                      .told_from = from->told_from,
-                      .told_until = from->told_until};
-  for (const auto& each : from->steps) {
-    const bool has_failed =
-        each.what == story_step::kind::failed || each.what == story_step::kind::dead;
-    trace.steps.push_back({.at = each.at,
-                           .what = std::string{word_of(each.what)},
-                           .group = each.group,
-                           .who = each.who,
-                           .attempt = each.attempt,
-                           .why = std::string{has_failed ? word_of(each.why) : ""},
-                           .reason = each.reason,
-                           .until = each.until,
-                           .id = each.id,
-                           .entry = each.entry.value,
-                           .epoch = each.written.value});
-  }
-  return trace;
-}
-
-key_search to_model(const found_messages& from) {
-  return {from.newest, from.others, from.reached, from.told_from};
-}
-
-model::browsed_batches to_model(const browsed_ptr& from) {
-  model::browsed_batches page{.batches = {},
-                              .first = from->first,
-                              .next = from->next,
-                              .end = from->end,
-                              .gone = from->gone,
-                              .settled = from->settled,
-                              .maybe_unread = from->may_be_unread,
-                              .groups = standings_of(from->groups)};
-  page.batches.reserve(from->found.size());
-  for (const auto& each : from->found) {
-    page.batches.push_back({.partition = each.partition,
-                            .batch = std::string{each.batch.view()},
-                            .published = each.published,
-                            .messages = {},
-                            .written = each.origin.written,
-                            .is_redriven = each.origin.is_redriven,
-                            .topic = each.topic,
-                            .epoch_mark = each.origin.mark});
-    for (const auto& message : each.messages)
-      page.batches.back().messages.push_back({message.offset, message.position});
-  }
-  return page;
 }
 
 // ---- The cluster --------------------------------------------------------------------------------

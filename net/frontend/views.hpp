@@ -16,11 +16,16 @@ namespace waybill::frontend {
 [[nodiscard]] sought to_model(const seek_result& from);
 [[nodiscard]] std::vector<group_finding> to_model(const findings& from);
 
+[[nodiscard]] model::decide_answer to_model(const decide_result& from);
+[[nodiscard]] model::undecided_messages to_model(const undecided_list& from);
+
+[[nodiscard]] std::string_view failure_word(failed_because why);
 [[nodiscard]] model::dead_letter_page to_model(const letters_page& from,
                                                const model::list_dead_letters_request& request);
 [[nodiscard]] model::moved_dead_letters to_model(const redrive_result& from);
 
-[[nodiscard]] model::audit_state to_model(const audit_answer& from);
+[[nodiscard]] model::audit_state to_model(const audit_answer& from,
+                                          const model::audit_request& request);
 [[nodiscard]] model::edge_report to_model(const node_edges& from);
 [[nodiscard]] verification to_model(const verify_result& from);
 [[nodiscard]] message_trace to_model(const story_ptr& from);

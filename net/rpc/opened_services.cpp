@@ -75,14 +75,19 @@ public:
     return reply.promise();
   }
 
-  kj::Promise<void> publish(PublishContext context) override {
+  kj::Promise<void> publish(PublishContext context) override { return send(context); }
+  kj::Promise<void> prepare(PrepareContext context) override { return send(context); }
+
+  template <class Context>
+  kj::Promise<void> send(Context context) {
     const auto params = context.getParams();
     const auto chars = params.getBatch().asChars();
     const std::string_view batch{chars.begin(), chars.size()};
     pending_reply reply;
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
     producer_->publish({params.getPartition(), batch_number{params.getNumber()},
-                        batch_number{params.getPrevious()}, batch_with_room(batch)},
+                        batch_number{params.getPrevious()}, batch_with_room(batch),
+                        std::is_same_v<Context, PrepareContext>},
                        reply.with([this, context, sent = messages_in_batch(batch)](
                                       result<publish_outcome>&& outcome) mutable {
                          count_confirm(edges_, sent, outcome);
@@ -126,6 +131,8 @@ public:
                                  ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
                                  ok.setPartitions(opened->partitions);
                                  ok.setTopicId(opened->topic.value);
+                                 ok.setCreated(kj::arrayPtr(std::as_const(opened->created).data(),
+                                                            opened->created.size()));
                                }));
     return reply.promise();
   }
@@ -241,6 +248,12 @@ private:
       if (e.getType() != kj::Exception::Type::UNIMPLEMENTED) // an older client works on in vain
         kj::throwFatalException(kj::mv(e));
     }));
+  }
+
+  void group_created(std::uint32_t partition) override {
+    auto request = receiver_.groupCreatedRequest();
+    request.setPartition(partition);
+    calls_.add(request.send().ignoreResult());
   }
 
   void ended(const failure& why) override {

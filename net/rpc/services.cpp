@@ -51,7 +51,15 @@ public:
                           [context]() mutable { return context.getResults().initOutcome(); });
   }
 
-  kj::Promise<void> subscribe(SubscribeContext context) override {
+  kj::Promise<void> subscribe(SubscribeContext context) override { return join(context, {}); }
+  kj::Promise<void> subscribeWith(SubscribeWithContext context) override {
+    const auto params = context.getParams();
+    const auto expires = std::min<std::uint64_t>(params.getExpiresMs(), INT64_MAX);
+    return join(context, {read(params.getFilter()),
+                          milliseconds{static_cast<std::int64_t>(expires)}, params.getBroadcast()});
+  }
+  template <class Context>
+  kj::Promise<void> join(Context context, group_settings settings) {
     const auto params = context.getParams();
     return serve_subscription(*client_,
                               {{},
@@ -62,7 +70,9 @@ public:
                                params.getCreditBytes(),
                                params.getAcceptsCompressed(),
                                params.getOnRequest(),
-                               params.getExclusive()},
+                               params.getExclusive(),
+                               0,
+                               std::move(settings)},
                               params.getReceiver(),
                               [context]() mutable { return context.getResults().initOutcome(); });
   }

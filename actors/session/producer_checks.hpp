@@ -1,0 +1,51 @@
+// What a producer session refuses of a batch before it asks a leader.
+#pragma once
+
+#include "actors/context.hpp"
+#include "actors/rules/cluster_version.hpp"
+#include "storage/model/compression.hpp"
+#include "storage/model/records_codec.hpp"
+
+namespace waybill {
+
+enum class batch_kind : std::uint8_t { plain, prepared };
+
+/// A compressed batch must meet the same limits as a plain one. The decompressed copy is dropped
+/// when this returns.
+[[nodiscard]] inline result<checked_batch> check_sent(std::string_view batch, batch_kind kind,
+                                                      const net_limits& limits) {
+  const auto check = [&](std::string_view plain) -> result<checked_batch> {
+    auto checked = check_batch(plain, {limits.batch_messages_max, limits.message_bytes_max});
+    if (checked && kind == batch_kind::prepared)
+      if (const auto named = check_prepared(plain); !named)
+        return named.error();
+    return checked;
+  };
+  if (!is_compressed(batch))
+    return check(batch);
+  const auto plain = decompress_batch(batch, limits.batch_bytes_max);
+  return plain ? check(*plain) : plain.error();
+}
+
+/// Why the topic takes no prepared batch; none: it does.
+[[nodiscard]] inline std::optional<failure>
+bad_prepare(const node_context& node, const std::string& topic, durability confirms) {
+  if (!node.is_finalized())
+    return needs_finalize("a transactional message");
+  if (confirms == durability::local)
+    return failure{ec::bad_argument,
+                   "topic \"" + topic +
+                       "\" confirms locally, so a failover could undo a decision: prepare messages "
+                       "in a topic with replicated confirms"};
+  return std::nullopt;
+}
+
+/// The memory that parsing adds to a batch. Even an empty batch takes room in a mailbox.
+[[nodiscard]] inline std::uint64_t parsed_weight(const std::vector<message_view>& messages) {
+  std::uint64_t weight = sizeof(offered_batch) + 256;
+  for (const auto& each : messages)
+    weight += sizeof each + each.headers.size() * sizeof each.headers.front();
+  return weight;
+}
+
+} // namespace waybill
