@@ -23,6 +23,14 @@ void pictured_group::add(const partition_report& report, const group_view& part)
   consumers = std::max(consumers, part.consumers); // each consumer is in every partition
   is_held_back = is_held_back || part.held_back;
   oldest = earlier_of({oldest, part.oldest});
+  filtered += part.counts.filtered.count;
+  rolled_back += part.counts.rolled_back.count;
+  undecided += part.undecided;
+  unexamined += part.unexamined;
+  if (filter.empty())
+    filter = part.policy.filter;
+  if (expires == milliseconds{0})
+    expires = part.policy.expires;
   const auto more = report.rates_of(part.group);
   rates.out += more.out;
   rates.dead += more.dead;

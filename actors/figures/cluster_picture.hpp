@@ -30,6 +30,9 @@ struct pictured_group {
   bool is_held_back = false;
   wall_time oldest{};
   group_rates rates{};
+  std::uint64_t filtered = 0, rolled_back = 0, undecided = 0, unexamined = 0;
+  std::string filter{};   ///< of the first partition that has one
+  milliseconds expires{}; ///< likewise
 
   void add(const partition_report& report, const group_view& part);
 };

@@ -36,6 +36,20 @@ void leader_tally::published(const entry& e, bool is_batch) {
   ++counted_.batches;
   counted_.messages += e.message_count;
   counted_.bytes += e.body.size();
+  counted_.prepared += e.kind == entry_kind::prepared ? e.message_count : 0;
+}
+
+void leader_tally::decided(const decision_record& effect) {
+  for (const auto& each : effect.committed)
+    counted_.committed += tally_of(each).count;
+  for (const auto& each : effect.rolled_back)
+    counted_.rolled_back += tally_of(each).count;
+}
+
+void leader_tally::group_expired(const std::string& group) {
+  ++counted_.groups_expired;
+  groups_.erase(group);
+  before_.erase(group);
 }
 
 void leader_tally::delivered(consumer_id who, wall_time published, std::uint64_t first,
@@ -63,6 +77,7 @@ group_counters leader_tally::of(const std::string& group, const group_counts& co
   const auto known = before_.find(group);
   const auto before = known == before_.end() ? group_counts{} : known->second;
   all.acknowledged = grown(counts.acked, before.acked);
+  all.filtered = grown(counts.filtered, before.filtered);
   all.redriven = grown(counts.redriven, before.redriven);
   all.purged = grown(counts.purged, before.purged);
   return all;

@@ -31,12 +31,18 @@ public:
   /// Messages were committed. `is_batch`: they came from a producer.
   void published(const entry& e, bool is_batch);
   void repeated() noexcept { ++counted_.repeated; }
+  /// @param effect only messages that were undecided
+  void decided(const decision_record& effect);
+  void transactions_expired(std::uint64_t messages) noexcept { counted_.expired += messages; }
+  void commit_lost() noexcept { ++counted_.conflicts; }
 
   // ---- Groups -----------------------------------------------------------------------------------
   /// The group's counts in the state when this leadership begins.
   void begins_with(const std::string& group, const group_counts& counts) {
     before_[group] = counts;
   }
+  /// Also forgets the group's counters: instances come and go under ever new names.
+  void group_expired(const std::string& group);
   void joined(consumer_id who, const std::string& group) { groups_of_[who] = group; }
   void left(consumer_id who) { groups_of_.erase(who); }
   /// A consumer got messages that were published together: `first` for the first time, `again`

@@ -23,6 +23,7 @@ public:
     process();
     alarms();
     topics();
+    transactions();
     durations();
     deliveries();
     groups();
@@ -96,6 +97,29 @@ private:
         sums_.left_out);
   }
 
+  void transactions() {
+    const auto& rows = sums_.topics;
+    each(rows, "waybill_transactions_prepared", counter, "Transactional messages prepared.",
+         [](const auto& t) { return t.prepared; });
+    to_.begin("waybill_transactions_decided", counter,
+              "Prepared messages that were committed, rolled back, or expired by retention.");
+    for (const auto& [labels, t] : rows) {
+      to_.add(labels, R"(outcome="committed")", t.committed);
+      to_.add(labels, R"(outcome="rolled_back")", t.rolled_back);
+      to_.add(labels, R"(outcome="expired")", t.expired);
+    }
+    each(rows, "waybill_transaction_conflicts", counter,
+         "Commits that were refused because the message was rolled back.",
+         [](const auto& t) { return t.conflicts; });
+    each(sums_.undecided, "waybill_transactions_undecided", gauge,
+         "Prepared messages that wait for a decision.", [](const auto& u) { return u.messages; });
+    to_.begin("waybill_transactions_oldest_timestamp_seconds", gauge,
+              "Prepare time of the oldest undecided message; absent if there is none.");
+    for (const auto& [labels, u] : sums_.undecided)
+      if (u.oldest != wall_time{})
+        to_.add(labels, since_1970(u.oldest));
+  }
+
   [[nodiscard]] const slow_examples* examples_of(stage until) const {
     return &now_.examples[static_cast<std::size_t>(until)];
   }
@@ -127,8 +151,12 @@ private:
     each(rows, "waybill_messages_acknowledged", counter,
          "Messages whose acknowledgement was committed.",
          [](const auto& g) { return g.counted.acknowledged; });
+    each(rows, "waybill_messages_filtered", counter,
+         "Messages that the group's filter did not match.",
+         [](const auto& g) { return g.counted.filtered; });
     to_.begin("waybill_attempts_failed", counter, "Failed deliveries, by reason.");
-    add_reasons(&group_counters::failed, reason_names.size() - 1); // no attempt expires
+    add_reasons(&group_counters::failed,
+                place_of(failed_because::expired)); // the rest fail no attempt
   }
 
   void add_reasons(counts_by_reason group_counters::*which, std::size_t reasons) {
@@ -162,6 +190,9 @@ private:
     each(rows, "waybill_group_held_back", gauge,
          "Partitions in which the group gets no new messages, because too many are stuck.",
          [](const auto& g) { return g.held_back; });
+    each(sums_.topics, "waybill_groups_expired", counter,
+         "Groups removed for lack of a consumer, once for each partition.",
+         [](const auto& t) { return t.groups_expired; });
   }
 
   void dead_letters() {

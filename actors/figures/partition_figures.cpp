@@ -19,6 +19,12 @@ topic_counters& topic_counters::operator+=(const topic_counters& other) noexcept
   bytes += other.bytes;
   batches += other.batches;
   repeated += other.repeated;
+  prepared += other.prepared;
+  committed += other.committed;
+  rolled_back += other.rolled_back;
+  expired += other.expired;
+  conflicts += other.conflicts;
+  groups_expired += other.groups_expired;
   return *this;
 }
 
@@ -36,6 +42,7 @@ group_counters& group_counters::operator+=(const group_counters& other) noexcept
   acknowledged += other.acknowledged;
   redriven += other.redriven;
   purged += other.purged;
+  filtered += other.filtered;
   add(failed, other.failed);
   add(dead, other.dead);
   return *this;

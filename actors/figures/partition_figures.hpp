@@ -17,9 +17,9 @@
 namespace waybill {
 
 /// By `failed_because`, whose numbers begin with 1.
-using counts_by_reason = std::array<std::uint64_t, 5>;
-inline constexpr std::array<std::string_view, 5> reason_names{
-    "nack", "lease-expired", "disconnected", "leader-changed", "expired"};
+using counts_by_reason = std::array<std::uint64_t, 6>;
+inline constexpr std::array<std::string_view, 6> reason_names{
+    "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter"};
 [[nodiscard]] constexpr std::size_t place_of(failed_because why) noexcept {
   return static_cast<std::size_t>(why) - 1;
 }
@@ -29,6 +29,10 @@ struct topic_counters {
   std::uint64_t messages = 0, bytes = 0; ///< committed; bytes as they are kept
   std::uint64_t batches = 0;             ///< committed
   std::uint64_t repeated = 0;            ///< batches that came again, and were not taken twice
+  std::uint64_t prepared = 0, committed = 0, rolled_back = 0; ///< transactional messages
+  std::uint64_t expired = 0;   ///< those that retention has rolled back
+  std::uint64_t conflicts = 0; ///< commits of messages that were rolled back
+  std::uint64_t groups_expired = 0;
   topic_counters& operator+=(const topic_counters& other) noexcept;
 };
 
@@ -47,6 +51,7 @@ struct group_counters {
   std::uint64_t redriven = 0, purged = 0; ///< dead letters
   counts_by_reason failed{};              ///< deliveries
   counts_by_reason dead{};                ///< messages that became dead letters
+  std::uint64_t filtered = 0;
   group_counters& operator+=(const group_counters& other) noexcept;
 };
 
@@ -63,10 +68,11 @@ struct group_figures {
 };
 
 /// Limits that a leader sees fill, as keys of the configuration.
-inline constexpr std::array<std::string_view, 8> leader_limits{
-    "partitions.waiting-max", "delivery.groups-max",         "producers.producers-max",
-    "delivery.timed-max",     "delivery.settled-ranges-max", "delivery.waiting-max",
-    "delivery.behind-max",    "delivery.consumers-max"};
+inline constexpr std::array<std::string_view, 10> leader_limits{
+    "partitions.waiting-max",      "delivery.groups-max",    "producers.producers-max",
+    "delivery.timed-max",          "delivery.undecided-max", "delivery.rolled-back-ranges-max",
+    "delivery.settled-ranges-max", "delivery.waiting-max",   "delivery.behind-max",
+    "delivery.consumers-max"};
 
 struct audited_partition;
 struct partition_view;

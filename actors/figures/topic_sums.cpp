@@ -2,6 +2,7 @@
 #include "actors/figures/topic_sums.hpp"
 
 #include "actors/figures/metrics_text.hpp"
+#include "actors/figures/summary.hpp"
 
 #include <algorithm>
 #include <span>
@@ -37,8 +38,11 @@ void add_past(const past_topic& past, topic_counters& counted, group_rows& group
 
 void add_topic(topic_sums& to, const board_view& board, std::span<const led> partitions) {
   topic_counters counted;
+  undecided_metrics undecided;
   group_rows groups;
   for (const auto& each : partitions) {
+    if (const auto& view = each.figures->view)
+      undecided += {view->transactions.undecided, view->transactions.oldest};
     counted += each.figures->counted;
     for (const auto& [name, figures] : each.figures->groups)
       groups[name] += figures;
@@ -50,6 +54,7 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   for (auto& [name, each] : groups)
     to.groups.push_back({labels + ',' + label("group", name), each});
   to.topics.push_back({labels, counted});
+  to.undecided.push_back({labels, undecided});
 }
 
 template <class Figures>
@@ -61,6 +66,12 @@ void make_one(std::vector<labelled<Figures>>& rows) {
 }
 
 } // namespace
+
+undecided_metrics& undecided_metrics::operator+=(const undecided_metrics& other) noexcept {
+  messages += other.messages;
+  oldest = earlier_of({oldest, other.oldest});
+  return *this;
+}
 
 topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
   topic_sums sums;
@@ -79,6 +90,7 @@ topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
     sums.left_out = sums.topics.size();
     make_one(sums.topics);
     make_one(sums.groups);
+    make_one(sums.undecided);
   }
   return sums;
 }

@@ -16,9 +16,16 @@ struct labelled {
   Figures figures;
 };
 
+struct undecided_metrics {
+  std::uint64_t messages = 0;
+  wall_time oldest{}; ///< when it was prepared; the clock's epoch: there is none
+  undecided_metrics& operator+=(const undecided_metrics& other) noexcept;
+};
+
 struct topic_sums {
   std::vector<labelled<topic_counters>> topics;
   std::vector<labelled<group_figures>> groups;
+  std::vector<labelled<undecided_metrics>> undecided; ///< by topic
   leader_durations took;
   /// Topics without a row; if any, each kind has one row without labels.
   std::uint64_t left_out = 0;

@@ -47,7 +47,11 @@ void delivery_pump::drop_ahead() {
   ahead_bytes_ = 0;
 }
 
-void delivery_pump::let_go() { held_.clear(); }
+void delivery_pump::let_go() {
+  held_.clear();
+  if (!decoded_.messages.empty())
+    decoded_ = {};
+}
 
 cached_entry_ptr delivery_pump::find_ahead(message_offset offset) const {
   const auto found =
@@ -102,6 +106,19 @@ std::optional<std::uint64_t> delivery_pump::key_of(message_offset offset) {
     found->keys = *std::move(keys);
   }
   return found->keys[offset.value - found->content.first_offset.value];
+}
+
+const message_view* delivery_pump::view_of(message_offset offset) {
+  if (offset < decoded_.first || offset.value - decoded_.first.value >= decoded_.messages.size()) {
+    const auto found = find(offset);
+    if (!found)
+      return nullptr;
+    decoded_ = {found->content.first_offset, plain_of(*found)};
+    auto messages = read_batch(decoded_.plain.view());
+    WAYBILL_ASSERT(messages && messages->size() == found->content.message_count); // as on arrival
+    decoded_.messages = *std::move(messages);
+  }
+  return &decoded_.messages[offset.value - decoded_.first.value];
 }
 
 std::optional<delivery_pump::whole_message> delivery_pump::message_at(message_offset offset,

@@ -6,6 +6,7 @@
 #include "actors/messages.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/plain_batches.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <deque>
 #include <map>
@@ -32,6 +33,9 @@ public:
   [[nodiscard]] std::optional<std::uint32_t> size_of(message_offset offset);
   /// A number for its key, 0 without one; likewise.
   [[nodiscard]] std::optional<std::uint64_t> key_of(message_offset offset);
+  /// Null: it must be read. Its whole batch is decoded, so the next message costs nothing. Valid
+  /// until the next call of this or of `let_go`.
+  [[nodiscard]] const message_view* view_of(message_offset offset);
   /// The whole message, as bytes of a `Message`, and when it was published; none: it must be read.
   using epoch_list = std::span<const epoch_begin>; ///< of the log, for the messages' origins
   struct whole_message {
@@ -46,6 +50,12 @@ public:
                                                    epoch_list epochs = {});
 
 private:
+  struct decoded_batch {
+    message_offset first{};
+    shared_bytes plain{};
+    std::vector<message_view> messages{}; ///< point into `plain`
+  };
+
   [[nodiscard]] cached_entry_ptr find(message_offset offset);
   [[nodiscard]] cached_entry_ptr find_ahead(message_offset offset) const;
   /// The batch so that its messages can be read.
@@ -57,6 +67,7 @@ private:
   entry_cache& cache_;
   plain_batches& plain_;
   std::map<message_offset, cached_entry_ptr> held_; ///< of this round, by first offset
+  decoded_batch decoded_;                           ///< of the last `view_of` in this round
   std::deque<cached_entry_ptr> ahead_;
   std::uint64_t ahead_bytes_ = 0;
   bool is_ahead_used_ = false;

@@ -8,6 +8,7 @@
 #include "actors/partition/leading/message_feed.hpp"
 #include "actors/partition/leading/policy_desk.hpp"
 #include "actors/partition/leading/replica_books.hpp"
+#include "actors/partition/leading/transaction_alarms.hpp"
 #include "actors/partition/leading/transfer_lines.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
@@ -50,8 +51,8 @@ public:
         served_(terms_of(args), args.retention, scope_.node->bounds,
                 {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_}) {
     for (auto* const each : std::initializer_list<partition_observer*>{
-             &clients_, &feed_, &alarms_, &gauges_, &figures_, &drops_, &herald_, &policies_,
-             &books_, this})
+             &clients_, &feed_, &alarms_, &gauges_, &transaction_alarms_, &figures_, &drops_,
+             &herald_, &policies_, &books_, this})
       served_.observe(*each);
   }
 
@@ -95,15 +96,17 @@ private:
       scope_.self->send(scope_.parent, atom::announce_v, scope_.partition, what_holds_up(lead()));
   }
 
-  caf::result<milliseconds> join(const receiver_actor& session, const join_request& request) {
+  /// @param call `consumer_desk::join` or `subscribe`
+  template <class T, class Call>
+  caf::result<T> join(Call call, const receiver_actor& session, const join_request& request) {
     if (!session) // a handle arrives empty if the connection to its node broke meanwhile
       return to_error({ec::timed_out, "the consumer's node cannot be reached; try again"});
-    return answer_surely<milliseconds>(scope_.self, [&](answer_to<milliseconds> answer) {
-      served_.consumers(now()).join(request, [this, session, who = request.consumer,
-                                              answer](const result<milliseconds>& lease) {
-        if (lease)
+    return answer_surely<T>(scope_.self, [&](answer_to<T> answer) {
+      (served_.consumers(now()).*
+       call)(request, [this, session, who = request.consumer, answer](const result<T>& joined) {
+        if (joined)
           clients_.add(who, session);
-        answer(lease);
+        answer(joined);
       });
     });
   }
@@ -188,6 +191,7 @@ private:
   // The parts that only a node has.
   replica_alarms alarms_{scope_, served_.lead()};
   partition_gauges gauges_{scope_, served_.lead()};
+  transaction_alarms transaction_alarms_{scope_, served_.lead()};
   figures_teller figures_{scope_, served_.lead(), alarms_};
   drop_counter drops_{scope_, served_.lead()};
   letter_herald herald_{scope_, served_.lead()};
@@ -207,7 +211,17 @@ auto partition_leader_state::messages_of_clients() {
                                opening_request{producer, instance, take_over, named, user});
       },
       [this](atom::join, const receiver_actor& who, const join_request& request) {
-        return join(who, request);
+        return join<milliseconds>(&consumer_desk::join, who, request);
+      },
+      [this](atom::subscribe, const receiver_actor& who, const join_request& request) {
+        return join<join_result>(&consumer_desk::subscribe, who, request);
+      },
+      [this](atom::decide, const decide_request& request) {
+        return by<decide_result>(served_.transactions(now()), &transaction_handler::decide,
+                                 request);
+      },
+      [this](atom::list, const undecided_request& request) {
+        return by<undecided_list>(served_.transactions(now()), &transaction_handler::list, request);
       },
       [this](atom::leave, consumer_id who, leaving how) { return leave(who, how); },
       [this](atom::credit, consumer_id who, std::uint32_t messages, std::uint64_t bytes) {

@@ -19,6 +19,7 @@ struct receipt_survey {
   std::vector<replica_finding> all{};
   std::size_t left = 0; ///< replicas that were asked and have not answered
   std::function<void()> afterwards{};
+  message_outcome transaction = message_outcome::plain; ///< told only with a proof
 
   /// @param who the replica's place in `all`
   void take(std::size_t who, const result<verify_result>& found) {
@@ -27,13 +28,18 @@ struct receipt_survey {
     // A replica that has lost the entry has answered: no other one can tell that.
     its.has_answered = found || found.error().code == ec::damaged;
     its.detail = found ? found->detail : found.error().detail;
+    if (found && transaction == message_outcome::plain)
+      transaction = found->transaction;
     if (found)
       its.found = found->found;
     else if (found.error().code == ec::unknown_partition)
       its.node.clear(); // the node has no copy
     if (--left > 0)
       return;
-    answer.deliver(judge(std::move(all)));
+    auto verdict = judge(std::move(all));
+    if (verdict.found == verify_finding::in_log || verdict.found == verify_finding::dropped)
+      verdict.transaction = transaction;
+    answer.deliver(std::move(verdict));
     if (afterwards)
       afterwards();
   }

@@ -48,11 +48,14 @@ enum class drop_reason : std::uint8_t {
   dead_letters_purged, ///< on request
   group_deleted,       ///< unsettled or a dead letter, when its group was deleted
   queue_deleted,       ///< likewise, an AMQP queue
-  topic_deleted        ///< likewise, any other topic
+  topic_deleted,       ///< likewise, any other topic
+  group_expired        ///< likewise, a group that had no consumer for its policy's `expires`
 };
-inline constexpr std::array<std::string_view, 10> drop_reason_names{
-    "unroutable",          "returned",      "expired",       "retention",    "skipped", "purged",
-    "dead-letters-purged", "group-deleted", "queue-deleted", "topic-deleted"};
+inline constexpr std::array<std::string_view, 11> drop_reason_names{
+    "unroutable",          "returned",      "expired",
+    "retention",           "skipped",       "purged",
+    "dead-letters-purged", "group-deleted", "queue-deleted",
+    "topic-deleted",       "group-expired"};
 
 struct edge_counts {
   wall_time since{};                                                 ///< the node's start

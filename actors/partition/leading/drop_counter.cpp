@@ -2,6 +2,7 @@
 #include "actors/partition/leading/drop_counter.hpp"
 
 #include "actors/rules/amqp/names.hpp"
+#include "actors/rules/serving/group_expiry.hpp"
 
 #include <algorithm>
 
@@ -34,8 +35,11 @@ void drop_counter::applied(const entry& /*e*/, const applied_entry& changes,
 
 void drop_counter::count(const group_record& record, const applied_entry& changes) {
   if (record.action == group_action::remove)
-    return counters_.count_dropped(drop_reason::group_deleted,
+    return counters_.count_dropped(is_expiry(record) ? drop_reason::group_expired
+                                                     : drop_reason::group_deleted,
                                    changes.unread + changes.letters.size());
+  if (record.action == group_action::create)
+    return counters_.count_dropped(drop_reason::skipped, changes.unread);
   const auto after = leader_.state().groups().counts_of(record.group);
   if (changes.before_seek && after)
     counters_.count_dropped(record.action == group_action::purge ? drop_reason::purged

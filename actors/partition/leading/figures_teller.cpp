@@ -2,6 +2,8 @@
 #include "actors/partition/leading/figures_teller.hpp"
 
 #include "actors/partition/leading/lookup_desk.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
+#include "actors/rules/serving/group_expiry.hpp"
 
 #include <algorithm>
 
@@ -52,7 +54,13 @@ void figures_teller::applied(const entry& e, const applied_entry& changes, const
   if (!tally_)
     return;
   if (e.message_count > 0)
-    tally_->published(e, e.kind == entry_kind::messages);
+    tally_->published(e, is_publish(e.kind));
+  if (const auto* const record = std::get_if<decision_record>(&changes.record))
+    tally_->decided(*record);
+  if (const auto* const record = std::get_if<group_record>(&changes.record);
+      record && is_expiry(*record))
+    tally_->group_expired(record->group);
+  tally_->transactions_expired(changes.expired_transactions);
   if (const auto* const record = std::get_if<delivery_record>(&changes.record))
     count_settled(*record);
   for (const auto& each : changes.letters)
@@ -116,8 +124,12 @@ partition_figures figures_teller::figures() const {
     }
   const auto& groups = leader_.state().groups();
   // The order is that of `leader_limits`.
-  made.fill = {leader_.log().uncommitted(), groups.group_count(),
-               leader_.state().senders().count_asked_for(), groups.timed_count()};
+  made.fill = {leader_.log().uncommitted(),
+               groups.group_count(),
+               leader_.state().senders().count_asked_for(),
+               groups.timed_count(),
+               groups.transactions().undecided().size(),
+               groups.transactions().rolled_back().range_count()};
   for (const auto& view : made.view->groups) {
     const auto fill = *leader_.leases().fill_of(view.group);
     auto fullest = made.fill.end() - 4;

@@ -27,6 +27,7 @@ private:
   void repeated() override { tally_->repeated(); }
   void joined(const join_request& who) override { tally_->joined(who.consumer, who.group); }
   void left(consumer_id who) override { tally_->left(who); }
+  void commit_lost(message_offset) override { tally_->commit_lost(); }
   void turned() override;
 
   void count_settled(const delivery_record& record);

@@ -3,9 +3,11 @@
 
 #include "actors/figures/log_extent.hpp"
 #include "actors/node/backup_service.hpp"
+#include "actors/node/browse_outcomes.hpp"
 #include "actors/partition/leading/replica_alarms.hpp"
 #include "actors/rules/backup/log_serving.hpp"
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -64,6 +66,12 @@ partition_view view_without_store(const leader_scope& scope, leader& lead) {
   view.first = view.next = state.next_offset();
   view.held = state.confirmed();
   view.longest_wait = state.longest_wait();
+  const auto& table = state.groups().transactions();
+  const auto& counts = table.counts();
+  view.transactions = {counts.prepared.count, table.undecided().size(), counts.committed.count,
+                       counts.rolled_back.count, counts.expired.count};
+  if (!table.undecided().empty())
+    view.transactions.oldest = table.undecided().begin()->second.prepared;
   view.groups = lead.leases().views();
   for (auto& each : view.groups)
     if (const auto due = state.groups().first_due(each.group, now))
@@ -115,7 +123,8 @@ caf::result<letter_list> lookup_desk::letters(const std::string& group, message_
 caf::result<browsed_ptr> lookup_desk::browse(const browse_wish& wish) const {
   if (const auto why = leader_.refusal())
     return to_error(*why);
-  const auto end = leader_.state().next_offset();
+  const auto& state = leader_.state();
+  const auto end = visible_end(state.groups().transactions(), wish, state.next_offset());
   // `browse --follow` asks this often.
   if (wish.from == browse_wish::start::offset && wish.offset >= end)
     return std::make_shared<const browsed_messages>(
@@ -133,6 +142,7 @@ caf::result<browsed_ptr> lookup_desk::browse(const browse_wish& wish) const {
 /// Adds what only the leader knows of the messages.
 browsed_ptr lookup_desk::with_groups(browsed_messages found, const browse_wish& wish) const {
   const auto& groups = leader_.state().groups();
+  add_outcomes(found, groups.transactions(), wish);
   found.settled = groups.settled_by_every_group({found.first, std::max(found.first, found.next)});
   const auto names = groups.group_names();
   found.may_be_unread = !served_.retention().settings().is_off() || names.empty() ||
@@ -178,9 +188,11 @@ caf::result<story_ptr> lookup_desk::trace(message_offset offset) const {
                                         std::to_string(state.next_offset().value) + ": offset " +
                                         std::to_string(offset.value) + " does not exist yet"});
   return ask_auditor<story_ptr>(
-      atom::trace_v, std::make_shared<const story_question>(story_question{
-                         scope_.partition, scope_.topic, offset, state.at().index,
-                         leader_.leases().standings_of(offset), served_.history().unwritten()}));
+      atom::trace_v,
+      std::make_shared<const story_question>(story_question{
+          scope_.partition, scope_.topic, offset, state.at().index,
+          leader_.leases().standings_of(offset), served_.history().unwritten(),
+          outcome_of(state.groups().transactions(), offset, message_outcome::unknown)}));
 }
 
 caf::result<found_messages> lookup_desk::trace(const std::string& key, log_index before,

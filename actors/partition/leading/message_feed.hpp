@@ -18,6 +18,7 @@ public:
 private:
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
   std::optional<whole_message> message_at(message_offset offset) override;
+  const message_view* view_of(message_offset offset) override { return pump_.view_of(offset); }
   void read(message_offset offset, host_answer<bool> then) override;
   void hand_out(const std::vector<delivery_order>& orders) override;
   void find(wall_time stamp, host_answer<message_offset> then) override;

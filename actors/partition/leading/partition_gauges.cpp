@@ -1,6 +1,8 @@
 // Which event makes a leader look at which gauge.
 #include "actors/partition/leading/partition_gauges.hpp"
 
+#include "actors/rules/serving/group_expiry.hpp"
+
 #include <algorithm>
 
 namespace waybill {
@@ -52,6 +54,8 @@ void partition_gauges::applied(const entry& e, const applied_entry& changes, con
       rose(each.group);
     break;
   case entry_kind::group:
+    if (const auto& record = std::get<group_record>(changes.record); is_expiry(record))
+      tell_expired(record, changes);
     applied_group(std::get<group_record>(changes.record));
     break;
   case entry_kind::producer:
@@ -76,6 +80,20 @@ void partition_gauges::applied_group(const group_record& record) {
   else if (record.action != group_action::update && record.action != group_action::let_go)
     warn(record.group, leader_.state().keeper().warned_below());
   groups_.look(groups().group_count());
+}
+
+/// A removal that a new leader replays may have been reported, but one report too many is better
+/// than none.
+void partition_gauges::tell_expired(const group_record& record,
+                                    const applied_entry& changes) const {
+  const bool has_dropped = changes.unread + changes.letters.size() > 0;
+  tell_event(*scope_.self,
+             {"group-expired", scope_.name() + ", group " + record.group,
+              has_dropped ? alarm_level::warning : alarm_level::notice,
+              "group " + record.group + " of " + leader_.subject() + " had no consumer for " +
+                  to_string(limit_value{record.policy.expires}) + ", and was removed with " +
+                  std::to_string(changes.unread) + " unsettled messages and " +
+                  std::to_string(changes.letters.size()) + " dead letters"});
 }
 
 /// The consumer has fallen silent, which is worth telling if it lasts.

@@ -35,6 +35,7 @@ private:
   void turned() override;
 
   void applied_group(const group_record& record);
+  void tell_expired(const group_record& record, const applied_entry& changes) const;
   void rose(const std::string& group);
   void look();
   void look_by(milliseconds when);

@@ -179,11 +179,14 @@ caf::result<verify_result> replica_books::verify(message_offset offset, const lo
   when_answered<verify_result>(
       scope_.self->request(scope_.reader(role::storage_reader), scope_.patience(), atom::verify_v,
                            scope_.partition, offset, at),
-      [this, survey](const result<verify_result>& found) {
+      [this, survey, offset](const result<verify_result>& found) {
         if (!found) // nothing is proved without the leader's own word
           return survey->answer.deliver(to_error(found.error()));
         if (const auto damage = damage_in(*found))
           survey->afterwards = [this, why = *damage] { leader_.cannot_read(why); };
+        if (leader_.is_serving() && offset < leader_.state().next_offset())
+          survey->transaction =
+              outcome_of(leader_.state().groups().transactions(), offset, found->transaction);
         survey->take(0, found);
       });
   return promise;

@@ -157,6 +157,29 @@ constexpr std::array kinds{
                "A group has due messages, but has settled none for delivery.stuck-after.",
                "Run `waybill group why`. Remove a group that is no longer needed with `waybill "
                "group delete`."},
+    alarm_kind{
+        "group-expired",
+        "A group had no consumer for as long as its `expires` allows, and was removed with "
+        "its unsettled messages and dead letters.",
+        "No action is needed if its instance is gone. Otherwise that instance has missed "
+        "messages: reload its state, and raise the limit with `waybill group set --expires`.",
+        event},
+    alarm_kind{"transaction-undecided",
+               "A prepared message has waited for its decision for longer than "
+               "delivery.undecided-alarm-after.",
+               "Start the producer group's checker, for example `waybill transaction check`. Or "
+               "look the outcome up, and run `waybill transaction commit` or `waybill transaction "
+               "rollback`."},
+    alarm_kind{"transaction-conflict",
+               "A commit was refused because its message was rolled back. The alarm clears after "
+               "an hour, or with a change of leader.",
+               "Find the transaction with `waybill trace`, and publish its message again if the "
+               "database has committed. Make the checker race-free (docs/transactions.md)."},
+    alarm_kind{"transaction-expired",
+               "Retention will soon roll back undecided messages, or has rolled some back in the "
+               "last hour.",
+               "Decide them (`waybill transaction list`), or raise the limits with `waybill topic "
+               "set`. After a rollback, publish again those whose transactions have committed."},
     alarm_kind{"consumer-silent",
                "A consumer let a lease expire, and has not responded for five seconds since. It "
                "gets no more messages.",

@@ -1,6 +1,7 @@
 // How each kind of entry changes the replicated state.
 #include "actors/rules/replication/replicated_state.hpp"
 
+#include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
@@ -98,6 +99,12 @@ std::optional<books_mark> replicated_state::mark_before(const entry& e) const {
                   {{{},
                     digest_of({confirmed_.count, has_sums_ ? confirmed_.sum : 0, next_offset_.value,
                                groups_.group_count()})}}};
+  // Without transactions the digest is that of a release that has none.
+  if (const auto& counts = groups_.transactions().counts(); counts.prepared.count > 0)
+    mark.parts.front().digest =
+        digest_of({mark.parts.front().digest, counts.prepared.count, counts.prepared.sum,
+                   counts.committed.count, counts.committed.sum, counts.rolled_back.count,
+                   counts.rolled_back.sum, counts.expired.count, counts.expired.sum});
   const auto groups = groups_.digests(has_sums_);
   mark.parts.insert(mark.parts.end(), groups.begin(), groups.end());
   return mark;
@@ -114,7 +121,11 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   case entry_kind::epoch_start:
     break;
   case entry_kind::messages:
+  case entry_kind::prepared:
     apply_messages(e, known, listener, result);
+    break;
+  case entry_kind::decision:
+    result.record = groups_.apply(must(decode_decision_record(e.body.view())), listener);
     break;
   case entry_kind::delivery:
     apply_delivery(e, listener, result);
@@ -128,13 +139,9 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   case entry_kind::redrive:
     apply_redrive(e, result);
     break;
-  case entry_kind::retention: {
-    const auto& record =
-        result.record.emplace<retention_record>(must(decode_retention_record(e.body.view())));
-    result.unread = groups_.unread_below(std::min(record.dropped_below, next_offset_));
-    groups_.apply(record, listener);
+  case entry_kind::retention:
+    apply_retention(e, listener, result);
     break;
-  }
   case entry_kind::transfer:
     apply_transfer(e, result);
     break;
@@ -162,6 +169,10 @@ void replicated_state::apply_messages(const entry& e, const own_entry& known,
                    position_of(e), e.first_offset, e.message_count, e.stamped);
   groups_.apply_messages(offsets_of(e), std::nullopt);
   into.batch = e.body.slice(body.batch);
+  if (e.kind == entry_kind::prepared) // such a batch has no times
+    return groups_.apply_prepared(e.first_offset,
+                                  must(transactions_of(must(plain_batch(into.batch)).view())),
+                                  {{}, body.user, position_of(e), e.stamped});
   if (known.batch_hash && known.timed == 0)
     return; // its session has counted them: it need not be read again
   const auto plain = must(plain_batch(into.batch));
@@ -175,6 +186,16 @@ void replicated_state::apply_messages(const entry& e, const own_entry& known,
     if (each.not_before != wall_time{})
       waits_->add(offset, each.not_before - e.stamped);
   waits_->tidy(groups_.timed());
+}
+
+void replicated_state::apply_retention(const entry& e, groups_listener* listener,
+                                       applied_entry& into) {
+  const auto& record =
+      into.record.emplace<retention_record>(must(decode_retention_record(e.body.view())));
+  into.unread = groups_.unread_below(std::min(record.dropped_below, next_offset_));
+  const auto expired_before = groups_.transactions().counts().expired.count;
+  groups_.apply(record, listener);
+  into.expired_transactions = groups_.transactions().counts().expired.count - expired_before;
 }
 
 void replicated_state::apply_opening(const entry& e) {
@@ -211,6 +232,8 @@ void replicated_state::apply_group(const entry& e, groups_listener* listener, ap
     if (const auto* const transfers = groups_.transfers_of(record.group))
       into.transfers = *transfers;
   }
+  if (record.action == group_action::create && groups_.group_count() == 0)
+    into.unread = groups_.unread_below(std::min(record.start, next_offset_));
   if (record.action == group_action::seek || record.action == group_action::purge)
     into.before_seek = groups_.counts_of(record.group);
   groups_.apply(record, listener);

@@ -33,7 +33,9 @@ struct own_entry {
 
 /// What an entry was, and has changed.
 struct applied_entry {
-  std::variant<std::monostate, delivery_record, group_record, retention_record, transfer_record>
+  /// Of a decision, only the part that took effect.
+  std::variant<std::monostate, delivery_record, group_record, retention_record, transfer_record,
+               decision_record>
       record{};
   shared_bytes batch{}; ///< of its messages, as it came; inside the entry's body where it can be
   letter_changes letters{}; ///< dead letters that come and go, for the store, in order
@@ -43,8 +45,10 @@ struct applied_entry {
   std::optional<group_counts> before_seek{};
   /// Of the state before this entry, where all replicas make one.
   std::optional<books_mark> mark{};
-  /// Unsettled messages that retention or the removal of a group has taken, for each group.
+  /// Unsettled messages that retention or the removal of a group has taken, for each group. Also
+  /// those that were kept for a first group, and that it starts behind.
   std::uint64_t unread = 0;
+  std::uint64_t expired_transactions = 0; ///< undecided messages that retention has rolled back
 };
 
 /// The messages and dead letters that a replica keeps by this checkpoint.
@@ -98,6 +102,7 @@ private:
   [[nodiscard]] std::optional<books_mark> mark_before(const entry& e) const;
   void apply_messages(const entry& e, const own_entry& known, groups_listener* listener,
                       applied_entry& into);
+  void apply_retention(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_opening(const entry& e);
   void apply_delivery(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_group(const entry& e, groups_listener* listener, applied_entry& into);

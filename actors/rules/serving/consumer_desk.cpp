@@ -25,18 +25,21 @@ failure has_exclusive(const std::string& group, const leader& lead) {
 // ---- Joining and leaving ------------------------------------------------------------------------
 
 void consumer_desk::join(const join_request& request, answer_to<milliseconds> answer) {
-  if (const auto why = context_.lead().refusal())
-    return answer(*why);
-  if (context_.groups().has_group(request.group)) {
-    enter(request, answer);
-    return context_.turn();
-  }
-  groups_.set(request.group, {}, [this, request, answer](const result<void>& created) {
-    if (created)
-      enter(request, answer);
-    else
-      answer(created.error());
+  subscribe(request, [answer = std::move(answer)](const result<join_result>& joined) {
+    answer(joined ? result<milliseconds>{joined->lease} : joined.error());
   });
+}
+
+/// If the answer waits for a commit, the turn after that commit delivers.
+void consumer_desk::subscribe(const join_request& request, answer_to<join_result> answer) {
+  groups_.ensure(request, [this, request, answer = std::move(answer)](const result<bool>& created) {
+    if (!created)
+      return answer(created.error());
+    const auto lease = enter(request);
+    answer(lease ? result<join_result>{join_result{*lease, *created}} : lease.error());
+  });
+  if (has_joined(request.consumer))
+    context_.turn();
 }
 
 std::optional<failure> consumer_desk::objection_to(const join_request& request) const {
@@ -55,18 +58,18 @@ std::optional<failure> consumer_desk::objection_to(const join_request& request) 
   return std::nullopt;
 }
 
-void consumer_desk::enter(const join_request& request, const answer_to<milliseconds>& answer) {
+result<milliseconds> consumer_desk::enter(const join_request& request) {
   if (const auto why = objection_to(request))
-    return answer(*why);
+    return *why;
   const auto joined = context_.leases().join(request.group, request.consumer, request.name,
                                              request.credit_messages, request.credit_bytes);
   if (!joined)
-    return answer(joined.error());
+    return joined.error();
   consumers_.insert(request.consumer);
   if (request.is_sole)
     sole_[request.group] = request.consumer;
   context_.tell(&partition_observer::joined, request);
-  answer(context_.groups().policy_of(request.group)->lease);
+  return context_.groups().policy_of(request.group)->lease;
 }
 
 void consumer_desk::leave(consumer_id who, leaving how) {
@@ -336,6 +339,12 @@ bool consumer_desk::fill_letters() {
   return is_complete;
 }
 
+/// Nobody waits for filtered messages to be settled, so in a stream they share the next commit.
+void consumer_desk::examine() {
+  if (filters_.examine() && rides_.is_stream(context_.time().steady))
+    rides_.wait(context_.time().steady);
+}
+
 void consumer_desk::deliver() {
   auto& leases = context_.leases();
   const message_lookup look = [this](message_offset offset, wants_key key) {
@@ -381,7 +390,7 @@ void consumer_desk::read(message_offset offset) {
 // ---- Committed entries --------------------------------------------------------------------------
 
 void consumer_desk::applied(const entry& e, const applied_entry& changes, const own_entry& known) {
-  if (e.kind == entry_kind::messages)
+  if (is_publish(e.kind))
     rides_.batch_committed(context_.time().steady);
   if (const auto* const group = std::get_if<group_record>(&changes.record))
     applied_group(*group);
@@ -407,6 +416,7 @@ void consumer_desk::applied(const entry& e, const applied_entry& changes, const 
 /// A proposal that is being filled must not reach a later group of the same name. Nor must it reach
 /// a message below a seek's target, which a later seek may open again.
 void consumer_desk::applied_group(const group_record& record) {
+  filters_.forget(record.group);
   const auto is_its = [&](const group_changes& each) { return each.group == record.group; };
   if (filling_ && record.action == group_action::remove)
     std::erase_if(filling_->record.groups, is_its);

@@ -5,6 +5,7 @@
 #include "actors/rules/serving/ack_rides.hpp"
 #include "actors/rules/serving/desk_context.hpp"
 #include "actors/rules/serving/group_desk.hpp"
+#include "actors/rules/serving/group_filters.hpp"
 
 #include <map>
 #include <memory>
@@ -34,8 +35,11 @@ public:
 
   // ---- Calls of consumers
   /// Makes the group if there is none. Answers the group's lease, before the first delivery.
-  /// @errors `not_allowed`: this consumer or another one wants the group for itself
+  /// @errors `not_allowed`: this consumer or another one wants the group for itself;
+  /// `bad_argument`: the filter is wrong, or not the group's
   void join(const join_request& request, answer_to<milliseconds> answer);
+  /// As `join`, and also answers whether it has created the group.
+  void subscribe(const join_request& request, answer_to<join_result> answer);
   void leave(consumer_id who, leaving how);
   void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
   /// Delivers one ready message whatever the consumer's credit, and then answers. One call at a
@@ -53,6 +57,8 @@ public:
 
   // ---- Steps of a turn
   void pass_time();
+  /// Applies the groups' filters to the next messages.
+  void examine();
   /// Appends what the delivery rules want committed.
   void propose();
   void deliver();
@@ -71,7 +77,7 @@ private:
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
   void ends(const failure& told) override;
 
-  void enter(const join_request& request, const answer_to<milliseconds>& answer);
+  [[nodiscard]] result<milliseconds> enter(const join_request& request);
   [[nodiscard]] std::optional<failure> objection_to(const join_request& request) const;
   void forget(consumer_id who);
   void lend(const settle_request& request, const settlement_to& answer);
@@ -100,6 +106,7 @@ private:
   std::size_t proposals_waiting_ = 0; ///< appended and not committed
   std::set<message_offset> reading_;
   ack_rides rides_;
+  group_filters filters_{context_, messages_};
 };
 
 } // namespace waybill

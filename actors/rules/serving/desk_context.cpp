@@ -28,13 +28,16 @@ std::optional<failure> desk_context::no_room() const {
             leader_.subject() +
             " needs its replica there: free some space, and the same batch will be accepted"};
   if (leader_.log().uncommitted() >= bounds_.partitions.waiting_max)
-    return failure{ec::overloaded, leader_.subject() +
-                                       " has reached the number of pending requests that "
-                                       "partitions.waiting-max allows; try again later"};
+    return too_many_waiting();
   if (node_.pending_bytes() >= bounds_.storage.pending_bytes_max)
     return failure{ec::overloaded, "the node's pending disk writes have reached what "
                                    "storage.pending-bytes-max allows; try again later"};
   return std::nullopt;
+}
+
+failure desk_context::too_many_waiting() const {
+  return {ec::overloaded, leader_.subject() + " has reached the number of pending requests that "
+                                              "partitions.waiting-max allows; try again later"};
 }
 
 /// Only a committed record makes the refusal final: another leader may never see this one.

@@ -47,6 +47,7 @@ public:
   // Each answers why a call is refused; none: it is not.
   /// The disk is full, or too much waits for it.
   [[nodiscard]] std::optional<failure> no_room() const;
+  [[nodiscard]] failure too_many_waiting() const;
   /// The partition is closed, or about to be: for a call that brings messages or consumers.
   [[nodiscard]] std::optional<failure> closed() const;
   [[nodiscard]] std::optional<failure> no_group(const std::string& group) const;

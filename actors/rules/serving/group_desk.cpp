@@ -2,6 +2,8 @@
 #include "actors/rules/serving/group_desk.hpp"
 
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
+#include "actors/rules/filter/expression.hpp"
 
 #include <algorithm>
 
@@ -26,51 +28,157 @@ group_policy changed_policy(group_policy p, const policy_update& change) {
   p.delay_max = change.delay_max.value_or(p.delay_max);
   p.jitter = change.jitter.value_or(p.jitter);
   p.ordered = change.ordered.value_or(p.ordered);
+  p.filter = change.filter.value_or(p.filter);
+  p.expires = change.expires.value_or(p.expires);
   return p;
+}
+
+failure has_other_filter(const leader& lead, const std::string& group, const std::string& its,
+                         const std::string& wanted) {
+  return {ec::bad_argument,
+          "group \"" + group + "\" of " + lead.subject() + " has " +
+              (its.empty() ? "no filter" : "the filter `" + its + "`") +
+              ", and the consumer names `" + wanted +
+              "`: name none, use another group, or change it for all consumers with `waybill "
+              "group set " +
+              lead.terms().topic + " " + group + " --filter EXPRESSION`"};
 }
 
 } // namespace
 
+// ---- Creating, updating and removing ------------------------------------------------------------
+
 void group_desk::set(const std::string& group, const policy_update& change,
                      answer_to<void> answer) {
+  create_or_update(group, change, group_start::earliest,
+                   [answer = std::move(answer)](const result<bool>& done) {
+                     answer(done ? result<void>{} : done.error());
+                   });
+}
+
+void group_desk::ensure(const join_request& request, answer_to<bool> answer) {
   if (const auto why = context_.lead().refusal())
     return answer(*why);
+  // An update concerns only a consumer that names a filter.
+  const auto pending = changes_.find(request.group);
+  if (request.filter.empty() && context_.groups().has_group(request.group) &&
+      (pending == changes_.end() || pending->second.action == group_action::update))
+    return answer(false);
+  policy_update change;
+  change.filter = request.filter;
+  change.expires = request.expires;
+  change.keep_filter = true;
+  create_or_update(request.group, change,
+                   request.starts_at_end ? group_start::end : group_start::earliest, answer);
+}
+
+void group_desk::create_or_update(const std::string& group, const policy_update& change,
+                                  group_start start, const answer_to<bool>& answer) {
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
+  if (const auto pending = changes_.find(group); pending != changes_.end())
+    return wait_for(pending->second, [=, this](const result<void>& earlier) {
+      if (earlier)
+        create_or_update(group, change, start, answer);
+      else
+        answer(earlier.error());
+    });
+  const auto record = record_for(group, change, start);
+  if (!record)
+    return answer(record.error());
+  if (record->policy == context_.groups().policy_of(group))
+    return answer(false);
+  const bool creates = record->action == group_action::create;
+  append_change(*record, [answer, creates](const result<void>& done) {
+    answer(done ? result<bool>{creates} : done.error());
+  });
+}
+
+result<group_record> group_desk::record_for(const std::string& group, const policy_update& change,
+                                            group_start start) const {
   const auto& bounds = context_.bounds().delivery;
   const auto existing = context_.groups().policy_of(group);
-  if (const auto found = creating_.find(group); !existing && found != creating_.end())
-    return found->second.push_back([this, group, change, answer](const result<void>& created) {
-      if (created)
-        set(group, change, answer);
-      else
-        answer(created);
-    });
-  const group_record record{existing ? group_action::update : group_action::create,
-                            group,
-                            changed_policy(existing.value_or(default_policy(bounds)), change),
-                            {}};
-  if (existing && record.policy == *existing)
-    return answer({});
-  if (const auto fine = groups_state::check_policy(record.policy, bounds); !fine)
-    return answer(fine);
+  group_record record{existing ? group_action::update : group_action::create,
+                      group,
+                      changed_policy(existing.value_or(default_policy(bounds)), change),
+                      {}};
+  auto& policy = record.policy;
+  if (!policy.filter.empty() && (!existing || policy.filter != existing->filter))
+    if (const auto parsed = filter_expression::parse(policy.filter); !parsed)
+      return parsed.error();
+  if (existing && change.keep_filter) {
+    if (!policy.filter.empty() && policy.filter != existing->filter)
+      return has_other_filter(context_.lead(), group, existing->filter, policy.filter);
+    policy.filter = existing->filter;
+    policy.expires = existing->expires;
+  }
+  if (policy == existing)
+    return record;
+  if (const auto fine = groups_state::check_policy(policy, bounds); !fine)
+    return fine.error();
   if (existing)
-    return context_.append(entry_kind::group, record, answering(std::move(answer)));
+    return record;
   if (const auto why = context_.closed()) // the group would get what the topic keeps
-    return answer(*why);
-  if (const auto room = context_.groups().check_create(record, creating_.size()); !room)
-    return answer(room);
-  creating_[group].push_back(std::move(answer));
-  context_.append(entry_kind::group, record, answering([this, group](const result<void>& created) {
-                    const auto waiting = creating_.extract(group);
-                    for (const auto& each : waiting.mapped())
-                      each(created);
-                  }));
+    return *why;
+  const auto creating = std::ranges::count_if(
+      changes_, [](const auto& each) { return each.second.action == group_action::create; });
+  if (const auto room = context_.groups().check_create(record, static_cast<std::size_t>(creating));
+      !room)
+    return room.error();
+  if (start == group_start::end)
+    record.start = end_for_new_group();
+  return record;
+}
+
+/// The group must get every message that is committed after its creation, also one that was
+/// prepared before.
+message_offset group_desk::end_for_new_group() const {
+  if (const auto& undecided = context_.groups().transactions().undecided(); !undecided.empty())
+    return undecided.begin()->first;
+  const auto& log = context_.lead().log();
+  const auto uncommitted = log.kept_from(log_index{});
+  const auto prepared = std::ranges::find(uncommitted, entry_kind::prepared, &entry::kind);
+  return prepared == uncommitted.end() ? log.next_offset() : prepared->first_offset;
 }
 
 void group_desk::remove(const std::string& group, answer_to<void> answer) {
-  if (const auto why = context_.refusal_for(group))
+  if (const auto why = context_.lead().refusal())
     return answer(*why);
-  context_.append(entry_kind::group, group_record{group_action::remove, group, {}, {}},
-                  answering(std::move(answer)));
+  if (const auto pending = changes_.find(group); pending != changes_.end())
+    return wait_for(pending->second, [this, group, answer](const result<void>& earlier) {
+      if (earlier)
+        remove(group, answer);
+      else
+        answer(earlier);
+    });
+  if (const auto why = context_.no_group(group))
+    return answer(*why);
+  append_change({group_action::remove, group, {}, {}}, std::move(answer));
+}
+
+void group_desk::expire(const std::string& group) {
+  append_change({group_action::remove, group, *context_.groups().policy_of(group), {}},
+                [](const result<void>&) {});
+}
+
+void group_desk::append_change(const group_record& record, answer_to<void> answer) {
+  changes_[record.group].action = record.action;
+  context_.append(
+      entry_kind::group, record,
+      answering([this, group = record.group, answer = std::move(answer)](const result<void>& done) {
+        const auto change = changes_.extract(group);
+        waiting_ -= change.mapped().waiting.size();
+        answer(done);
+        for (const auto& each : change.mapped().waiting)
+          each(done);
+      }));
+}
+
+void group_desk::wait_for(pending_change& change, answer_to<void> then) {
+  if (waiting_ >= context_.bounds().partitions.waiting_max)
+    return then(context_.too_many_waiting());
+  ++waiting_;
+  change.waiting.push_back(std::move(then));
 }
 
 void group_desk::saw_dropped(const std::string& group, answer_to<void> answer) {
@@ -221,19 +329,22 @@ void group_desk::purge_next(const purging_ptr& work) {
 }
 
 /// A partition without a group keeps its messages for groups to come, and a retention record takes
-/// them. A group that is being made delivers at once, so then the purge is that group's.
+/// them. A group that is being made delivers at once, so then the purge is that group's. The record
+/// would roll undecided messages back, so it ends before the first of them.
 void group_desk::purge_unclaimed(const purging_ptr& work) {
-  if (!creating_.empty())
-    return creating_.begin()->second.push_back([this, work](const result<void>& created) {
+  if (!changes_.empty())
+    return wait_for(changes_.begin()->second, [this, work](const result<void>& created) {
       if (!created)
         return work->answer(created.error());
       work->groups = context_.groups().group_names();
       purge_next(work);
     });
-  const auto end = work->result.before;
+  auto end = work->result.before;
+  if (const auto& undecided = context_.groups().transactions().undecided(); !undecided.empty())
+    end = std::min(end, undecided.begin()->first);
   purged_group nobody;
-  for (const auto& each : context_.groups().needed())
-    nobody.messages += std::min(each.end, end).value - std::min(each.first, end).value;
+  nobody.messages = context_.groups().unread_below(end);
+  nobody.in_hand = context_.groups().unread_below(work->result.before) - nobody.messages;
   work->result.groups.push_back(nobody);
   if (work->only_look || nobody.messages == 0)
     return work->answer(work->result);

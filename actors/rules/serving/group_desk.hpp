@@ -18,7 +18,16 @@ public:
 
   /// Creates the group, or changes its policy. @errors `bad_argument`, `limit_reached`
   void set(const std::string& group, const policy_update& change, answer_to<void> answer);
+  /// Creates the consumer's group if there is none, and answers whether it did. The group exists
+  /// during the answer, and no removal of it is appended. @errors as `set`
+  void ensure(const join_request& request, answer_to<bool> answer);
   void remove(const std::string& group, answer_to<void> answer);
+  /// Removes a group because of its policy's `expires`. @pre it exists, and is not changing
+  void expire(const std::string& group);
+  /// An entry that creates, updates or removes the group is not committed yet.
+  [[nodiscard]] bool is_changing(const std::string& group) const {
+    return changes_.contains(group);
+  }
   /// @errors `bad_argument` (beyond the log), `limit_reached` (`delivery.skipped-ranges-max`)
   void seek(const std::string& group, const seek_target& target, answer_to<seek_result> answer);
   /// Takes all messages that no consumer has in hand, from one group after the other.
@@ -30,6 +39,19 @@ private:
   struct purging;
   using purging_ptr = std::shared_ptr<purging>;
 
+  enum class group_start : std::uint8_t { earliest, end };
+  struct pending_change {
+    group_action action = group_action::create;
+    std::vector<answer_to<void>> waiting{};
+  };
+
+  void create_or_update(const std::string& group, const policy_update& change, group_start start,
+                        const answer_to<bool>& answer);
+  [[nodiscard]] result<group_record>
+  record_for(const std::string& group, const policy_update& change, group_start start) const;
+  [[nodiscard]] message_offset end_for_new_group() const;
+  void append_change(const group_record& record, answer_to<void> answer);
+  void wait_for(pending_change& change, answer_to<void> then);
   void append_seek(const std::string& group, message_offset place, const seek_target& target,
                    const answer_to<seek_result>& answer);
   [[nodiscard]] std::optional<seek_result> effect_of(const applied_entry& seek) const;
@@ -38,8 +60,10 @@ private:
 
   const desk_context& context_;
   message_host& messages_;
-  /// Groups whose first entry is not committed yet, and the calls that wait for it.
-  std::map<std::string, std::vector<answer_to<void>>> creating_;
+  /// One for each group at most. A later request waits, and is then judged by the new state: two
+  /// updates that were built on the same policy would undo each other.
+  std::map<std::string, pending_change> changes_;
+  std::size_t waiting_ = 0; ///< requests in `changes_`
 };
 
 } // namespace waybill

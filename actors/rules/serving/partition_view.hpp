@@ -9,6 +9,14 @@
 
 namespace waybill {
 
+/// A partition's transactional messages, ever. `prepared` is the sum of the other counts.
+struct transaction_view {
+  std::uint64_t prepared = 0, undecided = 0, committed = 0, rolled_back = 0;
+  std::uint64_t expired = 0; ///< rolled back by retention
+  wall_time oldest{};        ///< when the oldest undecided one was prepared; the epoch: none is
+  friend bool operator==(const transaction_view&, const transaction_view&) = default;
+};
+
 struct partition_view {
   std::uint32_t number = 0;
   std::string state;  ///< "leading", "recovering", "offline"
@@ -25,6 +33,7 @@ struct partition_view {
   std::uint32_t min_in_sync = 1;
   /// So old a message will be when the time comes that it waits for: of those that wait, the most.
   milliseconds longest_wait{};
+  transaction_view transactions{};
 };
 
 /// Fills in what the coordinator's record knows of a partition whose leader cannot tell.

@@ -1,6 +1,7 @@
 // What is taken from a producer, and when it has its receipt.
 #include "actors/rules/serving/publish_desk.hpp"
 
+#include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/request_names.hpp"
@@ -106,9 +107,11 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   if (const auto why = objection_to(request))
     return refuse(*why);
   timed_appended_ += request.timed;
+  prepared_appended_ += request.is_prepared ? request.messages : 0;
+  const auto kind = request.is_prepared ? entry_kind::prepared : entry_kind::messages;
   lead.append_together([&] {
-    const auto index = lead.append(entry_kind::messages, request.messages, request.body, {},
-                                   {{}, request.hash, request.timed});
+    const auto index =
+        lead.append(kind, request.messages, request.body, {}, {{}, request.hash, request.timed});
     waiting_.emplace_hint(waiting_.end(), index, std::move(from));
     note_appended(request, index);
     consumers_.ride_with_batch(request.body.size());
@@ -120,6 +123,8 @@ std::optional<failure> publish_desk::objection_to(const publish_request& request
   if (request.refused.code != ec::none)
     return request.refused;
   if (auto why = context_.closed())
+    return why;
+  if (auto why = request.is_prepared ? objection_to_prepare(request.messages) : std::nullopt)
     return why;
   if (auto why = never_delivered(request))
     return why;
@@ -171,6 +176,34 @@ std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const
                      "longer keeps them (`waybill topic describe`)"};
 }
 
+/// A decision is never refused for lack of room, so the limits on both outcomes apply here.
+std::optional<failure> publish_desk::objection_to_prepare(std::uint32_t more) const {
+  const auto& lead = context_.lead();
+  if (lead.terms().confirms == durability::local)
+    return failure{ec::bad_argument,
+                   lead.subject() + " belongs to a local topic, which can lose a prepared message "
+                                    "in a failover: use a replicated topic for transactions"};
+  const auto& bounds = context_.bounds().delivery;
+  const auto& table = context_.groups().transactions();
+  if (const auto held = table.undecided().size() + prepared_appended_;
+      held + more > bounds.undecided_max)
+    return failure{ec::overloaded,
+                   lead.subject() + " holds " + std::to_string(held) +
+                       " undecided messages, the batch has " + std::to_string(more) +
+                       ", and delivery.undecided-max allows " +
+                       std::to_string(bounds.undecided_max) +
+                       ": commit or roll back some of them (`waybill transaction list " +
+                       lead.terms().topic + "`)"};
+  if (const auto ranges = table.rolled_back().range_count();
+      ranges >= bounds.rolled_back_ranges_max)
+    return failure{ec::overloaded,
+                   lead.subject() + " remembers " + std::to_string(ranges) +
+                       " ranges of rolled-back messages, and delivery.rolled-back-ranges-max "
+                       "allows no more: try again when every group has settled the messages "
+                       "before them, and the topic no longer keeps those (`waybill group list`)"};
+  return std::nullopt;
+}
+
 // ---- Receipts -----------------------------------------------------------------------------------
 
 void publish_desk::stored(log_index up_to) {
@@ -188,6 +221,8 @@ void publish_desk::stored(log_index up_to) {
 
 void publish_desk::applied(const entry& e, const applied_entry&, const own_entry& known) {
   timed_appended_ -= known.timed;
+  if (e.kind == entry_kind::prepared && e.written == context_.lead().leading())
+    prepared_appended_ -= e.message_count;
   confirm(e);
 }
 

@@ -50,6 +50,7 @@ private:
   [[nodiscard]] std::optional<failure> objection_to(const publish_request& request) const;
   [[nodiscard]] std::optional<failure> never_delivered(const publish_request& request) const;
   [[nodiscard]] std::optional<failure> no_room_for_timed(std::uint32_t more) const;
+  [[nodiscard]] std::optional<failure> objection_to_prepare(std::uint32_t more) const;
   void confirm(const entry& e);
   void confirm_again(const publisher& to, message_offset first, const log_position& entry);
 
@@ -61,6 +62,7 @@ private:
   std::multimap<log_index, publisher> waiting_;
   log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here
   std::size_t timed_appended_ = 0; ///< messages with a time that are not committed yet
+  std::size_t prepared_appended_ = 0; ///< likewise, prepared messages
 };
 
 } // namespace waybill

@@ -28,6 +28,7 @@ struct publish_request {
   shared_bytes body;          ///< encoded publish_body
   /// An interceptor has refused it: it is taken for a repeat alone.
   failure refused{ec::none, {}};
+  bool is_prepared = false; ///< each message waits for a decision; the body names the owner
 };
 struct publish_outcome {
   std::uint64_t question = 0;
@@ -52,7 +53,59 @@ struct join_request {
   std::uint32_t credit_messages = 0;
   std::uint64_t credit_bytes = 0;
   bool is_sole = false; ///< no other consumer of the group may have credit meanwhile
+  /// A new group gets this filter, and an existing one must have it; empty: the group's.
+  std::string filter{};
+  milliseconds expires{};     ///< of a new group; 0: never
+  bool starts_at_end = false; ///< a new group starts at the first undecided message, or the end
 };
+struct join_result {
+  milliseconds lease{};
+  bool created = false; ///< this request has created the group
+};
+
+// ---- Transactions
+
+struct transaction_decision {
+  message_offset offset;
+  log_position entry; ///< of the prepared message's receipt
+  bool commits = false;
+};
+inline constexpr std::size_t decisions_per_request_max = 1'000;
+struct decide_request {
+  std::string user{}; ///< only this user's transactions; empty: anybody's
+  std::vector<transaction_decision> decisions{};
+};
+struct refused_decision {
+  std::uint32_t index = 0; ///< in the request
+  failure why{ec::none, {}};
+};
+/// All other decisions of the request are committed.
+struct decide_result {
+  std::vector<refused_decision> refused{}; ///< ascending
+};
+
+inline constexpr std::uint32_t undecided_per_list_max = 1'000;
+struct undecided_request {
+  std::string user{};   ///< only this user's transactions; empty: anybody's
+  std::string group{};  ///< of producers; empty: all
+  milliseconds older{}; ///< only those prepared at least this long ago
+  message_offset from{};
+  std::uint32_t most = 0; ///< 0 or above `undecided_per_list_max`: that many
+};
+struct listed_transaction {
+  message_offset offset;
+  log_position entry;
+  std::string group, id, user;
+  wall_time prepared{};
+  milliseconds age{};
+};
+struct undecided_list {
+  std::vector<listed_transaction> transactions{}; ///< ascending
+  message_offset next{};                          ///< where the next page begins
+  bool more = false;
+};
+
+// ---- Consumers and groups
 
 /// The answer to a take. The message itself is delivered before it, like any other.
 struct taken_message {
@@ -110,6 +163,11 @@ struct policy_update {
   std::optional<std::uint32_t> attempts_max;
   std::optional<double> factor, jitter;
   std::optional<bool> ordered;
+  std::optional<std::string> filter{};   ///< empty: none
+  std::optional<milliseconds> expires{}; ///< 0: never
+  /// `filter` and `expires` apply only to a new group. An existing group with another filter is
+  /// refused, as at a join.
+  bool keep_filter = false;
 };
 
 /// Where a group goes on reading.

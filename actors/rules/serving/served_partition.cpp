@@ -19,10 +19,13 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
   observe(consumers_);
   observe(transfers_);
   observe(closing_);
+  observe(transactions_);
+  observe(expiry_);
 }
 
 /// Follows each event that clients may have to hear of. The order is the point:
 /// - Receipts go first. They are ready, and packing deliveries can take milliseconds.
+/// - Filters come before proposals, which settle what they reject.
 /// - Proposals go to the disk before deliveries are packed, so that both happen at once.
 /// - Settlements come before deliveries: a message that was given back may go out again at once.
 void served_partition::turn() {
@@ -30,13 +33,19 @@ void served_partition::turn() {
     return;
   clients_.send_receipts();
   consumers_.pass_time();
+  if (leader_.is_leading())
+    consumers_.examine();
+  transactions_.propose();
   consumers_.propose();
   clients_.send_settlements();
   if (leader_.is_leading())
     consumers_.deliver();
+  expiry_.look();
   retention_.look();
   history_.write_if_due();
-  if (const auto due = leader_.leases().next_tick())
+  // A leader that stops applies no filter, so one that is due must not wake it again and again.
+  if (const auto due = leader_.leases().next_tick();
+      due && (leader_.is_leading() || *due > leader_.time().steady()))
     leader_.wake_at(*due);
   context_.tell(&partition_observer::turned);
   leader_.end_turn();

@@ -4,8 +4,10 @@
 
 #include "actors/rules/serving/close_desk.hpp"
 #include "actors/rules/serving/consumer_desk.hpp"
+#include "actors/rules/serving/group_expiry.hpp"
 #include "actors/rules/serving/history_writer.hpp"
 #include "actors/rules/serving/publish_desk.hpp"
+#include "actors/rules/serving/transaction_handler.hpp"
 #include "actors/rules/serving/transfer_desk.hpp"
 
 namespace waybill {
@@ -36,6 +38,9 @@ public:
   [[nodiscard]] group_desk& groups(const moment& now) { return at(now, groups_); }
   [[nodiscard]] letter_desk& letters(const moment& now) { return at(now, letters_); }
   [[nodiscard]] transfer_desk& transfers(const moment& now) { return at(now, transfers_); }
+  [[nodiscard]] transaction_handler& transactions(const moment& now) {
+    return at(now, transactions_);
+  }
   [[nodiscard]] close_desk& closing(const moment& now) { return at(now, closing_); }
   [[nodiscard]] retention_watch& retention(const moment& now) { return at(now, retention_); }
 
@@ -63,6 +68,8 @@ private:
   letter_desk letters_;
   transfer_desk transfers_;
   close_desk closing_{context_};
+  transaction_handler transactions_{context_};
+  group_expiry expiry_{context_, groups_};
 };
 
 } // namespace waybill

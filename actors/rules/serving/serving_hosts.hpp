@@ -3,6 +3,7 @@
 
 #include "actors/rules/replication/leader_host.hpp"
 #include "actors/rules/serving/requests.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <functional>
 #include <optional>
@@ -57,6 +58,8 @@ public:
   [[nodiscard]] virtual std::optional<message_facts> facts_of(message_offset offset,
                                                               wants_key key) = 0;
   [[nodiscard]] virtual std::optional<whole_message> message_at(message_offset offset) = 0;
+  /// Key and headers, for filters; null: it must be read. Valid until the host's next call.
+  [[nodiscard]] virtual const message_view* view_of(message_offset offset) = 0;
   /// Brings a message and some behind it into memory. Answers whether the log has it.
   virtual void read(message_offset offset, host_answer<bool> then) = 0;
   /// Sends messages to their consumers. @pre `facts_of` has answered for each
@@ -122,6 +125,8 @@ public:
   virtual void missing(message_offset) {}
   /// Retention drops the messages before this offset soon; 0: none.
   virtual void endangered(message_offset) {}
+  /// A commit was refused, because the message was rolled back.
+  virtual void commit_lost(message_offset) {}
   /// A turn is over, but for its checkpoint.
   virtual void turned() {}
 
