@@ -1,6 +1,7 @@
 // Consumers begin and end, messages go out, and tags are settled.
 #include "net/amqp/consuming.hpp"
 
+#include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/deaths.hpp"
 #include "actors/rules/amqp/field_table.hpp"
 #include "tls/authority.hpp"
@@ -51,8 +52,12 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   if (!with_place)
     co_return refusal{reply::precondition_failed,
                       "invalid arg 'x-waybill-place' for a consumer: give true or false"};
+  std::string filter;
+  if (auto refused = read_filter(what.arguments, "a consumer", filter))
+    co_return refused;
   const auto made = std::make_shared<subscription>(
-      scope_, news_, subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place});
+      scope_, news_,
+      subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place, filter});
   const bool is_full = !scope_.client.has_room();
   if (is_full)
     made->throttle();

@@ -39,7 +39,7 @@ private:
   [[nodiscard]] task<found_queue> create(queue_record wish);
   [[nodiscard]] task<found_queue> find_or_create(queue_record wish);
   [[nodiscard]] task<verdict> look_for_asker(queue_declare what);
-  [[nodiscard]] task<verdict> join(queue_ptr group);
+  [[nodiscard]] task<verdict> join(queue_ptr group, std::string arguments);
   [[nodiscard]] task<verdict> remove(queue_ptr queue, queue_delete what);
   /// The id of a binding's destination; none: there is no such thing.
   [[nodiscard]] task<verdict> find_destination(binding_change what, std::optional<entity_id>& into);

@@ -78,12 +78,19 @@ task<found_queue> declaring::create(queue_record wish) {
 }
 
 /// Declaring a group makes it, so that it gets what is published from now on.
-task<verdict> declaring::join(queue_ptr group) {
+task<verdict> declaring::join(queue_ptr group, std::string arguments) {
   const need needed{need::kind::consume, group->topic, group->group};
   auto why = co_await client_.permit(needed);
+  std::string filter;
+  if (!why)
+    why = read_filter(arguments, named("queue", group->name), filter);
   if (why)
     co_return why;
-  const admin_call call = set_group_call{group->topic, group->group, {}};
+  policy_update change;
+  change.keep_filter = !filter.empty(); // `consume` must not change the filter of a group
+  if (change.keep_filter)
+    change.filter = filter;
+  const admin_call call = set_group_call{group->topic, group->group, change};
   const auto told = co_await all_.at_home(all_.queues.ask(group, call));
   co_return failure_in(told) ? refusal_of(*failure_in(told)) : verdict{};
 }
@@ -111,7 +118,7 @@ task<found_queue> declaring::find_or_create(queue_record wish) {
   if (found.queue && !found.queue->is_declared()) {
     found.why = objection_to_group(wish);
     if (!found.why)
-      found.why = co_await join(found.queue);
+      found.why = co_await join(found.queue, wish.arguments);
     co_return found;
   }
   bool has_gone = false;

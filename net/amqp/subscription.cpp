@@ -38,8 +38,17 @@ pending<result<frontend::subscription_info>> subscription::subscribe() {
   granted_ = is_paused_ ? credit{} : asked;
   pending<result<frontend::subscription_info>> answer{bridge_.on()};
   source_ = scope_.client.user().subscribe(
-      {id_, terms_.queue->topic, terms_.queue->group, consumer_name(), asked.messages, asked.bytes,
-       false, is_paused_, terms_.exclusive},
+      {id_,
+       terms_.queue->topic,
+       terms_.queue->group,
+       consumer_name(),
+       asked.messages,
+       asked.bytes,
+       false,
+       is_paused_,
+       terms_.exclusive,
+       0,
+       {terms_.filter}},
       {bridge_.timeout(), scope_.client.deliveries, prefetch_}, *this,
       [this, answer](const result<frontend::subscription_info>& opened) {
         if (opened) // before the first delivery

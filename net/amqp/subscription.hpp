@@ -12,6 +12,7 @@ struct subscription_terms {
   std::string tag{}; ///< empty: for `basic.get`
   bool no_ack = false, exclusive = false;
   bool with_place = false; ///< deliveries say where their message stood first, for an inbox
+  std::string filter{};    ///< empty: the group's
 };
 
 /// A message that the subscription holds.

@@ -5,9 +5,9 @@ waybill_test(amqp_rules_test
           fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/topology_sync_test.cpp rules/headers_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS queues pitfalls users cluster recovery memory loops)
+foreach(subject IN ITEMS queues pitfalls users cluster recovery memory loops filters)
   set(labels amqp)
-  if(subject MATCHES "queues|pitfalls|loops")
+  if(subject MATCHES "queues|pitfalls|loops|filters")
     list(APPEND labels sanitize-node)
   endif()
   waybill_program_test(amqp_${subject}

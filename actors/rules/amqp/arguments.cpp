@@ -165,6 +165,17 @@ verdict check_binding(const exchange_record& source, std::string_view arguments,
   return given.objection();
 }
 
+verdict read_filter(std::string_view arguments, const std::string& whose, std::string& into) {
+  const auto found = find_field(arguments, "x-waybill-filter");
+  if (!found || found->type == 'V')
+    return std::nullopt;
+  if (!found->text())
+    return refusal{reply::precondition_failed,
+                   "invalid arg 'x-waybill-filter' for " + whose + ": give a string"};
+  into = found->value;
+  return std::nullopt;
+}
+
 refusal locked(const queue_record& queue) {
   return {reply::resource_locked,
           "cannot obtain exclusive access to locked " + named("queue", queue.name) +

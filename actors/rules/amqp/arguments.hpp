@@ -16,6 +16,10 @@ inline constexpr std::size_t arguments_bytes_max = 16'384;
 [[nodiscard]] verdict read_terms(exchange_record& of);
 [[nodiscard]] verdict check_binding(const exchange_record& source, std::string_view arguments,
                                     std::string_view key = {});
+/// The argument `x-waybill-filter`. `into` stays as it is without one.
+/// @returns why it is refused
+[[nodiscard]] verdict read_filter(std::string_view arguments, const std::string& whose,
+                                  std::string& into);
 
 /// How a declaration differs from what is there. Arguments without an effect are not compared.
 [[nodiscard]] verdict difference(const queue_record& current, const queue_record& received);

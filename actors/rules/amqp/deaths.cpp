@@ -85,6 +85,8 @@ std::string headers_with(const death& what) {
 std::string_view reason_of(const dead_letter& letter, const queue_terms& in) {
   if (letter.why == failed_because::expired)
     return "expired";
+  if (letter.why == failed_because::filter)
+    return "filter";
   return letter.reason == rejected_reason || letter.attempts < in.attempts ? "rejected"
                                                                            : "delivery_limit";
 }

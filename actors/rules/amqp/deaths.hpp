@@ -9,7 +9,7 @@ namespace waybill::amqp {
 /// The reason that a client's reject gives to a dead letter.
 inline constexpr std::string_view rejected_reason = "rejected by an AMQP client";
 
-/// `rejected`, `expired` or `delivery_limit`.
+/// `rejected`, `expired`, `filter` or `delivery_limit`.
 [[nodiscard]] std::string_view reason_of(const dead_letter& letter, const queue_terms& in);
 
 /// @param stored the letter's message @pre the queue has a dead-letter exchange

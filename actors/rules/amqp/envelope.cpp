@@ -49,6 +49,14 @@ std::optional<std::string_view> header_of(const message_view& message, std::stri
   return std::nullopt;
 }
 
+/// None: the value is neither a whole number nor a boolean.
+std::optional<std::string> number_or_boolean_text(const field& header) {
+  if (header.type == 't')
+    return header.as_boolean().value_or(false) ? "true" : "false";
+  const auto number = header.integer();
+  return number ? std::optional{std::to_string(*number)} : std::nullopt;
+}
+
 std::string table_of(const message_view& native) {
   table_builder headers;
   if (!native.key.empty())
@@ -89,9 +97,14 @@ message_view envelope::stored() const {
   message_view view{key(), {{properties_header, properties}, {address_header, address_}}, body};
   if (exchange() != topics_exchange)
     return view;
-  for (const auto& each : fields_of(amqp::properties::read(properties)->headers()))
-    if (each.text() && !is_own_header(each.name))
+  for (const auto& each : fields_of(amqp::properties::read(properties)->headers())) {
+    if (is_own_header(each.name))
+      continue;
+    if (each.text())
       view.headers.emplace_back(each.name, each.value);
+    else if (auto text = number_or_boolean_text(each))
+      view.headers.emplace_back(each.name, *header_texts_.insert(*std::move(text)).first);
+  }
   return view;
 }
 

@@ -8,6 +8,7 @@
 #include "actors/rules/amqp/refusal.hpp"
 #include "storage/model/records_codec.hpp"
 
+#include <set>
 #include <vector>
 
 namespace waybill::amqp {
@@ -25,7 +26,7 @@ public:
   /// Empty: it has none.
   [[nodiscard]] std::string_view key() const;
   /// As the topic stores it. A message to `waybill.topics` also gets its key, and its headers that
-  /// are texts.
+  /// are strings, whole numbers or booleans, as text.
   [[nodiscard]] message_view stored() const;
 
   std::string properties; ///< well-formed
@@ -34,6 +35,7 @@ public:
 private:
   std::string address_; ///< the exchange behind its length, and the routing key
   mutable std::string key_digits_;
+  mutable std::set<std::string> header_texts_; ///< that `stored` has made, and points into
 };
 
 /// The routing key, and those of the headers `CC` and `BCC`.

@@ -4,6 +4,9 @@
 
 #include <catch2/catch.hpp>
 
+#include <algorithm>
+#include <span>
+
 using namespace waybill;
 using namespace waybill::amqp;
 
@@ -55,17 +58,20 @@ TEST_CASE("a header amqp that a native producer has made up is shown as any othe
   CHECK(find_text(headers, key_header) == "key");
 }
 
-TEST_CASE("a message to a topic has its key and its texts as headers, but none of the broker's") {
+TEST_CASE(
+    "a message to a topic has its key and its plain headers as text, but none of the broker's") {
   const auto sent = an_order(topics_exchange, table_builder{}
                                                   .text(key_header, "k")
                                                   .text("a", "b")
-                                                  .integer("n", 1)
+                                                  .integer("n", -12)
+                                                  .yes("urgent")
+                                                  .table("nested", {})
                                                   .text("waybill-redrives", "7")
                                                   .bytes());
   const auto stored = sent.stored();
   CHECK(stored.key == "k");
-  REQUIRE(stored.headers.size() == 3);
-  CHECK(stored.headers.back().first == "a");
+  const decltype(stored.headers) copied{{"a", "b"}, {"n", "-12"}, {"urgent", "true"}};
+  CHECK(std::ranges::equal(std::span{stored.headers}.subspan(2), copied));
 }
 
 TEST_CASE("the shorter time to live counts, from the end of a delay on") {
