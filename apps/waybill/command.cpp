@@ -234,6 +234,14 @@ described_check name_of_something() {
   }};
 }
 
+std::optional<std::string> checked_filter(const filter_request& request) {
+  try {
+    return filter_of(request);
+  } catch (const client_error& e) {
+    throw usage_error{sentence(e.what())};
+  }
+}
+
 bool confirmed_by_user(const std::string& question) {
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
     throw usage_error{question + " There is no terminal to confirm on: use --yes."};

@@ -7,7 +7,9 @@
 #include "apps/waybill/common/presence.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/argument.hpp"
+#include "net/admin/filters.hpp"
 #include "net/admin/operation.hpp"
+#include "net/admin/seeking.hpp"
 #include "net/client/client.hpp"
 
 #include <functional>
@@ -75,15 +77,17 @@ option_spec* add_compress(command_spec& app, int& level);
 /// Sets the compression that `--compress` asked for.
 void compress(producer_options& options, int level);
 /// Call before using a group that may be new. A new group is announced, since a mistyped name makes
-/// one too. The group begins at `from`, a place as `waybill group seek` takes it; empty: at the
-/// oldest message.
+/// one too. The group begins at `start.target`; empty: at the oldest message.
+/// @param policy if the group is created here, it has this filter and expiry from the start
 /// @returns whether the group is new
-bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
-                 const std::string& from);
+bool begin_group(context& c, client& depot, const seek_wish& start, const policy_change& policy);
 /// Makes the group if it does not exist. @returns a sentence, with a space before it, on the
 /// messages that the log has and the group does not get; empty: there are none, or nobody can tell
 [[nodiscard]] std::string missed_by_new_group(client& depot, const std::string& topic,
-                                              const std::string& group);
+                                              const std::string& group,
+                                              const policy_change& policy = {});
+/// As `filter_of`, but what is wrong is wrong usage. @throws usage_error
+[[nodiscard]] std::optional<std::string> checked_filter(const filter_request& request);
 /// Asks on the terminal. @throws usage_error when there is no terminal
 [[nodiscard]] bool confirmed_by_user(const std::string& question);
 
@@ -103,6 +107,7 @@ void add_group_commands(command_spec& app, context& c);
 void add_seek_command(command_spec& group, context& c);  ///< of `group`
 void add_purge_command(command_spec& topic, context& c); ///< of `topic`
 void add_dlq_commands(command_spec& app, context& c);
+void add_transaction_commands(command_spec& app, context& c);
 void add_audit_command(command_spec& app, context& c);
 void add_verify_command(command_spec& app, context& c);
 void add_lost_command(command_spec& app, context& c);

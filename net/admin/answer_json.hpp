@@ -56,12 +56,14 @@ private:
 void add_audit_schemas(schema_set& to);
 void add_cluster_schemas(schema_set& to);
 void add_definition_schemas(schema_set& to);
+void add_filter_schemas(schema_set& to);
 void add_group_schemas(schema_set& to);
 void add_letter_move_schemas(schema_set& to);
 void add_placement_schemas(schema_set& to);
 void add_purge_schemas(schema_set& to);
 void add_seek_schemas(schema_set& to);
 void add_topic_schemas(schema_set& to);
+void add_transaction_schemas(schema_set& to);
 void add_upgrade_schemas(schema_set& to);
 void add_user_schemas(schema_set& to);
 

@@ -20,10 +20,18 @@ std::vector<purged> purge_all(admin_api& depot, const purge_wish& s, std::uint32
   return all;
 }
 
-purge_sums sums_of(const std::vector<purged>& partitions) {
+purge_sums sums_of(const std::vector<purged>& partitions, const topic_info& topic) {
   purge_sums all;
   for (const auto& each : partitions)
     all.add(each);
+  std::uint64_t in_topic = 0;
+  for (const auto& p : topic.partitions)
+    in_topic += p.transactions.undecided;
+  for (const auto& each : all.groups) {
+    const auto found = std::ranges::find(topic.backlog, each.group, &group_backlog::group);
+    all.undecided +=
+        std::min(each.messages, found == topic.backlog.end() ? in_topic : found->undecided);
+  }
   return all;
 }
 
@@ -32,14 +40,18 @@ struct purged_topic {
   bool dry_run = false;
   std::uint64_t messages = 0;
   std::vector<purged::part> groups;
+  std::uint64_t undecided = 0;
 };
-WAYBILL_TABLE(purged_topic, "TopicPurged", "",
-              {
-                  WAYBILL_JSON(topic, "topic"),
-                  WAYBILL_JSON(dry_run, "dry_run"),
-                  WAYBILL_JSON(messages, "purged"),
-                  WAYBILL_JSON(groups, "groups"),
-              });
+WAYBILL_TABLE(
+    purged_topic, "TopicPurged", "",
+    {
+        WAYBILL_JSON(topic, "topic"),
+        WAYBILL_JSON(dry_run, "dry_run"),
+        WAYBILL_JSON(messages, "purged"),
+        WAYBILL_JSON(groups, "groups"),
+        WAYBILL_JSON(undecided, "undecided",
+                     "At most this many of the purged messages are undecided transactions"),
+    });
 
 } // namespace
 
@@ -61,13 +73,13 @@ purge_sums purge_topic(admin_api& depot, const purge_wish& s, const topic_info& 
   const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
   const auto looked = purge_all(depot, s, partitions, nullptr);
   if (s.dry_run)
-    return sums_of(looked);
-  agree(sums_of(looked));
-  return sums_of(purge_all(depot, s, partitions, &looked));
+    return sums_of(looked, topic);
+  agree(sums_of(looked, topic));
+  return sums_of(purge_all(depot, s, partitions, &looked), topic);
 }
 
 json purged_json(const purge_wish& s, const purge_sums& all) {
-  return json_of(purged_topic{s.topic, s.dry_run, all.messages, all.groups});
+  return json_of(purged_topic{s.topic, s.dry_run, all.messages, all.groups, all.undecided});
 }
 
 void add_purge_schemas(schema_set& to) { to.add<purged_topic>(); }

@@ -14,6 +14,7 @@ struct purge_wish {
 struct purge_sums {
   std::vector<purged::part> groups;
   std::uint64_t messages = 0, skipped = 0;
+  std::uint64_t undecided = 0; ///< at most so many of `messages` are undecided transactions
   void add(const purged& partition);
 };
 

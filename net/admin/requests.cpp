@@ -9,7 +9,7 @@ namespace {
 
 constexpr number_range replica_counts{1, 100};
 /// In one HTTP request.
-constexpr std::size_t letter_ids_max = 1'000, letter_patterns_max = 1'000;
+constexpr std::size_t letter_ids_max = 1'000, letter_patterns_max = 1'000, receipts_max = 1'000;
 
 argument replicas_argument(std::uint32_t& replicas, std::string_view description) {
   return argument{"replicas", value_type::count, description, &replicas}.within(replica_counts);
@@ -17,6 +17,12 @@ argument replicas_argument(std::uint32_t& replicas, std::string_view description
 
 argument dry_run_argument(bool& dry_run, std::string_view description) {
   return {"dry_run", value_type::flag, description, &dry_run};
+}
+
+argument tags_argument(std::vector<std::string>& tags) {
+  return argument{"tag", value_type::text, "Only messages with one of these tags", &tags}
+      .not_empty()
+      .as_option("--tag", "TAG,...");
 }
 
 argument within_argument(std::optional<milliseconds>& within) {
@@ -115,7 +121,71 @@ argument_list set_group_arguments(group_request& request) {
       argument{"jitter", real, "Random fraction of the delay", &r.jitter}.within({0, 1}),
       from_argument(request.from),
       {"ordered", flag, "Deliver each key's messages in order, one at a time, to one consumer",
-       &r.ordered}};
+       &r.ordered},
+      tags_argument(request.filter.tags),
+      argument{"filter", text,
+               "Deliver only messages that match this SQL92 expression over headers, KEY and TAGS",
+               &request.filter.expression}
+          .as_option("--filter", "EXPRESSION"),
+      {"expires", duration,
+       "Delete the group, with its unread messages and dead letters, after this long without a "
+       "consumer; 0 is never",
+       &r.expires}};
+}
+
+policy_change policy_of(const group_request& request) {
+  auto policy = request.policy;
+  if (auto filter = filter_of(request.filter))
+    policy.filter = std::move(filter);
+  return policy;
+}
+
+argument_list filter_arguments(filter_request& r) {
+  return {tags_argument(r.tags),
+          argument{"filter", value_type::text,
+                   "Only messages that match this SQL92 expression over headers, KEY and TAGS",
+                   &r.expression}
+              .not_empty()
+              .as_option("--filter", "EXPRESSION")};
+}
+
+argument tag_argument(std::string& tag) {
+  const auto set_tag = [&tag](const std::string& text) {
+    tag = text;
+    return is_valid_tag(text);
+  };
+  return argument{"tag", value_type::text, "The tag by which groups filter; sets the header `tag`"}
+      .parsed_by(set_tag, tag_syntax)
+      .as_option("--tag", "TAG");
+}
+
+argument prepare_argument(std::optional<transaction_name>& name) {
+  const auto set_name = [&name](const std::string& text) {
+    name = parse_transaction_name(text);
+    return name.has_value();
+  };
+  return argument{"prepare", value_type::text,
+                  "Prepare a transaction of this producer group and id: the message is delivered "
+                  "only after its receipt is committed"}
+      .parsed_by(set_name, transaction_name_syntax)
+      .as_option("--prepare", "GROUP/ID");
+}
+
+argument_list list_transactions_arguments(transactions_request& r) {
+  using enum value_type;
+  return {argument{"group", text, "Only this producer group", &r.group}.not_empty().as_option(
+              "-g,--group", "GROUP"),
+          {"older", duration, "Only those prepared at least this long ago", &r.older},
+          argument{"partition", count, "Only this partition", &r.partition}.as_option(
+              "-p,--partition")};
+}
+
+argument_list decide_arguments(std::vector<std::string>& receipts) {
+  return {argument{"receipts", value_type::text, "The receipts of prepared messages", &receipts}
+              .list(receipts_max)
+              .required()
+              .not_empty()
+              .no_option()};
 }
 
 argument_list seek_arguments(seek_wish& r) {

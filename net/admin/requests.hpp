@@ -4,11 +4,13 @@
 #pragma once
 
 #include "net/admin/argument.hpp"
+#include "net/admin/filters.hpp"
 #include "net/admin/letters.hpp"
 #include "net/admin/placement.hpp"
 #include "net/admin/purging.hpp"
 #include "net/admin/seeking.hpp"
 #include "net/admin/topics.hpp"
+#include "net/admin/transactions.hpp"
 #include "net/admin/upgrading.hpp"
 
 namespace waybill::admin {
@@ -23,12 +25,24 @@ struct topic_request : topic_change {
 inline constexpr number_range partition_counts{1, 100'000};
 
 struct group_request {
-  policy_change policy;
-  std::string from; ///< where a new group starts, as for `place_in_log`; empty: at the oldest
+  policy_change policy; ///< its filter is in `filter`, until `policy_of` joins the two
+  std::string from;     ///< where a new group starts, as for `place_in_log`; empty: at the oldest
+  filter_request filter{};
 };
+/// @throws client_error as `filter_of`
+[[nodiscard]] policy_change policy_of(const group_request& request);
 [[nodiscard]] argument_list set_group_arguments(group_request& request);
 [[nodiscard]] argument from_argument(std::string& from);
 [[nodiscard]] argument_list seek_arguments(seek_wish& request);
+/// `tag` and `filter`, for consumers and for browsing. `filter_of` makes the expression.
+[[nodiscard]] argument_list filter_arguments(filter_request& request);
+
+/// `tag`, of a message that is published.
+[[nodiscard]] argument tag_argument(std::string& tag);
+/// `prepare`, as `GROUP/ID`.
+[[nodiscard]] argument prepare_argument(std::optional<transaction_name>& name);
+[[nodiscard]] argument_list list_transactions_arguments(transactions_request& request);
+[[nodiscard]] argument_list decide_arguments(std::vector<std::string>& receipts);
 
 // Each of these five includes the one before it.
 [[nodiscard]] argument_list letter_filter_arguments(letter_choice& request);

@@ -4,6 +4,7 @@
 #include "net/admin/duration.hpp"
 #include "net/admin/groups.hpp"
 #include "net/admin/text.hpp"
+#include "net/admin/transactions.hpp"
 #include "net/admin/when.hpp"
 
 #include <algorithm>
@@ -64,6 +65,7 @@ struct sought_group {
   std::optional<wall_time> time;
   std::vector<sought_partition> partitions;
   std::optional<std::uint64_t> settled_by_all;
+  std::uint64_t undecided = 0;
 };
 WAYBILL_TABLE(
     sought_group, "GroupSought", "",
@@ -76,6 +78,8 @@ WAYBILL_TABLE(
         WAYBILL_JSON(settled_by_all, "settled_by_all",
                      "Messages that are not redelivered, because all groups had settled them")
             .or_absent(),
+        WAYBILL_JSON(undecided, "undecided",
+                     "At most this many of the skipped messages are undecided transactions"),
     });
 
 } // namespace
@@ -140,6 +144,7 @@ seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& gr
     all.partitions.emplace_back(p.partition, done);
     all.skipped += done.skipped;
     all.reopened += done.reopened;
+    all.undecided += std::min(p.undecided, done.skipped);
     if (done.skipped > 0)
       all.back_until = std::min(all.back_until, done.back_until);
   }
@@ -153,15 +158,17 @@ std::string way_back_text(admin_api& depot, const seek_wish& s, const seek_effec
   if (all.skipped == 0)
     return {};
   const auto retention = depot.describe_topic(s.topic).retention;
+  const auto undecided = all.undecided == 0 ? "" : " " + skipped_undecided_text(all.undecided);
   if (all.back_until == wall_time{})
-    return retention.keep.value_or(milliseconds{0}) > milliseconds{0}
-               ? "Seeking back restores them as long as the topic keeps them."
-               : "Seeking back does not restore them.";
+    return (retention.keep.value_or(milliseconds{0}) > milliseconds{0}
+                ? "Seeking back restores them as long as the topic keeps them."
+                : "Seeking back does not restore them.") +
+           undecided;
   const bool may_go =
       retention.age.value_or(milliseconds{0}) > milliseconds{0} || retention.bytes.value_or(0) > 0;
   return "Seeking back, as with `waybill group seek " + s.topic + " " + s.group +
          " earliest`, restores them until " + iso_time(all.back_until) +
-         (may_go ? ", unless the topic's retention deletes them first." : ".");
+         (may_go ? ", unless the topic's retention deletes them first." : ".") + undecided;
 }
 
 std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& group,
@@ -172,7 +179,8 @@ std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& gr
     if (own == group.partitions.end() || number >= topic.partitions.size())
       continue;
     const auto& p = topic.partitions[number];
-    const auto waiting = own->ready + own->leased + own->delayed + own->dead + done.reopened;
+    const auto waiting =
+        own->ready + own->leased + own->delayed + own->dead + own->undecided + done.reopened;
     const auto reached =
         std::max(done.offset, p.first_offset).value + waiting - std::min(waiting, done.skipped);
     count += p.next_offset.value - std::min(p.next_offset.value, reached);
@@ -192,7 +200,7 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
 
 json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,
                  std::optional<std::uint64_t> settled_by_all) {
-  sought_group made{s.topic, s.group, s.dry_run, {}, {}, settled_by_all};
+  sought_group made{s.topic, s.group, s.dry_run, {}, {}, settled_by_all, all.undecided};
   if (target.where == seek_to::kind::time)
     made.time = target.at;
   for (const auto& [number, effect] : all.partitions)
@@ -202,11 +210,14 @@ json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& 
 
 void add_seek_schemas(schema_set& to) { to.add<sought_group>(); }
 
-std::string make_group(admin_api& depot, const seek_wish& s) {
+std::string make_group(admin_api& depot, const seek_wish& s, const policy_change& policy) {
   const auto target = place_in_log(s.target);
   const auto place = target.where == seek_to::kind::time ? told_time(target.at) : s.target;
   check_beginning(depot, s, target);
-  depot.set_group(s.topic, s.group, {});
+  if (policy.filter.value_or("").empty())
+    depot.set_group(s.topic, s.group, policy);
+  else
+    depot.ensure_group(s.topic, s.group, policy); // another consumer may just have created it
   try {
     const auto all = seek_all(depot, s, find_group(depot, s.topic, s.group), target);
     const auto back = way_back_text(depot, s, all);

@@ -21,6 +21,7 @@ struct seek_wish {
 struct seek_effects {
   std::vector<std::pair<std::uint32_t, sought>> partitions;
   std::uint64_t skipped = 0, reopened = 0;
+  std::uint64_t undecided = 0; ///< at most so many of `skipped` are undecided transactions
   wall_time back_until = wall_time::max(); ///< the earliest of all partitions
 };
 
@@ -31,7 +32,8 @@ void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
                 const seek_to& target);
 [[nodiscard]] seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& group,
                                     const seek_to& target);
-/// How to get back the messages that were or would be skipped; empty: there are none.
+/// Whether undecided messages were or would be skipped, and how to get back the skipped ones;
+/// empty: there are none.
 [[nodiscard]] std::string way_back_text(admin_api& depot, const seek_wish& s,
                                         const seek_effects& all);
 /// How many messages the log has from the places of `all` on, and the group does not get.
@@ -43,7 +45,8 @@ void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
 [[nodiscard]] std::string settled_by_all_text(const topic_info& topic, std::uint64_t count);
 [[nodiscard]] json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,
                                std::optional<std::uint64_t> settled_by_all = {});
-/// Makes the group, and seeks to its place. @returns a report, to follow the group's name
-std::string make_group(admin_api& depot, const seek_wish& s);
+/// Makes the group with its policy, so that it never lacks its filter, and seeks to its place.
+/// @returns a report, to follow the group's name
+std::string make_group(admin_api& depot, const seek_wish& s, const policy_change& policy = {});
 
 } // namespace waybill::admin

@@ -36,7 +36,7 @@ void read_receipts(const std::string& path, const std::function<void(std::string
     if (item.what == line_reader::kind::failed || item.what == line_reader::kind::no_text)
       throw client_error{{ec::internal, "`" + path + "` cannot be read: " + item.bytes + "."}};
     if (item.what == line_reader::kind::stopped)
-      throw client_error{{ec::stopping, "Interrupted: not every receipt was verified."}};
+      throw client_error{{ec::stopping, "Interrupted: not every receipt was read."}};
     if (item.what == line_reader::kind::idle && on_idle)
       on_idle();
     else if (item.what == line_reader::kind::last_piece)

@@ -77,6 +77,9 @@ std::vector<std::size_t> table::widths() const {
     std::size_t widest = columns_of(columns_[i].title);
     for (const auto& row : rows_)
       widest = std::max(widest, columns_of(row[i]));
+    if (columns_[i].is_optional &&
+        std::ranges::all_of(rows_, [i](const auto& row) { return row[i] == "0"; }))
+      widest = 0;
     widths.push_back(widest);
     line += widest + (i == 0 || widest == 0 ? 0 : column_gap.size());
   }
@@ -105,8 +108,10 @@ std::string table::text() const {
   const auto add_line = [&](std::vector<std::string_view>& left) {
     std::string line;
     for (std::size_t i = 0; i < columns_.size(); ++i) {
-      if (room[i] == 0)
+      if (room[i] == 0) {
+        left[i] = {};
         continue;
+      }
       const auto piece = take_piece(left[i], room[i], columns_[i].words);
       const std::string blanks(room[i] - columns_of(piece), ' ');
       line += i == 0 ? "" : column_gap;

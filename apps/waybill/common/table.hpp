@@ -22,6 +22,7 @@ public:
     std::string title;
     align side = align::left;
     overlong words = overlong::goes_on;
+    bool is_optional = false; ///< left out if it is `0` in every row
   };
   explicit table(std::vector<column> columns);
   /// @pre one cell per column

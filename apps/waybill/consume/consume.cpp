@@ -3,6 +3,7 @@
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "apps/waybill/consume/joining.hpp"
 #include "apps/waybill/consume/watched_pipe.hpp"
 #include "net/admin/message_json.hpp"
 
@@ -64,8 +65,8 @@ public:
           std::min<std::uint64_t>(s_.no_ack ? 100'000 : options.credit_messages, *s_.max));
     if (s_.max == 0u)
       return status::done;
-    is_new_group_ = begin_group(c_, depot, s_.topic, s_.group, s_.from);
-    consumer from = depot.subscribe(s_.topic, s_.group, options);
+    joining_.begin(c_, depot, s_, options);
+    consumer from = depot.subscribe(s_.topic, s_.named_group, options);
     start_ = heard_ = clock::now();
     if (s_.no_ack)
       look(from, options.credit_messages);
@@ -309,7 +310,7 @@ private:
       std::string line =
           json_line({{"topic", s_.topic},
                      {"group", s_.group},
-                     {"new_group", is_new_group_},
+                     {"new_group", joining_.is_new_group()},
                      {"written", written},
                      {"acknowledged", s_.no_ack ? 0 : written - std::min(late_, written)},
                      {"too_late", late_},
@@ -337,7 +338,8 @@ private:
   std::uint64_t given_back_ = 0, late_ = 0;
   std::deque<handed_message> handed_;
   std::uint64_t added_ = 0, settled_ = 0; ///< bytes for the pipe: all, and of settled messages
-  bool is_new_group_ = false, told_that_it_waits_ = false;
+  group_joining joining_;
+  bool told_that_it_waits_ = false;
   std::string trouble_;
   std::string_view trouble_code_ = "stopped";
 };

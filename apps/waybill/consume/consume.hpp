@@ -10,7 +10,13 @@
 namespace waybill::cli {
 
 struct consume_settings {
-  std::string topic, group, from, format, ids, name;
+  std::string topic, from, format, ids, name;
+  std::string named_group, instance; ///< as given
+  std::string group;                 ///< on the node: with `broadcast`, the instance's own
+  filter_request given_filter;
+  std::string filter; ///< its expression; empty: whichever the group has
+  bool broadcast = false;
+  std::optional<milliseconds> expires;
   std::optional<std::uint64_t> max;
   std::optional<milliseconds> idle_exit;
   bool no_ack = false;

@@ -1,8 +1,10 @@
 // `waybill consume` with work for each message, which is acknowledged when that has succeeded.
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/common/stop_watch.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/consume/consume.hpp"
+#include "apps/waybill/consume/joining.hpp"
 #include "apps/waybill/work/init_process.hpp"
 #include "apps/waybill/work/sql_work.hpp"
 #include "apps/waybill/work/work.hpp"
@@ -13,7 +15,6 @@
 #include <map>
 #include <mutex>
 #include <poll.h>
-#include <thread>
 #include <unistd.h>
 
 namespace waybill::cli {
@@ -32,22 +33,6 @@ constexpr std::chrono::seconds policy_known_for{10};
 constexpr milliseconds first_pause{50}, longest_pause{2'000};
 /// How long one message waits for that, unless --timeout says otherwise.
 constexpr milliseconds usual_holding{30'000};
-
-/// Ends a client's `consume` at the first signal. Running commands are waited for.
-class stop_watch {
-public:
-  explicit stop_watch(client& depot)
-      : thread_{[&depot](const std::stop_token& done) {
-          while (!done.stop_requested()) {
-            pollfd asked{stop_signal::descriptor(), POLLIN, 0};
-            if (::poll(&asked, 1, 100) > 0)
-              return depot.stop();
-          }
-        }} {}
-
-private:
-  std::jthread thread_;
-};
 
 class exec_run {
 public:
@@ -72,7 +57,7 @@ public:
         s_.credit.value_or(s_.exec.empty() ? std::max(options.credit_messages, at_once) : at_once);
     options.idle_exit = s_.idle_exit;
     options.messages_max = s_.max;
-    is_new_group_ = begin_group(c_, depot, s_.topic, s_.group, s_.from);
+    joining_.begin(c_, depot, s_, options);
     start_ = clock::now();
     try {
       const progress shown{c_.err, [this] { return progress_line(); }, STDOUT_FILENO};
@@ -108,10 +93,10 @@ private:
                            [this](const message& m, const work_failure& why) { fail(m, why); });
     if (s_.together)
       return depot.consume_together(
-          s_.topic, s_.group, *s_.together,
+          s_.topic, s_.named_group, *s_.together,
           [this](std::span<const message> all) { return work_on_all(all); }, options);
     return depot.consume(
-        s_.topic, s_.group, [this](const message& m) { work_on(m); }, options);
+        s_.topic, s_.named_group, [this](const message& m) { work_on(m); }, options);
   }
 
   void work_on(const message& m) {
@@ -257,7 +242,7 @@ private:
     if (c_.json_wanted) {
       std::string line = json_line({{"topic", s_.topic},
                                     {"group", s_.group},
-                                    {"new_group", is_new_group_},
+                                    {"new_group", joining_.is_new_group()},
                                     {"succeeded", succeeded()},
                                     {"done_before", repeats_},
                                     {"failed", failed()},
@@ -300,7 +285,7 @@ private:
   std::mutex policy_mutex_; // guards the next two
   std::optional<clock::time_point> asked_policy_;
   std::optional<std::uint32_t> attempts_max_;
-  bool is_new_group_ = false;
+  group_joining joining_;
   clock::time_point start_;
   std::atomic<std::uint64_t> succeeded_ = 0, failed_ = 0, dead_ = 0; // read by the progress thread
   std::uint64_t acknowledged_ = 0, repeats_ = 0;

@@ -1,5 +1,6 @@
 // The options of `waybill consume`, and its explanation.
 #include "apps/waybill/consume/consume.hpp"
+#include "apps/waybill/consume/joining.hpp"
 #include "net/admin/requests.hpp"
 
 namespace waybill::cli {
@@ -17,6 +18,9 @@ constexpr const char* consume_explanation =
     --sql "INSERT INTO charges (no) VALUES (:body ->> 'no')"
   waybill consume orders --group audit --from latest    (a new group that gets only new messages)
   waybill consume orders --group billing --no-ack       (peek at the next messages)
+  waybill consume orders --group shipping --tag paid,refunded
+  waybill consume orders --group audit --filter "region = 'eu' AND amount > 100"
+  waybill consume prices --group cache --broadcast
 
 A message is acknowledged only after its line was written to standard output. After a crash, a
 message may therefore be written twice, but none is missed. Unwritten messages are requeued without
@@ -29,6 +33,14 @@ so far, until that is 1 MiB.
 
 --no-ack collects the messages that arrive within a second (--idle-exit), up to --prefetch or --max,
 requeues them without counting an attempt, and then prints them.
+
+--tag and --filter create a new group with that filter. If the group exists with another filter, or
+with none, consume is refused: `waybill group set` changes it. Without them, the group's filter
+applies.
+
+--broadcast gives this instance a group of its own, which starts at the end of the topic. Processes
+with the same --instance share its messages. After --expires without a consumer the group is
+deleted; an instance that returns later has a gap, and a note says that its group is new.
 
 --ids FILE records the id of each written message before it is acknowledged. A message that is
 delivered twice is listed twice.
@@ -170,10 +182,12 @@ void add_consume_command(command_spec& app, context& c) {
       "consume", "Receive messages, print or process them, and acknowledge them");
   auto s = std::make_shared<consume_settings>();
   command->add_option("TOPIC", s->topic, "The topic to consume from")->required();
-  command->add_option("-g,--group", s->group, "The consumer group; created if it does not exist")
+  command
+      ->add_option("-g,--group", s->named_group, "The consumer group; created if it does not exist")
       ->type_name("GROUP")
       ->required();
   add_argument(*command, from_argument(s->from));
+  add_joining_options(*command, *s);
   command->add_option("-n,--max", s->max, "Exit after N messages")->type_name("N");
   add_duration(*command, "--idle-exit", s->idle_exit, "Exit after this long without a message");
   command->add_option("--format", s->format, "raw (bodies) or json; with --json: json")
@@ -195,6 +209,7 @@ void add_consume_command(command_spec& app, context& c) {
   command->callback([command, s, &c] {
     c.run = [command, s, &c] {
       check_work_options(*command, *s);
+      settle_group(*s);
       return s->has_work() ? consume_by_work(c, *s) : consume_to_output(c, *s);
     };
   });

@@ -55,6 +55,10 @@ std::string age_text(wall_time since) {
                   std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now()));
 }
 
+std::string lag_text(const group_backlog& group) {
+  return (group.unexamined > 0 ? "at most " : "") + grouped(group.waiting);
+}
+
 status list_backlog(context& c) {
   client depot = c.connect();
   std::vector<backlog_line> all;
@@ -67,13 +71,14 @@ status list_backlog(context& c) {
            {"LAG", align::right},
            {"OLDEST", align::right},
            {"UNACKED", align::right},
-           {"DEAD", align::right}}};
+           {"DEAD", align::right},
+           {"UNDECIDED", align::right, overlong::goes_on, true}}};
   std::string lines;
   for (const auto& each : all) {
     const auto& g = each.group;
     lines += json_line(backlog_json(each));
-    t.add({each.topic, g.group, grouped(g.waiting), age_text(g.oldest), grouped(g.with_consumers),
-           grouped(g.dead)});
+    t.add({each.topic, g.group, lag_text(g), age_text(g.oldest), grouped(g.with_consumers),
+           grouped(g.dead), grouped(g.undecided)});
   }
   print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : t.text());
   return status::done;

@@ -15,6 +15,8 @@ enum class status : int;
 [[nodiscard]] std::string age_text(wall_time since, wall_time now);
 /// The age at this moment.
 [[nodiscard]] std::string age_text(wall_time since);
+/// `1,200`; `at most 1,200` if the group's filter has not seen all of them yet.
+[[nodiscard]] std::string lag_text(const group_backlog& group);
 /// `waybill group list` without a topic.
 [[nodiscard]] status list_backlog(context& c);
 

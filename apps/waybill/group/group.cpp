@@ -16,12 +16,13 @@ namespace {
 
 struct group_settings : group_request {
   std::string topic, group;
-  bool unordered = false;
+  bool unordered = false, no_filter = false, dry_run = false;
   bool yes = false;
 };
 
 struct sums {
   std::uint64_t ready = 0, leased = 0, delayed = 0, acked = 0, dead = 0, consumers = 0;
+  std::uint64_t filtered = 0, undecided = 0, rolled_back = 0, unexamined = 0;
 };
 
 sums sum_of(const group_info& group) {
@@ -32,6 +33,10 @@ sums sum_of(const group_info& group) {
     all.delayed += p.delayed;
     all.acked += p.acked;
     all.dead += p.dead;
+    all.filtered += p.filtered;
+    all.undecided += p.undecided;
+    all.rolled_back += p.rolled_back;
+    all.unexamined += p.unexamined;
     all.consumers = std::max<std::uint64_t>(all.consumers, p.consumers);
   }
   return all;
@@ -44,7 +49,34 @@ std::string policy_text(const policy_change& p) {
          fixed(p.factor.value_or(0), 2) + " up to " +
          to_string(p.delay_max.value_or(milliseconds{0})) + ", " +
          fixed(100 * p.jitter.value_or(0), 0) + "% random jitter" +
-         (p.ordered.value_or(false) ? ", ordered by key" : "");
+         (p.ordered.value_or(false) ? ", ordered by key" : "") +
+         (p.expires > milliseconds{0}
+              ? ", deleted after " + to_string(*p.expires) + " without a consumer"
+              : "");
+}
+
+/// On a line of its own, unbroken, so that it can be copied. Empty: the group has no filter.
+std::string filter_line(const group_info& group, const std::string& label) {
+  const auto filter = group.policy.filter.value_or("");
+  return filter.empty() ? filter : label + ": " + printable(filter, filter.size()) + "\n";
+}
+
+/// Of a group's sums, or of one of its partitions.
+template <class Counts>
+std::string group_lag_text(const Counts& of) {
+  return lag_text({.group = {}, .waiting = of.ready, .unexamined = of.unexamined});
+}
+
+/// Empty: the group has neither filtered nor transactional messages.
+std::string undelivered_text(const sums& all) {
+  std::vector<std::string> parts;
+  if (all.filtered > 0)
+    parts.push_back(counted(all.filtered, "message") + " filtered");
+  if (all.undecided > 0)
+    parts.push_back(counted(all.undecided, "transactional message") + " undecided");
+  if (all.rolled_back > 0)
+    parts.push_back(counted(all.rolled_back, "message") + " rolled back");
+  return parts.empty() ? "" : "\n" + paragraph("Not delivered: " + joined(parts, ", ") + ".");
 }
 
 status list(context& c, const group_settings& s) {
@@ -57,15 +89,20 @@ status list(context& c, const group_settings& s) {
            {"DELAYED", align::right},
            {"ACKED", align::right},
            {"DEAD", align::right},
-           {"CONSUMERS", align::right}}};
-  std::string lines;
+           {"CONSUMERS", align::right},
+           {"FILTERED", align::right, overlong::goes_on, true},
+           {"UNDECIDED", align::right, overlong::goes_on, true}}};
+  std::string lines, filters;
   for (const auto& group : groups) {
     lines += json_line(group_json(s.topic, group));
     const auto all = sum_of(group);
-    t.add({group.name, grouped(all.ready), grouped(all.leased), grouped(all.delayed),
-           grouped(all.acked), grouped(all.dead), grouped(all.consumers)});
+    t.add({group.name, group_lag_text(all), grouped(all.leased), grouped(all.delayed),
+           grouped(all.acked), grouped(all.dead), grouped(all.consumers), grouped(all.filtered),
+           grouped(all.undecided)});
+    filters += filter_line(group, "Filter of " + group.name);
   }
-  print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : t.text());
+  const auto text = t.text() + (filters.empty() ? "" : "\n") + filters;
+  print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : text);
   return status::done;
 }
 
@@ -103,12 +140,12 @@ status describe(context& c, const group_settings& s) {
            {"CONSUMERS", align::right},
            {"BLOCKED", align::right}}};
   for (const auto& p : group.partitions)
-    t.add({std::to_string(p.partition), grouped(p.ready), grouped(p.leased), grouped(p.delayed),
+    t.add({std::to_string(p.partition), group_lag_text(p), grouped(p.leased), grouped(p.delayed),
            grouped(p.acked), grouped(p.dead), grouped(p.consumers), grouped(p.behind)});
   answer(c, group_json(s.topic, group),
          "Group " + group.name + " of topic " + s.topic + ":\n" +
-             paragraph(policy_text(group.policy) + ".") + "\n" + t.text() +
-             unread_text(s.topic, group));
+             paragraph(policy_text(group.policy) + ".") + filter_line(group, "Filter") + "\n" +
+             t.text() + undelivered_text(sum_of(group)) + unread_text(s.topic, group));
   return status::done;
 }
 
@@ -143,18 +180,40 @@ bool is_known_to_be_new(client& depot, const group_settings& s) {
   }
 }
 
-status set(context& c, const group_settings& s) {
-  client depot = c.connect();
+policy_change change_of(const group_settings& s) {
   auto change = s.policy;
+  // An unset shell variable must not remove a filter.
+  if (s.filter.expression == "")
+    throw usage_error{"--filter is empty: --no-filter removes a filter."};
+  change.filter = s.no_filter ? std::optional<std::string>{""} : checked_filter(s.filter);
+  if (s.dry_run && change.filter.value_or("").empty())
+    throw usage_error{"--dry-run tries a filter: it requires --tag or --filter."};
   if (s.unordered)
     change.ordered = false;
-  const bool is_new = s.from.empty() ? !c.json_wanted && is_known_to_be_new(depot, s)
-                                     : begin_group(c, depot, s.topic, s.group, s.from);
+  return change;
+}
+
+status set(context& c, const group_settings& s) {
+  const auto change = change_of(s);
+  client depot = c.connect();
+  std::optional<filter_trial> trial;
+  if (!change.filter.value_or("").empty())
+    trial = try_filter(depot, s.topic, s.group, *change.filter);
+  const auto tried = trial ? paragraph(trial_text(*trial)) : "";
+  if (trial && s.dry_run) {
+    answer(c, json_of(*trial), tried);
+    return status::done;
+  }
+  const bool is_new =
+      s.from.empty()
+          ? !c.json_wanted && is_known_to_be_new(depot, s)
+          : begin_group(c, depot, {.topic = s.topic, .group = s.group, .target = s.from}, change);
   depot.set_group(s.topic, s.group, change);
   const auto group = find_group(depot, s.topic, s.group);
-  answer(c, group_json(s.topic, group),
+  answer(c, changed_group_json(s.topic, group, trial),
          paragraph("Group " + group.name + " of topic " + s.topic +
-                   (is_new ? " was created: " : ": ") + policy_text(group.policy) + "."));
+                   (is_new ? " was created: " : ": ") + policy_text(group.policy) + ".") +
+             filter_line(group, "Filter") + tried);
   return status::done;
 }
 
@@ -182,10 +241,20 @@ void add_set_command(command_spec& group, context& c, const std::shared_ptr<grou
   add_names(*change, *s);
   add_arguments(*change, set_group_arguments(*s));
   change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes("--ordered");
-  change->footer("Omitted settings stay unchanged. A group becomes ordered once it has no unacked "
-                 "messages; until then it gets no new ones. BLOCKED in `group describe` counts the "
-                 "messages that wait for an earlier one with the same key.\n"
-                 "Example: waybill group set orders billing --lease 2m --attempts 5 --delay 500ms");
+  change->add_flag("--no-filter", s->no_filter, "Remove the filter")
+      ->excludes("--tag")
+      ->excludes("--filter");
+  change->add_flag("--dry-run", s->dry_run, "Only try the filter, without changing anything");
+  change->footer(
+      "Omitted settings stay unchanged. A group becomes ordered once it has no unacked "
+      "messages; until then it gets no new ones. BLOCKED in `group describe` counts the "
+      "messages that wait for an earlier one with the same key.\n\n"
+      "A filter is first tried on the topic's newest 1,000 messages. Messages that do "
+      "not match are settled without delivery. One with a header that cannot be "
+      "evaluated, such as text in place of a number, becomes a dead letter.\n"
+      "Examples: waybill group set orders billing --lease 2m --attempts 5 --delay 500ms\n"
+      "          waybill group set orders shipping --tag paid,refunded\n"
+      "          waybill group set orders audit --filter \"amount > 100\" --dry-run");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
 }
 
@@ -202,7 +271,8 @@ void add_group_commands(command_spec& app, context& c) {
       ->check(name_of_something());
   all->footer("Without a topic, all groups are listed, starting with the one whose oldest message "
               "has waited longest. LAG counts the messages that are ready for a consumer. UNACKED "
-              "counts those that are delivered but not yet acknowledged.\n"
+              "counts those that are delivered but not yet acknowledged. A lag of `at most N` "
+              "includes messages that the group's filter has not examined yet.\n"
               "Examples: waybill group list\n"
               "          waybill group list orders");
   all->callback([s, &c] { c.run = [s, &c] { return list(c, *s); }; });

@@ -102,16 +102,22 @@ Examples: waybill group seek orders billing latest --dry-run
 
 } // namespace
 
-std::string missed_by_new_group(client& depot, const std::string& topic, const std::string& group) {
+std::string missed_by_new_group(client& depot, const std::string& topic, const std::string& group,
+                                const policy_change& policy) {
   try {
     const auto before = depot.describe_topic(topic);
     if (held_messages(before) == 0)
       return {};
-    depot.subscribe(topic, group, {.on_request = true}).close();
+    depot
+        .subscribe(
+            topic, group,
+            {.on_request = true, .filter = policy.filter.value_or(""), .expires = policy.expires})
+        .close();
     auto made = find_group(depot, topic, group);
     seek_effects from_start;
     for (auto& p : made.partitions) {
       p.ready += p.acked; // by a consumer that has begun at the same time
+      p.ready += p.filtered + p.rolled_back;
       from_start.partitions.emplace_back(p.partition, sought{});
     }
     const auto text = settled_by_all_text(before, count_settled_by_all(before, made, from_start));
@@ -121,8 +127,8 @@ std::string missed_by_new_group(client& depot, const std::string& topic, const s
   }
 }
 
-bool begin_group(context& c, client& depot, const std::string& topic, const std::string& group,
-                 const std::string& from) {
+bool begin_group(context& c, client& depot, const seek_wish& start, const policy_change& policy) {
+  const auto &topic = start.topic, &group = start.group, &from = start.target;
   if (!is_valid_name(group))
     return false; // the node will report what is wrong
   std::string text;
@@ -138,9 +144,9 @@ bool begin_group(context& c, client& depot, const std::string& topic, const std:
   }
   if (begins && (from.empty() || from == "earliest"))
     text = " is new: it starts at the oldest message that topic " + topic + " has for it." + text +
-           (c.json_wanted ? "" : missed_by_new_group(depot, topic, group));
+           (c.json_wanted ? "" : missed_by_new_group(depot, topic, group, policy));
   else if (begins)
-    text = make_group(depot, {.topic = topic, .group = group, .target = from}) + text;
+    text = make_group(depot, start, policy) + text;
   else if (!from.empty())
     text = " already exists, and continues from its position; `waybill group seek " + topic + " " +
            group + " " + from + "` moves it.";

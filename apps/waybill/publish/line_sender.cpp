@@ -112,10 +112,11 @@ std::vector<given_up_lines> send_state::failures() const {
 plain_sender::plain_sender(producer p, envelope e, std::shared_ptr<send_state> state)
     : producer_{std::move(p)}, envelope_{std::move(e)}, state_{std::move(state)} {}
 
-void plain_sender::send(numbered_line line) {
+std::function<void(result<receipt>, outgoing_message)>
+settle_when_done(std::shared_ptr<send_state> state, const numbered_line& line) {
   const auto number = line.number;
   const bool newline = line.newline;
-  auto done = [state = state_, number, newline](result<receipt> r, outgoing_message m) {
+  return [state = std::move(state), number, newline](result<receipt> r, outgoing_message m) {
     if (r) {
       state->log.settle(number, {fate::confirmed,
                                  state->log.wants_receipts() ? to_string(*r) : std::string{},
@@ -127,6 +128,10 @@ void plain_sender::send(numbered_line line) {
       state->stop({r.error().code, r.error().detail});
     state->give_up({number, std::move(m.body), newline}, r.error());
   };
+}
+
+void plain_sender::send(numbered_line line) {
+  auto done = settle_when_done(state_, line);
   producer_.send_async(message_of(envelope_, std::move(line)), std::move(done));
 }
 

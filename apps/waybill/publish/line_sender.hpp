@@ -69,6 +69,9 @@ struct envelope {
 };
 
 [[nodiscard]] outgoing_message message_of(const envelope& e, numbered_line line);
+/// The callback for the library that settles this line, or gives it up.
+[[nodiscard]] std::function<void(result<receipt>, outgoing_message)>
+settle_when_done(std::shared_ptr<send_state> state, const numbered_line& line);
 
 class line_sender {
 public:

@@ -21,7 +21,7 @@ std::string receipts_line(const outcome& o) {
   }
 }
 
-outcome_log::outcome_log(files f) {
+outcome_log::outcome_log(files f) : show_{std::move(f.show)} {
   if (!f.receipts.empty())
     receipts_.emplace(f.receipts, f.receipts_opening);
   if (!f.unconfirmed.empty())
@@ -133,6 +133,8 @@ void outcome_log::write(const std::vector<outcome>& some) {
     receipts_->write(receipts);
   if (unconfirmed_)
     unconfirmed_->write(unconfirmed);
+  if (show_)
+    show_(some);
 }
 
 } // namespace waybill::cli

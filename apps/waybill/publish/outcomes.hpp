@@ -8,10 +8,12 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 namespace waybill::cli {
 
@@ -44,6 +46,8 @@ public:
     std::string receipts; ///< empty: none
     output_file::opening receipts_opening = output_file::opening::anew;
     std::string unconfirmed; ///< empty: none
+    /// Gets the outcomes in order, with their receipts. May throw `output_error`.
+    std::function<void(const std::vector<outcome>&)> show{};
   };
   struct totals {
     std::uint64_t confirmed = 0, earlier = 0, given_up = 0;
@@ -55,7 +59,7 @@ public:
   outcome_log(const outcome_log&) = delete;
   outcome_log& operator=(const outcome_log&) = delete;
 
-  [[nodiscard]] bool wants_receipts() const noexcept { return receipts_.has_value(); }
+  [[nodiscard]] bool wants_receipts() const noexcept { return receipts_ || show_; }
   [[nodiscard]] bool wants_bodies() const noexcept { return unconfirmed_.has_value(); }
   /// The header line, written before the first line given up on. Call before any `begin`.
   void set_heading(std::string line) { heading_ = std::move(line); }
@@ -77,6 +81,7 @@ private:
   void count(const outcome& o);
 
   std::optional<output_file> receipts_, unconfirmed_;
+  std::function<void(const std::vector<outcome>&)> show_;
   std::string heading_; ///< kept until it is written
   mutable std::mutex mutex_;
   std::condition_variable to_write_, written_;

@@ -71,9 +71,13 @@ private:
   std::uint64_t bytes_ = 0;
 };
 
-headers parse_headers(const std::vector<std::string>& texts) {
+headers parse_headers(const publish_settings& s) {
   headers parsed;
-  for (const auto& text : texts) {
+  if (!s.tag.empty())
+    parsed.emplace_back(tag_header, s.tag);
+  for (const auto& text : s.headers) {
+    if (!s.tag.empty() && text.starts_with("tag="))
+      throw usage_error{"--tag sets the header `tag`: omit --header tag=…"};
     const auto at = text.find('=');
     if (at == std::string::npos || at == 0)
       throw usage_error{"--header must be NAME=VALUE, not `" + text + "`."};
@@ -135,7 +139,10 @@ public:
     check(s_.input);
     if (const auto why = objection_to(s_.deliver_at, s_.expires, this_moment()))
       throw usage_error{*why};
-    const auto extra = parse_headers(s_.headers);
+    const auto extra = parse_headers(s_);
+    check(s_.prepare);
+    if (s_.prepare.id_from_key && s_.key.empty() && !s_.input.key)
+      throw usage_error{"--id-from-key requires --key or --key-field"};
     check_records(s_, input_);
     client depot = s_.outbox.empty() ? c_.connect() : c_.connect_later();
     std::optional<producer> opened;
@@ -144,7 +151,8 @@ public:
     const auto recorded = keep_earlier_receipts();
     const auto opening =
         s_.producer.empty() ? output_file::opening::anew : output_file::opening::go_on;
-    state_ = std::make_shared<send_state>(outcome_log::files{s_.receipts, opening, s_.unconfirmed});
+    state_ = std::make_shared<send_state>(
+        outcome_log::files{s_.receipts, opening, s_.unconfirmed, receipt_printer()});
     envelope_ = {s_.key,
                  is_csv() || !s_.input.key ? 0 : std::get<std::uint32_t>(*s_.input.key),
                  s_.input.separator.value_or('\t'),
@@ -153,6 +161,8 @@ public:
                  s_.expires};
     if (!opened)
       sender_ = outbox_sender(c_, s_, envelope_, state_, left_);
+    else if (s_.prepare.name)
+      sender_ = preparing_sender(std::move(*opened), envelope_, state_, s_.prepare);
     else if (s_.producer.empty())
       sender_ = std::make_unique<plain_sender>(std::move(*opened), envelope_, state_);
     else
@@ -182,6 +192,18 @@ private:
   [[nodiscard]] sent_as way() const {
     const bool is_text = s_.input.form == input_form::text && !s_.whole;
     return is_csv() ? sent_as::records : is_text ? sent_as::text : sent_as::lines;
+  }
+
+  /// A prepared message is decided by its receipt. The JSON of a single one is in the summary.
+  std::function<void(const std::vector<outcome>&)> receipt_printer() {
+    if (!s_.prepare.name || !s_.receipts.empty())
+      return {};
+    return [this](const std::vector<outcome>& some) {
+      if (!c_.json_wanted || !(s_.whole || s_.body))
+        print_receipts(c_, some);
+      else if (some.front().what == fate::confirmed)
+        only_receipt_ = some.front().text;
+    };
   }
 
   std::unique_ptr<line_sender> resumable_sender(producer opened, std::uint64_t recorded) {
@@ -393,11 +415,13 @@ private:
                        {"seconds", took},
                        {"messages_per_second", rate},
                        {"outbox", left_ ? left_json(*left_) : json()},
+                       {"receipt", only_receipt_.empty() ? json() : json(only_receipt_)},
                        {"trouble", trouble_.empty() ? json() : json(trouble_)}}));
       return;
     }
-    std::string text = counted(t.confirmed, noun()) +
-                       (s_.outbox.empty() ? " confirmed" : " written to the outbox");
+    const auto* done = s_.prepare.name ? " prepared" : " confirmed";
+    std::string text =
+        counted(t.confirmed, noun()) + (s_.outbox.empty() ? done : " written to the outbox");
     if (t.earlier > 0 && !is_other_input())
       text += ", " + grouped(t.earlier) + " confirmed by an earlier run";
     text += ", " + grouped(t.given_up) + " not confirmed; " + fixed(took, 1) + " s";
@@ -436,6 +460,7 @@ private:
   input_file input_;
   message_reader reader_;
   envelope envelope_;
+  std::string only_receipt_; ///< written by the thread of `state_`, before `wait_all` returns
   std::shared_ptr<send_state> state_;
   std::optional<outbox_state> left_; ///< what an outbox holds at the end
   std::unique_ptr<line_sender> sender_;

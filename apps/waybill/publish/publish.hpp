@@ -2,12 +2,13 @@
 #pragma once
 
 #include "apps/waybill/publish/input_options.hpp"
+#include "apps/waybill/publish/preparing.hpp"
 #include "apps/waybill/tables/database_arguments.hpp"
 
 namespace waybill::cli {
 
 struct publish_settings {
-  std::string topic, file = "-", key, producer, receipts, unconfirmed;
+  std::string topic, file = "-", key, tag, producer, receipts, unconfirmed;
   std::optional<std::string> body; ///< instead of a file
   input_choice input;
   std::vector<std::string> headers;
@@ -20,6 +21,7 @@ struct publish_settings {
   std::optional<milliseconds> flush;      ///< how long the outbox sends after the last line
   std::optional<std::uint64_t> bytes_max; ///< of the outbox
   database_options db_options;
+  prepare_settings prepare;
 };
 
 /// Reads the input, sends its lines, and tells how it went.

@@ -1,5 +1,6 @@
 // The options of `waybill publish`, and its explanation.
 #include "apps/waybill/publish/publish.hpp"
+#include "net/admin/requests.hpp"
 
 namespace waybill::cli {
 
@@ -12,6 +13,10 @@ constexpr const char* publish_explanation =
   waybill publish orders orders.csv --csv --key-field shop
   waybill publish reminders mail.txt --deliver-at 8h --expires 3d
   generate | waybill publish orders --header source=till --unconfirmed lost.txt
+  waybill publish orders --body 'two boxes' --tag paid --header region=eu
+Transactional, delivered only after `waybill transaction commit`:
+  waybill publish orders --body 'two boxes' --prepare shop/order-17
+  waybill publish orders orders.jsonl --prepare shop --id-field order > receipts.txt
 Even while no node is reachable:
   waybill publish orders orders.txt --outbox till.outbox
 Resumable after a crash, or repeatedly for new lines:
@@ -66,6 +71,12 @@ a line that was not confirmed. With --producer, an existing FILE is continued. I
 confirmed a line but the node no longer has its receipt, the entry is `confirmed-earlier`. That is
 not a receipt: `waybill verify` rejects it, and the exit status is 1.
 
+--prepare GROUP/ID stores messages that no consumer gets until they are committed. GROUP names the
+producers that can tell the outcome of transaction ID. With --prepare GROUP, each line has its own
+id: a top-level field of the line's JSON (--id-field), or its key (--id-from-key). A line without an
+id is not confirmed. The receipts, which `waybill transaction commit` and `rollback` take, go to
+standard output unless you give --receipts.
+
 --outbox DB writes the lines to an outbox file, which is created if needed; this works without a
 node. The command sends while it writes and for --flush afterwards, then reports what is still
 pending. The next run, `waybill outbox flush` or `waybill relay` sends the rest, each line exactly
@@ -115,6 +126,7 @@ void add_publish_command(command_spec& app, context& c) {
   body->excludes("--csv"); // the body would be a record, and the key a column
   command->add_option("--header", s->headers, "Add this header to every message")
       ->type_name("NAME=VALUE");
+  add_argument(*command, tag_argument(s->tag));
   add_when(*command, "--deliver-at", s->deliver_at,
            "Delay delivery until this time, or by this duration");
   add_when(*command, "--expires", s->expires,
@@ -142,6 +154,7 @@ void add_publish_command(command_spec& app, context& c) {
                    "Write unconfirmed lines to this file, unchanged")
       ->type_name("FILE");
   add_outbox_options(*command, *s);
+  add_prepare_options(*command, s->prepare);
   command->footer(publish_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return publish_lines(c, *s); }; });
 }

@@ -43,7 +43,7 @@ std::string replicas_text(const topic_info& topic) {
 std::string ready_text(const topic_info& topic) {
   if (topic.backlog.empty())
     return "-";
-  return grouped(std::ranges::max(topic.backlog, {}, &group_backlog::waiting).waiting);
+  return lag_text(std::ranges::max(topic.backlog, {}, &group_backlog::waiting));
 }
 
 /// `serving`, or how many partitions do not serve, and how many wait for replicas and confirm
@@ -171,6 +171,28 @@ constexpr const char* on_local = "Its durability is local: a message is confirme
 constexpr const char* on_missing =
     "`waybill rebalance` adds the missing ones if there are enough nodes.";
 
+/// Empty: the topic has never had a transactional message.
+std::string transactions_text(const topic_info& topic) {
+  transaction_totals all;
+  for (const auto& p : topic.partitions) {
+    all.prepared += p.transactions.prepared;
+    all.undecided += p.transactions.undecided;
+    all.committed += p.transactions.committed;
+    all.rolled_back += p.transactions.rolled_back;
+    all.expired += p.transactions.expired;
+  }
+  if (all.prepared == 0)
+    return {};
+  return paragraph(
+      "Of " + counted(all.prepared, "transactional message") + ": " + grouped(all.undecided) +
+      " undecided, " + grouped(all.committed) + " committed, " + grouped(all.rolled_back) +
+      " rolled back" +
+      (all.expired > 0 ? ", " + grouped(all.expired) + " expired by retention." : ".") +
+      (all.undecided > 0
+           ? " `waybill transaction list " + topic.name + "` lists the undecided ones."
+           : ""));
+}
+
 status describe(context& c, const topic_settings& s) {
   const auto topic = c.connect().describe_topic(s.name);
   table t{{{"PARTITION", align::right},
@@ -195,7 +217,7 @@ status describe(context& c, const topic_settings& s) {
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
              (topic.local ? paragraph(on_local) : "") + retention_text(topic.retention) +
-             taken_early(topic) + "\n" + t.text() + details);
+             taken_early(topic) + transactions_text(topic) + "\n" + t.text() + details);
   return status::done;
 }
 

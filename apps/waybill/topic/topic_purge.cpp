@@ -4,6 +4,7 @@
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "config/wrap.hpp"
 #include "net/admin/purging.hpp"
 #include "net/admin/requests.hpp"
 
@@ -23,6 +24,8 @@ std::string purged_text(const purge_settings& s, const purge_sums& all, const to
            grouped(each.in_hand)});
   auto text = t.text() + "\nTopic " + s.topic + ": " + counted(all.messages, "message") +
               (s.dry_run ? " would be purged; nothing was changed.\n" : " purged.\n");
+  if (all.undecided > 0)
+    text += paragraph(skipped_undecided_text(all.undecided));
   if (all.skipped > 0)
     text += (s.dry_run ? "So would " : "So were ") + counted(all.skipped, "message") +
             " that `group seek` had skipped.\n";
@@ -42,7 +45,8 @@ std::string purge_question(const purge_settings& s, const purge_sums& all) {
   if (parts.empty())
     return {};
   return "These will be permanently deleted from topic " + s.topic + ": " + joined(parts, ", ") +
-         ". (`waybill group seek` skips messages reversibly.)";
+         ". " + (all.undecided > 0 ? skipped_undecided_text(all.undecided) + " " : "") +
+         "(`waybill group seek` skips messages reversibly.)";
 }
 
 status purge(context& c, const purge_settings& s) {
@@ -58,10 +62,10 @@ status purge(context& c, const purge_settings& s) {
 }
 
 constexpr const char* purge_explanation =
-    R"(Deletes every message that a group has not settled, including delayed messages and those waiting for
-a retry. Unacked messages remain until they are acknowledged or fail. Dead letters remain (see
-`waybill dlq purge`), and so do messages published after the confirmation prompt. With --group,
-other groups keep their messages.
+    R"(Deletes every message that a group has not settled, including delayed and undecided messages and
+those waiting for a retry. Unacked messages remain until they are acknowledged or fail. Dead letters
+remain (see `waybill dlq purge`), and so do messages published after the confirmation prompt. With
+--group, other groups keep their messages.
 Examples: waybill topic purge orders --dry-run
           waybill topic purge orders --group billing --yes)";
 

@@ -168,7 +168,7 @@ bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, error_
       errors.read_some();
     if (found > 0 && watched[0].revents != 0)
       return true;
-    if (found == 0 && left.count() <= 0)
+    if (at_most && left.count() <= 0) // also while it keeps writing
       return false;
   }
   return true;
@@ -200,7 +200,8 @@ std::optional<command_failure> run(const shell_command& what, const std::string&
   error_pipe said{errors};
   const auto child = start({.program = "/bin/sh",
                             .arguments = {"sh", "-c", what.text},
-                            .standard = {file.get(), -1, said.theirs()},
+                            .standard = {file.get(), what.is_output_read ? said.theirs() : -1,
+                                         what.is_output_read ? -1 : said.theirs()},
                             .inherited = attached ? attached->get() : -1,
                             .death_signal = SIGTERM},
                            settings);

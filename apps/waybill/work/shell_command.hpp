@@ -17,6 +17,8 @@ namespace waybill::cli {
 struct shell_command {
   std::string text;                                   ///< for `/bin/sh -c`
   std::optional<std::chrono::milliseconds> at_most{}; ///< then it is killed, children and all
+  /// The reader of `run` gets its standard output instead, and its standard error is ours.
+  bool is_output_read = false;
 };
 
 using environment = std::vector<std::pair<std::string, std::string>>;

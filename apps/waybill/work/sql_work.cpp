@@ -52,7 +52,7 @@ std::uint64_t sql_work::consume(client& depot, const consume_options& options,
   once.together = s_.together.value_or(1);
   once.log = [this](const std::string& line) { c_.err.note(line); };
   once.counts = &counts_;
-  return consume_once(depot, s_.topic, s_.group, where_, work, once);
+  return consume_once(depot, s_.topic, s_.named_group, where_, work, once);
 }
 
 } // namespace waybill::cli

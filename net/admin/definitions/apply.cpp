@@ -85,8 +85,9 @@ void read_unserved(admin_api& cluster, cluster_state& into) {
 
 void create_group(admin_api& cluster, const group_definition& group) {
   if (const auto& from = group.request.from; !from.empty() && from != "earliest")
-    make_group(cluster, {group.topic, group.name, from});
-  cluster.set_group(group.topic, group.name, group.request.policy);
+    make_group(cluster, {group.topic, group.name, from}, group.request.policy);
+  else
+    cluster.set_group(group.topic, group.name, group.request.policy);
 }
 
 /// After a failure the topic goes on keeping its messages, for the groups that are missing.

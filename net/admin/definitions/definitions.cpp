@@ -108,6 +108,13 @@ std::string read_object(const json& object, const std::string& path, group_defin
   } catch (const usage_error& e) {
     refuse_field(path + ".from", std::string{"is not valid: "} + e.what());
   }
+  try {
+    group.request.policy = policy_of(group.request);
+    group.request.filter = {};
+  } catch (const client_error& e) {
+    refuse_field(path + (object.contains("filter") ? ".filter" : ".tag"),
+                 std::string{"is not valid: "} + e.what());
+  }
   return name_of(group);
 }
 

@@ -62,15 +62,21 @@ json definition_json(const topic_definition& topic) {
 
 json definition_json(const group_definition& group) {
   const auto& policy = group.request.policy;
-  return {{"topic", group.topic},
-          {"group", group.name},
-          {"lease", duration_json(policy.lease)},
-          {"attempts", policy.attempts_max.value_or(0)},
-          {"delay", duration_json(policy.delay)},
-          {"factor", policy.factor.value_or(0)},
-          {"max_delay", duration_json(policy.delay_max)},
-          {"jitter", policy.jitter.value_or(0)},
-          {"ordered", policy.ordered.value_or(false)}};
+  json object{{"topic", group.topic},
+              {"group", group.name},
+              {"lease", duration_json(policy.lease)},
+              {"attempts", policy.attempts_max.value_or(0)},
+              {"delay", duration_json(policy.delay)},
+              {"factor", policy.factor.value_or(0)},
+              {"max_delay", duration_json(policy.delay_max)},
+              {"jitter", policy.jitter.value_or(0)},
+              {"ordered", policy.ordered.value_or(false)}};
+  // Only if set, so that a cluster which is not finalized takes every other export.
+  if (!policy.filter.value_or("").empty())
+    object["filter"] = *policy.filter;
+  if (policy.expires > milliseconds{0})
+    object["expires"] = duration_json(policy.expires);
+  return object;
 }
 
 json definition_json(const user_definition& user) {

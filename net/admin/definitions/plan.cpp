@@ -21,6 +21,7 @@ std::string value_text(milliseconds value) { return told_span(value); }
 std::string value_text(std::uint64_t value) { return std::to_string(value); }
 std::string value_text(std::uint32_t value) { return std::to_string(value); }
 std::string value_text(double value) { return json(value).dump(); }
+std::string value_text(const std::string& value) { return json(printable(value, 200)).dump(); }
 std::string value_text(bool value) { return value ? "true" : "false"; }
 
 /// Notes a setting that differs, and resets one that does not.
@@ -136,6 +137,10 @@ planned_change group_update(group_definition wanted, const policy_change& now) {
   compare("max_delay", policy.delay_max, now.delay_max, change.details);
   compare("jitter", policy.jitter, now.jitter, change.details);
   compare("ordered", policy.ordered, now.ordered, change.details);
+  compare("filter", policy.filter, {now.filter.value_or("")}, change.details);
+  compare("expires", policy.expires, {now.expires.value_or(milliseconds{0})}, change.details);
+  change.can_drop_messages =
+      !policy.filter.value_or("").empty() || is_tighter(policy.expires, now.expires);
   change.request = std::move(wanted);
   return change;
 }
