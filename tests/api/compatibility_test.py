@@ -298,7 +298,8 @@ def tools(r: Recorder) -> None:
         certs renew certs --all
         certs change-ca certs --unchecked""")
     benchmarks = [f"bench {each} --messages 20 --warm-up 0" for each in ("publish", "latency", "fan-in")]
-    benchmarks += [f"bench {each} --messages 20" for each in ("end-to-end", "paced")]
+    benchmarks += [f"bench {each} --messages 20" for each in ("end-to-end", "paced")] + ["bench filter --messages 200"]
+    benchmarks += ["bench publish --transactional --messages 20 --warm-up 0"]
     with ThreadPoolExecutor(len(benchmarks)) as pool:  # each measures the disk for three seconds
         list(pool.map(r.run, benchmarks))
 

@@ -69,8 +69,8 @@ def a_retry_prepares_once(s: Served) -> None:
     first = s.api.call("POST", link, {"prepare": "shop/1"}, "text", key)
     again = s.api.call("POST", link, {"as": "json"}, [{"body": "text", "prepare": "shop/1"}], key)
     same("the same request, written in another way", again, first | {"repeated": True})
-    for query in ({"prepare": "shop/2"}, {"prepare": "till/1"}, {"prepare": "shop/1", "tag": "paid"}, {}):
-        s.api.refused(422, "number_reused", "POST", link, query, "text", key)
+    for query in ("?prepare=shop/2", "?prepare=till/1", "?prepare=shop/1&tag=paid", ""):
+        s.api.refused(422, "number_reused", "POST", link + query, None, "text", key)
     numbered = {"producer": "till", "number": 1}
     same("a numbered retry", t.publish(*prepared("n"), **numbered), t.publish(*prepared("n"), **numbered))
     s.api.refused(422, "number_reused", "POST", link, numbered | {"key": "n", "prepare": "shop/m"}, "n")

@@ -20,6 +20,7 @@ const meanings: Record<Reason, string> = {
   purged: "Their topic or queue was purged.",
   "dead-letters-purged": "They were dead letters, and were deleted on request.",
   "group-deleted": "Their group was deleted.",
+  "group-expired": "Their group expired, because it had no consumer.",
   "queue-deleted": "Their queue was deleted.",
   "topic-deleted": "Their topic was deleted.",
 };
