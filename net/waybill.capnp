@@ -202,7 +202,10 @@ interface Session {
   purgeDeadLetters @11 (topic :Text, group :Text, partition :UInt32, offsets :List(UInt64))
       -> (outcome :RedriveOutcome);
 
-  audit @12 (topic :Text, partition :UInt32, node :Text, number :UInt64 = 0) -> (outcome :AuditOutcome);
+  audit @12 (topic :Text, partition :UInt32, node :Text, number :UInt64 = 0, allTerms :Bool = false)
+      -> (outcome :AuditOutcome);
+  # Without `allTerms`, a group's filtered and rolled-back messages count as `forOthers`, and undecided ones as
+  # `delayed`, so that the equation holds for a client that lacks those terms.
   # Reads all that the partition's log holds, checks the chain, and compares with the books. `node`: whose
   # replica; empty: the leader's. Another one's is compared with the leader's as well.
   # A long one answers within a second with `underWay`: the same call with that `number` asks on. When
@@ -1258,7 +1261,8 @@ struct StoryStep {
                                   # "dropped-unread" (by retention), "dead", "went-back" (the group, by a seek),
                                   # "redriven" (as `id`), "purged", "transfer-begun" (to the partition `id`),
                                   # "transferred" (as `id`), "transfer-ended" (it did not go), "transfer-doubted",
-                                  # "group-removed"
+                                  # "group-removed", "filtered", "prepared", "released" (its transaction was
+                                  # committed), "rolled-back" (with the reason "retention", or by a decision)
   group @2 :Text;                 # empty: it concerns the message as such
   who @3 :Text;                   # the producer, the node or the consumer
   attempt @4 :UInt32;
@@ -1310,6 +1314,7 @@ struct BrowseWish {
   onlyPlaces @7 :Bool;            # where they lie and when they were published: chunks without batches
   acceptsCompressed @8 :Bool;     # as in `subscribe`
   withGroups @9 :Bool;            # also how each group stands to the first message that is shown
+  acceptsUncommitted @10 :Bool;   # else rolled-back messages are omitted, and `end` is the first undecided one
 }
 
 struct BrowseOutcome {
@@ -1327,9 +1332,16 @@ struct BrowseOutcome {
       undecided @9 :List(Range);  # of what was looked at: prepared, and not decided yet
       rolledBack @10 :List(Range);
       unknown @11 :List(Range);   # prepared, and the outcome is not remembered any more
+      filterErrors @12 :List(FilterError);  # ascending
     }
     error @8 :Error;
   }
+}
+
+struct FilterError {
+  # A message that is shown because the filter cannot be evaluated for it.
+  offset @0 :UInt64;
+  reason @1 :Text;
 }
 
 struct LogOutcome {

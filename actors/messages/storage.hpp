@@ -127,9 +127,8 @@ struct browsed_messages {
   std::vector<standing> groups{}; ///< to the first one that was found, if that was asked
   /// Messages may have gone that some group had not settled, by the topic's retention.
   bool may_be_unread = false;
-  std::vector<outcome_range> transactions{}; ///< the prepared messages among those looked at
+  std::vector<outcome_range> transactions{}; ///< prepared messages of `found`: see `add_outcomes`
   std::vector<filter_error> filter_errors{};
-  message_offset log_end{}; ///< as `end`, also where the look ends at an undecided message
 };
 using browsed_ptr = std::shared_ptr<const browsed_messages>;
 

@@ -2,6 +2,7 @@
 #include "actors/node/browse_reader.hpp"
 
 #include "actors/rules/delivery/offset_ranges.hpp"
+#include "actors/rules/filter/expression.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/records_codec.hpp"
@@ -19,8 +20,9 @@ offset_range overlap(const offset_range& a, const offset_range& b) {
 
 class look {
 public:
-  look(const store& data, partition_id partition, const browse_wish& wish)
-      : data_{data}, partition_{partition}, wish_{wish}, filter_{wish} {}
+  look(const store& data, partition_id partition, const browse_wish& wish,
+       const filter_expression* expression)
+      : data_{data}, partition_{partition}, wish_{wish}, filter_{wish, expression} {}
 
   /// Examines the message `next` and its neighbours within `left`. @returns the examined messages
   result<offset_range> at(message_offset next, const offset_range& left) {
@@ -44,6 +46,10 @@ public:
     browsed_messages all;
     all.found = std::move(found_);
     all.gone = to_set(std::move(gone_));
+    for (const auto& each : to_set(std::move(prepared_)))
+      all.transactions.push_back({each, message_outcome::unknown});
+    std::ranges::sort(errors_, {}, &filter_error::offset);
+    all.filter_errors = std::move(errors_);
     return all;
   }
 
@@ -91,6 +97,7 @@ private:
     const auto choice = filter_.choose(*messages, e.first_offset, within);
     if (choice.positions.empty())
       return choice.seen;
+    errors_.insert(errors_.end(), choice.errors.begin(), choice.errors.end());
     std::vector<std::uint32_t> places(choice.positions.size());
     std::iota(places.begin(), places.end(), 0u);
     auto cut = wish_.only_places ? result<std::string>{std::string{}}
@@ -116,6 +123,9 @@ private:
     for (std::size_t i = 0; i < positions.size(); ++i)
       one.messages.push_back(
           {message_offset{e.first_offset.value + positions[i]}, places[i], 0, 0});
+    if (e.kind == entry_kind::prepared)
+      for (const auto& each : one.messages)
+        prepared_.push_back(just(each.offset));
     found_.push_back(std::move(one));
     return {};
   }
@@ -125,7 +135,8 @@ private:
   const browse_wish& wish_;
   message_filter filter_;
   chunks found_;
-  std::vector<offset_range> gone_;
+  std::vector<offset_range> gone_, prepared_;
+  std::vector<filter_error> errors_;
   std::optional<std::vector<dropped_range>> dropped_; ///< valid as long as the store is pinned
 };
 
@@ -168,6 +179,13 @@ result<message_offset> first_since(const store& data, partition_id partition, wa
 
 result<browsed_messages> browse(const store& data, partition_id partition, message_offset end,
                                 const browse_wish& wish) {
+  std::optional<filter_expression> expression;
+  if (!wish.filter.empty()) {
+    auto parsed = filter_expression::parse(wish.filter);
+    if (!parsed)
+      return parsed.error();
+    expression = *std::move(parsed);
+  }
   const auto pin = data.pin();
   const bool goes_back = wish.from == browse_wish::start::before;
   auto from = wish.offset;
@@ -180,7 +198,7 @@ result<browsed_messages> browse(const store& data, partition_id partition, messa
   const offset_range all = goes_back ? offset_range{message_offset{}, std::min(from, end)}
                                      : offset_range{from, std::max(from, end)};
   auto left = all;
-  look now{data, partition, wish};
+  look now{data, partition, wish, expression ? &*expression : nullptr};
   while (left.first < left.end && !now.is_full()) {
     const auto next = goes_back ? message_offset{left.end.value - 1} : left.first;
     const auto seen = now.at(next, left);

@@ -12,7 +12,9 @@ namespace waybill {
 [[nodiscard]] result<message_offset> first_since(const store& data, partition_id partition,
                                                  wall_time at);
 
-/// @param end of the committed messages @errors `damaged`: a part of the log cannot be read
+/// Lists prepared messages in `transactions` as `unknown`, for `add_outcomes`.
+/// @param end of the committed messages
+/// @errors `damaged`: a part of the log cannot be read; `bad_argument`: the filter is wrong
 [[nodiscard]] result<browsed_messages> browse(const store& data, partition_id partition,
                                               message_offset end, const browse_wish& wish);
 

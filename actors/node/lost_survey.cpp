@@ -22,7 +22,7 @@ bool lost_survey::step() {
   const auto piece = data_.read(partition_, next_, piece_bytes_);
   if (piece && !piece->empty()) {
     for (const auto& e : *piece)
-      if (found_.what() == lost_list::kind::given_up && e.kind == entry_kind::messages)
+      if (found_.what() == lost_list::kind::given_up && is_publish(e.kind))
         // A message that a redrive sent again is still a dead letter.
         lines_ += found_.add(position_of(e), offsets_of(e));
     end_ = offsets_of(piece->back()).end;

@@ -9,7 +9,8 @@ namespace {
 
 /// Checked again in the client: the node's word alone is no proof.
 bool adds_up(const partition_books& p) {
-  return p.confirmed == p.live + p.dropped && p.confirmed_sum == p.live_sum + p.dropped_sum;
+  return p.confirmed == p.live + p.dropped && p.confirmed_sum == p.live_sum + p.dropped_sum &&
+         model::adds_up(p.transactions) && model::adds_up(p.transaction_sums);
 }
 
 /// The nodes whose replicas are read, the leader first.

@@ -3,6 +3,9 @@
 
 #include "net/admin/text.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace waybill::admin {
 
 namespace {
@@ -35,6 +38,16 @@ std::string gap_text(const std::string& topic, const browse_gap& gap) {
   return text + "every group had settled " + (is_one ? "it." : "them.");
 }
 
+std::string uncommitted_word(transaction_state state) {
+  static constexpr std::array words{"", "undecided", "rolled-back", "unknown"};
+  return words[std::min(static_cast<std::size_t>(state), words.size() - 1)];
+}
+
+std::string transaction_text(transaction_state state) {
+  static constexpr std::array words{"committed", "undecided", "rolled back", "outcome unknown"};
+  return words[std::min(static_cast<std::size_t>(state), words.size() - 1)];
+}
+
 // HTTP may hide the headers.
 WAYBILL_TABLE(browsed_view, "", "",
               {
@@ -42,10 +55,18 @@ WAYBILL_TABLE(browsed_view, "", "",
                   model::computed<&browsed_view::message>("*").only("headers").or_absent(),
                   model::computed<&browsed_view::message>("*").except("id key headers"),
                   WAYBILL_JSON(settled, "settled", "Settled by every group"),
+                  WAYBILL_JSON(transaction, "transaction",
+                               "Absent for a plain or committed message")
+                      .one_of(model::transaction_states)
+                      .or_absent(),
+                  WAYBILL_JSON(filter_error, "filter_error",
+                               "Why the filter cannot be evaluated for this message")
+                      .or_absent(),
               });
 
 json browsed_json(const std::string& topic, const browsed_message& m) {
-  return json_of(browsed_view{view_of(topic, m), m.settled});
+  return json_of(
+      browsed_view{view_of(topic, m), m.settled, uncommitted_word(m.transaction), m.filter_error});
 }
 
 browsed_page look_at(admin_api& depot, const message_place& at) {

@@ -9,12 +9,18 @@ namespace waybill::admin {
 
 /// `orders/2: 0 to 12,004 are gone: every group had settled them.`
 [[nodiscard]] std::string gap_text(const std::string& topic, const browse_gap& gap);
+/// For JSON: `undecided`, `rolled-back` or `unknown`; empty for `committed`.
+[[nodiscard]] std::string uncommitted_word(transaction_state state);
+/// For people: `committed`, `undecided`, `rolled back` or `outcome unknown`.
+[[nodiscard]] std::string transaction_text(transaction_state state);
 struct browsed_view {
   message_view message;
   bool settled = false;
+  std::string transaction{}; ///< empty for a committed message
+  std::string filter_error{};
 };
 WAYBILL_HAS_TABLE(browsed_view);
-/// As `message_json`, and whether every group has settled the message.
+/// As `message_json`, with the other members of `browsed_view`.
 [[nodiscard]] json browsed_json(const std::string& topic, const browsed_message& m);
 /// A page that begins with this message, with the groups' standing.
 /// @throws client_error `not_found`: says why, and where the message may still be

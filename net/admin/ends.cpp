@@ -49,8 +49,9 @@ end_view compare_group(const std::string& name, const own_sums::sum& theirs, mes
   end_view view{"group " + name, theirs.messages.count, 0, {}};
   const auto group = std::ranges::find(books.groups, name, &group_books::group);
   if (group == books.groups.end()) {
-    view.faults.push_back("consumers have acknowledged messages of group " + name +
-                          ", which the broker does not have");
+    view.faults.push_back(
+        "consumers have acknowledged messages of group " + name +
+        ", which the broker does not have: it may have been deleted, or have expired");
     return view;
   }
   view.brokers = group->acked;

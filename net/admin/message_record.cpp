@@ -17,9 +17,10 @@ struct bad_record : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-constexpr std::array known_fields{"id",      "key",       "key_base64", "headers",
-                                  "attempt", "published", "deliver_at", "expires",
-                                  "settled", "groups",    "body",       "body_base64"};
+constexpr std::array known_fields{
+    "id",        "key",         "key_base64",   "headers",           "attempt",
+    "published", "deliver_at",  "expires",      "settled",           "groups",
+    "body",      "body_base64", "filter_error", "transaction_group", "transaction_id"};
 
 std::string in_marks(std::string_view name) { return "`" + printable(name, 40) + "`"; }
 
@@ -107,6 +108,9 @@ json parse_object(std::string_view line) {
   if (!object.is_object())
     throw bad_record{"it is " + std::string{object.type_name()} +
                      ", not an object: a message is {\"key\": …, \"body\": …}"};
+  if (object.contains("transaction"))
+    throw bad_record{"its transaction is " + in_marks(text_in(object, "transaction")) +
+                     ", and only committed messages may be published: use `waybill export`"};
   for (const auto& [name, value] : object.items())
     if (std::ranges::find(known_fields, name) == known_fields.end())
       throw bad_record{

@@ -42,7 +42,8 @@ std::string failure_of(const trace_step& s) {
                                {"lease-expired", "the lease of {who} expired"},
                                {"disconnected", "the connection to {who} was lost"},
                                {"leader-changed", "the partition's leader changed"},
-                               {"expired", "the message expired"}};
+                               {"expired", "the message expired"},
+                               {"filter", "the filter cannot be evaluated{reason}"}};
   return filled(look_up(known, s.why), s);
 }
 
@@ -120,7 +121,15 @@ std::string step_text(const trace_step& s) {
       {"transferred", "transferred as {id}"},
       {"transfer-ended", "the transfer was abandoned{reason}"},
       {"transfer-doubted", "the transfer is in doubt{reason}"},
-      {"group-removed", "the group was deleted"}};
+      {"group-removed", "the group was deleted"},
+      {"filtered", "filtered: it does not match the group's filter"},
+      {"prepared", "prepared: no group gets it before its transaction is committed"},
+      {"released", "its transaction was committed"},
+      {"rolled-back", "its transaction was rolled back"}};
+  if (s.what == "rolled-back" && s.reason == "retention")
+    return "rolled back by the topic's retention, because it was still undecided";
+  if (s.what == "dead" && s.why == "filter")
+    return "dead letter: " + failure_of(s);
   if (s.what == "skipped" && s.reason == "purged")
     return "deleted unread: the group was purged";
   auto text = filled(look_up(known, s.what), s);
@@ -132,11 +141,10 @@ std::string step_text(const trace_step& s) {
 }
 
 std::string standing_text(const group_standing& g) {
-  static const word_list known{{"ready", "is ready for delivery"},
-                               {"out", "is unacked, or about to be delivered"},
-                               {"delayed", "is delayed"},
-                               {"dead-letter", "is a dead letter"},
-                               {"settled", "is settled"}};
+  static const word_list known{
+      {"ready", "is ready for delivery"},  {"out", "is unacked, or about to be delivered"},
+      {"delayed", "is delayed"},           {"undecided", "waits for its transaction to be decided"},
+      {"dead-letter", "is a dead letter"}, {"settled", "is settled"}};
   return look_up(known, g.now);
 }
 

@@ -1,6 +1,7 @@
 // Verifies receipts together, and then singly those that were left unanswered.
 #include "net/admin/verifying.hpp"
 
+#include "net/admin/browsing.hpp"
 #include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
@@ -12,9 +13,9 @@ namespace {
 receipt_verdict in_words_of(const verification& v) {
   switch (v.found) {
   case verdict::in_log:
-    return {"in-log", v.detail, true, v.replicas};
+    return {"in-log", v.detail, true, v.replicas, v.transaction};
   case verdict::dropped:
-    return {"dropped", v.detail, true, v.replicas};
+    return {"dropped", v.detail, true, v.replicas, v.transaction};
   case verdict::different:
     return {"different", v.detail, false, v.replicas};
   case verdict::lost:
@@ -23,6 +24,10 @@ receipt_verdict in_words_of(const verification& v) {
     break;
   }
   return {"unknown", v.detail, false, v.replicas};
+}
+
+std::string transaction_in(const receipt_verdict& found) {
+  return uncommitted_word(found.transaction);
 }
 
 } // namespace
@@ -34,6 +39,11 @@ WAYBILL_TABLE(receipt_verdict, "", "",
                   WAYBILL_JSON(detail, "detail"),
                   WAYBILL_OMITTED(good),
                   WAYBILL_JSON(replicas, "replicas"),
+                  WAYBILL_OMITTED(transaction),
+                  model::computed<transaction_in>("transaction",
+                                                  "Absent for a plain or committed message")
+                      .one_of(model::transaction_states)
+                      .or_absent(),
               });
 
 WAYBILL_TABLE(verified_receipt, "ReceiptVerdict", "",

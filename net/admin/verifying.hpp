@@ -13,6 +13,7 @@ struct receipt_verdict {
   std::string detail;
   bool good = false;
   std::vector<replica_verdict> replicas{};
+  transaction_state transaction = transaction_state::committed; ///< also of a plain message
 };
 
 struct verified_receipt {

@@ -49,15 +49,24 @@ void unpack(const model::browsed_batch& from, browsed_page& into) {
   }
 }
 
-/// @pre both lists ascend
-void mark_settled(std::vector<browsed_message>& messages,
-                  const std::vector<offset_range>& settled) {
-  auto range = settled.begin();
-  for (auto& each : messages) {
-    while (range != settled.end() && range->end <= each.offset)
-      ++range;
-    each.settled = range != settled.end() && range->first <= each.offset;
-  }
+/// @pre the ranges ascend
+bool is_among(const std::vector<offset_range>& ranges, message_offset offset) {
+  const auto range = std::ranges::upper_bound(ranges, offset, {}, &offset_range::end);
+  return range != ranges.end() && range->first <= offset;
+}
+
+void add_state(browsed_message& m, const model::browsed_batches& from) {
+  m.settled = is_among(from.settled, m.offset);
+  if (is_among(from.undecided, m.offset))
+    m.transaction = transaction_state::undecided;
+  else if (is_among(from.rolled_back, m.offset))
+    m.transaction = transaction_state::rolled_back;
+  else if (is_among(from.unknown, m.offset))
+    m.transaction = transaction_state::unknown;
+  const auto error = std::ranges::lower_bound(from.filter_errors, m.offset, {},
+                                              &model::browse_filter_error::offset);
+  if (error != from.filter_errors.end() && error->offset == m.offset)
+    m.filter_error = error->reason;
 }
 
 // ---- All of a topic -----------------------------------------------------------------------------
@@ -111,6 +120,7 @@ private:
     browse_question next{};                ///< the next question
     std::optional<message_offset> until{}; ///< without `follow`: the lane's end
     std::optional<browse_gap> gap{};       ///< the last gap, which may go on
+    std::optional<message_offset> held{};  ///< the undecided message that was last reported
   };
 
   void find_partitions() {
@@ -125,7 +135,7 @@ private:
       if (each.state == "offline" && what_.absent)
         what_.absent(each.number, each.detail);
       else
-        lanes_.push_back({each.number, first_question(each.number), {}, {}});
+        lanes_.push_back({each.number, first_question(each.number), {}, {}, {}});
     }
   }
 
@@ -140,6 +150,7 @@ private:
       first.offset = what_.offset;
     else if (what_.from == browse_options::start::latest)
       first.offset = from_.browse_page(topic_, partition, {.offset = beyond_all}).end;
+    first.filter = what_.filter;
     return first;
   }
 
@@ -156,10 +167,28 @@ private:
         each.until = page.end;
       if (each.until)
         std::erase_if(page.messages, [&each](const auto& m) { return m.offset >= *each.until; });
+      const bool is_held = what_.stop_at_undecided && hold_at_undecided(each, page.messages);
       merge.add(*lacking, std::move(page.messages));
-      if (page.next >= each.until.value_or(page.end))
+      if (is_held || page.next >= each.until.value_or(page.end))
         merge.end(*lacking);
     }
+    return true;
+  }
+
+  /// Removes the first undecided message and all after it, and lets the next look begin there.
+  /// @returns whether there is one
+  bool hold_at_undecided(lane& at, std::vector<browsed_message>& messages) const {
+    const auto first =
+        std::ranges::find(messages, transaction_state::undecided, &browsed_message::transaction);
+    if (first == messages.end()) {
+      at.next.messages_max = browse_question{}.messages_max;
+      return false;
+    }
+    at.next.offset = first->offset;
+    at.next.messages_max = 1; // until it is decided
+    if (std::exchange(at.held, first->offset) != first->offset && what_.stopped_at)
+      what_.stopped_at(*first);
+    messages.erase(first, messages.end());
     return true;
   }
 
@@ -213,7 +242,8 @@ private:
                                .key = what_.key,
                                .messages_max = static_cast<std::uint32_t>(std::min<std::uint64_t>(
                                    wanted - found, browse_question{}.messages_max)),
-                               .only_places = true});
+                               .only_places = true,
+                               .filter = what_.filter});
         if (!ends[lane])
           ends[lane] = page.end;
         before[lane] = page.first;
@@ -250,11 +280,15 @@ private:
 
 browsed_page admin_api::browse_page(const std::string& topic, std::uint32_t partition,
                                     const browse_question& what) {
-  auto found = ask(*this, model::browse_request{topic, partition, what, true});
+  const model::browse_request request{topic, partition, what, true};
+  auto found = what.filter.empty()
+                   ? ask(*this, request)
+                   : ask(*this, model::browse_filtered_request{request, what.filter});
   browsed_page page{{}, found.first, found.next, found.end, {}, std::move(found.groups)};
   for (const auto& each : found.batches)
     unpack(each, page);
-  mark_settled(page.messages, found.settled);
+  for (auto& each : page.messages)
+    add_state(each, found);
   for (const auto& [first, end] : found.gone)
     page.gone.push_back({partition, {first, std::max(first, end)}, found.maybe_unread});
   return page;

@@ -1,6 +1,8 @@
 // Copies the views of audits, traces and browsing into their public structs.
 #include "net/frontend/views.hpp"
 
+#include "actors/rules/books/outcomes.hpp"
+
 namespace waybill::frontend {
 
 namespace {

@@ -167,6 +167,7 @@ WAYBILL_TABLE(audit_request, "", "",
                   WAYBILL_WIRE(partition, "partition"),
                   WAYBILL_WIRE(node, "node"),
                   WAYBILL_WIRE(number, "number"),
+                  WAYBILL_WIRE(all_terms, "allTerms"),
               });
 WAYBILL_METHOD(audit_request, "audit", "outcome");
 

@@ -79,7 +79,8 @@ struct trace_step {
 };
 struct group_standing {
   std::string group;
-  std::string now; ///< "ready", "out" (with a consumer), "delayed", "dead-letter", "settled"
+  std::string
+      now; ///< "ready", "out" (with a consumer), "delayed", "dead-letter", "settled", "undecided"
 };
 struct message_trace {
   message_offset offset;

@@ -41,9 +41,10 @@ WAYBILL_TABLE(trace_step, "", "",
                   WAYBILL_FIELD(epoch, "epoch", "epoch").or_absent().when<is_written>(),
               });
 
-WAYBILL_TABLE(group_standing, "", "",
-              {WAYBILL_FIELD(group, "group", "group"),
-               WAYBILL_FIELD(now, "now", "now").one_of("ready out delayed dead-letter settled")});
+WAYBILL_TABLE(
+    group_standing, "", "",
+    {WAYBILL_FIELD(group, "group", "group"),
+     WAYBILL_FIELD(now, "now", "now").one_of("ready out delayed dead-letter settled undecided")});
 
 // The id, the receipt and the steps with their sentences are added by net/admin/tracing.cpp.
 WAYBILL_TABLE(
@@ -131,6 +132,8 @@ WAYBILL_TABLE(browsed_batch, "", "",
                   WAYBILL_WIRE(topic, "topicId"),
                   WAYBILL_WIRE(epoch_mark, "epochMark"),
               });
+WAYBILL_TABLE(browse_filter_error, "", "",
+              {WAYBILL_WIRE(offset, "offset"), WAYBILL_WIRE(reason, "reason")});
 WAYBILL_TABLE(browsed_batches, "", "",
               {
                   WAYBILL_WIRE(batches, "chunks"),
@@ -144,6 +147,7 @@ WAYBILL_TABLE(browsed_batches, "", "",
                   WAYBILL_WIRE(undecided, "undecided"),
                   WAYBILL_WIRE(rolled_back, "rolledBack"),
                   WAYBILL_WIRE(unknown, "unknown"),
+                  WAYBILL_WIRE(filter_errors, "filterErrors"),
               });
 WAYBILL_CALL(browse_request, "browseMessages",
              {
@@ -151,6 +155,7 @@ WAYBILL_CALL(browse_request, "browseMessages",
                  WAYBILL_WIRE(partition, "partition"),
                  WAYBILL_WIRE(question, "what"),
                  WAYBILL_WIRE(accepts_compressed, "what.acceptsCompressed"),
+                 WAYBILL_WIRE(accepts_uncommitted, "what.acceptsUncommitted"),
              });
 WAYBILL_CALL(browse_filtered_request, "browseFiltered",
              {WAYBILL_WIRE(browse, "."), WAYBILL_WIRE(filter, "filter")});

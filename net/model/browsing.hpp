@@ -26,6 +26,8 @@ struct browsed_message {
   bool settled = false;              ///< by every group: the log may drop the message
   /// When the message was looked at. A plain message counts as committed.
   transaction_state transaction = transaction_state::committed;
+  /// Why the filter cannot be evaluated for this message, which is shown for that reason.
+  std::string filter_error{};
 };
 
 /// Messages of a partition that the log does not have any more.

@@ -217,6 +217,7 @@ struct audit_request {
   std::uint32_t partition = 0;
   std::string node;
   std::uint64_t number = 0;
+  bool all_terms = true; ///< false from a client that knows no filters and transactions
 
   /// An audit ends with its leader, so the repeat begins another.
   void refused(ec code) { number = code == ec::not_leader ? 0 : number; }
@@ -270,6 +271,10 @@ struct browsed_batch {
   topic_id topic;
   std::uint64_t epoch_mark = 0;
 };
+struct browse_filter_error {
+  message_offset offset;
+  std::string reason;
+};
 struct browsed_batches {
   std::vector<browsed_batch> batches;
   message_offset first, next, end;
@@ -277,6 +282,7 @@ struct browsed_batches {
   bool maybe_unread = false;
   std::vector<group_standing> groups;
   std::vector<offset_range> undecided{}, rolled_back{}, unknown{}; ///< of prepared messages
+  std::vector<browse_filter_error> filter_errors{};
 };
 struct browse_request {
   WAYBILL_ANSWERED_BY(browsed_batches);
@@ -284,6 +290,7 @@ struct browse_request {
   std::uint32_t partition = 0;
   browse_question question;
   bool accepts_compressed = false;
+  bool accepts_uncommitted = true; ///< false from a client that knows no transactions
 };
 struct browse_filtered_request {
   WAYBILL_ANSWERED_BY(browsed_batches);

@@ -3,6 +3,7 @@
 
 #include "actors/partition/receipt_survey.hpp"
 #include "actors/rules/books/damage.hpp"
+#include "actors/rules/books/outcomes.hpp"
 
 #include <algorithm>
 

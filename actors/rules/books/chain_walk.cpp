@@ -134,9 +134,8 @@ void chain_walk::check_link(const waybill::entry& e) {
 
 void chain_walk::check_content(const waybill::entry& e) {
   const auto name = to_text(index_range{e.index, e.index});
-  const bool may_carry = e.kind == entry_kind::messages || e.kind == entry_kind::redrive;
-  if ((e.message_count > 0 && !may_carry) ||
-      (e.message_count == 0 && e.kind == entry_kind::messages))
+  const bool may_carry = is_publish(e.kind) || e.kind == entry_kind::redrive;
+  if ((e.message_count > 0 && !may_carry) || (e.message_count == 0 && is_publish(e.kind)))
     faults_.add(name + " is of a kind that does not carry " + std::to_string(e.message_count) +
                 " messages");
 }
@@ -153,6 +152,8 @@ void chain_walk::take_messages(const waybill::entry& e) {
   live += tally_of(there);
   // Adds only new offsets: a repeated message is a fault, and is present once.
   add_behind(present, {std::max(there.first, offset_), there.end});
+  if (e.kind == entry_kind::prepared)
+    add_behind(prepared, {std::max(there.first, offset_), there.end});
   offset_ = std::max(offset_, there.end);
 }
 

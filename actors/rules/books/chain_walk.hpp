@@ -69,7 +69,8 @@ public:
   std::uint64_t entries = 0;
   tally live;
   tally dropped;
-  offset_ranges present; ///< messages that were read
+  offset_ranges present;  ///< messages that were read
+  offset_ranges prepared; ///< of `present`: in prepared entries
 
 private:
   void check_dropped();

@@ -26,6 +26,13 @@ offset_ranges needed_by(const group_snapshot& group, message_offset end) {
   return without(to_set({{std::max(group.start, group.floor), end}}), to_set(group.settled));
 }
 
+offset_ranges undecided_of(const transactions_snapshot& transactions) {
+  offset_ranges undecided;
+  for (const auto& each : transactions.undecided)
+    add_behind(undecided, just(each.first));
+  return undecided;
+}
+
 } // namespace
 
 struct auditor::impl {
@@ -39,6 +46,8 @@ struct auditor::impl {
   fault_list faults;
   chain_walk walk;
   std::map<std::string, std::vector<message_offset>> dead_letters;
+  const offset_ranges undecided = undecided_of(basis.state.transactions);
+  const offset_ranges rolled_back = to_set(basis.state.transactions.rolled_back);
 
   impl(audit_basis b, dropped_books dropped)
       : basis{std::move(b)}, faults{partition_text(basis.topic, basis.partition.number)},
@@ -50,6 +59,7 @@ struct auditor::impl {
     return basis.state.has_sums ? what : tally{what.count, 0};
   }
   audited_group draw_up(const group_snapshot& group);
+  void check_transactions(audited_partition& books);
   void check_dead_letters(const group_snapshot& group, const offset_ranges& needed,
                           audited_group& books);
   void check_held(const std::string& group, const offset_ranges& needed, audited_group& books);
@@ -103,7 +113,7 @@ void auditor::impl::check_dead_letters(const group_snapshot& group, const offset
                "not the same ones");
 }
 
-/// Counts the leased and the delayed messages. The remaining needed messages are ready.
+/// Counts the leased, delayed and undecided messages. The remaining needed messages are ready.
 void auditor::impl::check_held(const std::string& group, const offset_ranges& needed,
                                audited_group& books) {
   offset_ranges out;
@@ -116,13 +126,44 @@ void auditor::impl::check_held(const std::string& group, const offset_ranges& ne
         faults.add("group '" + group + "': a message is held twice");
       fault(group, common(out, ranges), "both unacked and waiting for delivery");
       fault(group, without(ranges, needed), "held although it is settled");
+      fault(group, common(ranges, undecided), "held although its transaction is undecided");
       (each == &held.leased ? books.leased : books.delayed) += counted(tally_of(ranges));
       auto all = out;
       all.insert(all.end(), ranges.begin(), ranges.end());
       out = to_set(std::move(all));
     }
   }
-  books.ready = counted(tally_of(without(common(needed, walk.present), out)));
+  const auto waiting = without(common(needed, walk.present), out);
+  books.undecided = counted(tally_of(common(waiting, undecided)));
+  books.ready = counted(tally_of(without(waiting, undecided)));
+}
+
+/// Compares the state's transactions with the prepared entries that were read.
+void auditor::impl::check_transactions(audited_partition& books) {
+  const auto& counts = basis.state.transactions.counts;
+  books.prepared = counts.prepared;
+  books.undecided = tally_of(common(undecided, walk.prepared));
+  books.committed = counts.committed;
+  books.rolled_back = counts.rolled_back;
+  books.expired = counts.expired;
+  const auto name = [this](const offset_ranges& ranges, const char* what) {
+    for (const auto& each : ranges)
+      faults.add(to_text(each) + ": " + what, fault_names::messages);
+  };
+  name(without(undecided, walk.prepared), "undecided, and not in the log as prepared");
+  name(common(undecided, rolled_back), "both undecided and rolled back");
+  name(without(common(rolled_back, walk.present), walk.prepared),
+       "rolled back, but never prepared");
+  const auto ended = books.undecided + books.committed + books.rolled_back + books.expired;
+  if (books.prepared.count != ended.count)
+    faults.add(std::to_string(books.prepared.count) + " messages were prepared, but " +
+               std::to_string(ended.count) + " are undecided, committed, rolled back or expired");
+  else if (books.prepared != ended)
+    faults.add("as many messages have a transaction state as were prepared, but not the same ones");
+  const auto stored = tally_of(walk.prepared);
+  if (stored.count > books.prepared.count)
+    faults.add("the log has " + std::to_string(stored.count) + " prepared messages, but only " +
+               std::to_string(books.prepared.count) + " were counted");
 }
 
 audited_group auditor::impl::draw_up(const group_snapshot& group) {
@@ -138,7 +179,10 @@ audited_group auditor::impl::draw_up(const group_snapshot& group) {
   books.skipped = counted(group.counts.skipped);
   books.reopened = counted(group.counts.reopened);
   books.dropped_unread = counted(group.counts.dropped_unread);
+  books.filtered = counted(group.counts.filtered);
+  books.rolled_back = counted(group.counts.rolled_back);
   const auto needed = needed_by(group, basis.state.next_offset);
+  fault(group.group, common(needed, rolled_back), "rolled back, and not settled");
   fault(group.group, without(needed, walk.present), "not settled, and no longer in the log");
   for (const auto& [until, skipped] : group.skipped)
     fault(group.group, without(to_set(skipped), walk.present),
@@ -148,7 +192,8 @@ audited_group auditor::impl::draw_up(const group_snapshot& group) {
   const auto came = books.arrived + books.reopened;
   const auto have_their_place = books.acked + books.ready + books.leased + books.delayed +
                                 books.dead + books.redriven + books.purged + books.for_others +
-                                books.skipped + books.dropped_unread;
+                                books.skipped + books.dropped_unread + books.filtered +
+                                books.undecided + books.rolled_back;
   if (came.count == have_their_place.count && came != have_their_place)
     faults.add("group '" + group.group +
                "': as many messages are settled or held as arrived, but not the same ones");
@@ -192,6 +237,7 @@ audited_partition auditor::close() {
   books.at = state.at;
   books.next_offset = state.next_offset;
   books.epochs = state.epochs;
+  impl_->check_transactions(books);
   bool groups_balance = true;
   for (const auto& group : state.groups) {
     impl_->dead_letters.try_emplace(group.group);
@@ -219,6 +265,10 @@ std::vector<std::string> differences(const partition_snapshot& leader,
   if (replica.confirmed.count != leader.confirmed.count)
     found.push_back("its leader has " + std::to_string(leader.confirmed.count) +
                     " messages confirmed, this replica " + std::to_string(replica.confirmed.count));
+  const transaction_counts transactions{replica.prepared, replica.committed, replica.rolled_back,
+                                        replica.expired};
+  if (transactions != leader.transactions.counts)
+    found.emplace_back("its transactions differ from its leader's");
   const auto same = [&](const tally& a, const tally& b) {
     return leader.has_sums ? a == b : a.count == b.count;
   };
@@ -230,7 +280,8 @@ std::vector<std::string> differences(const partition_snapshot& leader,
     else if (!same(c.arrived, theirs->arrived) || !same(c.acked, theirs->acked) ||
              !same(c.redriven, theirs->redriven) || !same(c.purged, theirs->purged) ||
              !same(c.for_others, theirs->for_others) || !same(c.skipped, theirs->skipped) ||
-             !same(c.reopened, theirs->reopened) ||
+             !same(c.reopened, theirs->reopened) || !same(c.filtered, theirs->filtered) ||
+             !same(c.rolled_back, theirs->rolled_back) ||
              !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired)
       found.push_back("group '" + ours.group + "': its books differ from its leader's");
   }

@@ -23,6 +23,9 @@ struct audited_group {
   tally skipped, reopened;   ///< by seeks
   tally dropped_unread;      ///< by the topic's retention
   bool balances = false;
+  tally filtered{};    ///< by the group's filter
+  tally undecided{};   ///< prepared, and not among `ready` or `delayed`
+  tally rolled_back{}; ///< while the group had not settled them
 };
 struct audited_partition {
   partition_id partition;
@@ -40,6 +43,9 @@ struct audited_partition {
   // Only in a follower's books.
   books_mark mark{};          ///< its newest mark; compared if the leader has moved on
   std::string not_compared{}; ///< why the groups' books were not compared with the leader's
+  // In all books: prepared = undecided + committed + rolled_back + expired.
+  tally prepared{}, undecided{}, committed{}, rolled_back{};
+  tally expired{}; ///< undecided when the topic's retention dropped them
 };
 
 /// The leader's view at the moment of the audit: its replicated state at the commit index, and the
@@ -59,8 +65,9 @@ struct audit_basis {
 /// Walks a partition's log in index order, and then draws up the books.
 /// - The log: checks indices, the chain, each entry's hash, and that offsets have no gap. Epochs
 ///   and stamps must not fall, and the log must end where the state says.
-/// - Each group: every unsettled message is in the log once, and is exactly one of ready, leased
-///   and delayed. The store has the same dead letters as the state.
+/// - Each group: every unsettled message is in the log once, and is exactly one of ready, leased,
+///   delayed and undecided. The store has the same dead letters as the state.
+/// - Transactions: every undecided message is in the log, and no group needs a rolled-back one.
 ///
 /// A fault begins with `topic#number: `. The first 1,000 are named, further ones counted. Memory:
 /// the basis, and a range for each gap of the log.

@@ -1,6 +1,8 @@
 // Chooses the messages of a batch that fit into one look.
 #include "actors/rules/books/message_filter.hpp"
 
+#include "actors/rules/filter/expression.hpp"
+
 #include <algorithm>
 
 namespace waybill {
@@ -19,10 +21,16 @@ std::uint64_t bytes_of(const message_view& m) {
 
 } // namespace
 
-message_filter::message_filter(const browse_wish& what)
-    : key_{what.key}, goes_back_{what.from == browse_wish::start::before},
+message_filter::message_filter(const browse_wish& what, const filter_expression* expression)
+    : key_{what.key}, expression_{expression}, goes_back_{what.from == browse_wish::start::before},
       messages_left_{std::clamp(what.messages_max, 1u, browsed_messages_max)},
       bytes_left_{std::clamp<std::uint64_t>(what.bytes_max, 1, browsed_bytes_max)} {}
+
+filter_verdict message_filter::verdict_on(const message_view& m) const {
+  if (key_ && m.key != *key_)
+    return {filter_outcome::filtered, {}};
+  return expression_ ? expression_->evaluate(m) : filter_verdict{filter_outcome::matches, {}};
+}
 
 message_filter::choice message_filter::choose(const std::vector<message_view>& batch,
                                               message_offset first, offset_range within) {
@@ -38,7 +46,10 @@ message_filter::choice message_filter::choose(const std::vector<message_view>& b
     }
     has_seen_any_ = true;
     bytes_left_ -= std::min(bytes, bytes_left_);
-    if (is_wanted(batch[position])) {
+    auto verdict = verdict_on(batch[position]);
+    if (verdict.outcome == filter_outcome::invalid)
+      made.errors.push_back({message_offset{next}, std::move(verdict.reason)});
+    if (verdict.outcome != filter_outcome::filtered) {
       made.positions.push_back(position);
       --messages_left_;
     }
@@ -51,7 +62,7 @@ message_filter::choice message_filter::choose(const std::vector<message_view>& b
 }
 
 bool message_filter::takes_whole(std::uint32_t messages, std::uint64_t bytes) {
-  if (key_ || messages > messages_left_ || bytes > bytes_left_)
+  if (key_ || expression_ || messages > messages_left_ || bytes > bytes_left_)
     return false;
   has_seen_any_ = true;
   messages_left_ -= messages;

@@ -12,6 +12,9 @@
 
 namespace waybill {
 
+class filter_expression;
+struct filter_verdict;
+
 inline constexpr std::uint32_t browsed_messages_max = 1'000;
 inline constexpr std::uint64_t browsed_bytes_max = 1u << 20;
 
@@ -31,29 +34,42 @@ struct browse_wish {
   bool only_places = false; ///< only the messages' places and times of publishing
   bool accepts_compressed = false;
   bool wants_groups = false; ///< also each group's standing on the first message found
+  std::string filter{};      ///< only messages that match this expression; empty: all
+  /// False for a client that knows no transactions: the look omits rolled-back messages, and ends
+  /// before the first undecided one.
+  bool shows_uncommitted = false;
   friend bool operator==(const browse_wish&, const browse_wish&) = default;
+};
+
+/// A message for which a look's filter cannot be evaluated. The look includes it.
+struct filter_error {
+  message_offset offset;
+  std::string reason;
 };
 
 /// Fills one look with messages, entry by entry, until the look is full.
 class message_filter {
 public:
-  explicit message_filter(const browse_wish& what);
+  /// @param expression the parsed `what.filter`, which outlives this; null: none
+  explicit message_filter(const browse_wish& what, const filter_expression* expression = nullptr);
 
   struct choice {
     std::vector<std::uint32_t> positions; ///< in the batch, ascending
     offset_range seen;                    ///< the messages examined; the rest did not fit
+    std::vector<filter_error> errors{};   ///< of messages in `positions`
   };
   /// @param batch its first message has the offset `first`
   /// @param within the batch's messages that remain to be examined; not empty
   [[nodiscard]] choice choose(const std::vector<message_view>& batch, message_offset first,
                               offset_range within);
-  /// Takes a batch as it is stored, if no key is asked for and the whole batch fits.
+  /// Takes a batch as it is stored, if every message is wanted and the whole batch fits.
   [[nodiscard]] bool takes_whole(std::uint32_t messages, std::uint64_t bytes);
   [[nodiscard]] bool is_full() const { return messages_left_ == 0 || bytes_left_ == 0; }
 
 private:
-  [[nodiscard]] bool is_wanted(const message_view& m) const { return !key_ || m.key == *key_; }
+  [[nodiscard]] filter_verdict verdict_on(const message_view& m) const;
   const std::optional<std::string> key_;
+  const filter_expression* const expression_;
   const bool goes_back_;
   std::uint32_t messages_left_;
   std::uint64_t bytes_left_;

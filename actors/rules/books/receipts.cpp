@@ -42,7 +42,10 @@ verify_result judge_place(const log_position& there, const offset_range& offsets
 
 verify_result judge_receipt(const entry& there, message_offset offset,
                             const log_position& claimed) {
-  return judge_place(position_of(there), offsets_of(there), offset, claimed);
+  auto found = judge_place(position_of(there), offsets_of(there), offset, claimed);
+  if (found.found == verify_finding::in_log && there.kind == entry_kind::prepared)
+    found.transaction = message_outcome::unknown;
+  return found;
 }
 
 verify_result judge_unreadable(const std::optional<log_place>& known, message_offset offset,

@@ -15,6 +15,21 @@
 
 namespace waybill {
 
+/// What is known of a message's transaction (outcomes.hpp).
+enum class message_outcome : std::uint8_t {
+  plain, ///< published without a transaction
+  undecided,
+  committed,
+  rolled_back,
+  unknown ///< prepared, and the outcome is forgotten or no leader was asked
+};
+/// Consecutive prepared messages with the same outcome.
+struct outcome_range {
+  offset_range messages;
+  message_outcome outcome = message_outcome::unknown;
+  friend bool operator==(const outcome_range&, const outcome_range&) = default;
+};
+
 enum class verify_finding : std::uint8_t {
   in_log,    ///< exactly this message is there
   dropped,   ///< the message was there, and its entry was dropped
@@ -34,6 +49,8 @@ struct verify_result {
   verify_finding found = verify_finding::unknown;
   std::string detail; ///< one sentence; for a proved receipt: empty, or why it was dropped
   std::vector<replica_finding> replicas{}; ///< the leader's first; empty: only one store was asked
+  /// A store says `unknown` of a prepared message, and the leader replaces that (`outcome_of`).
+  message_outcome transaction = message_outcome::plain;
 };
 
 /// The epoch that wrote this index; null: the index is older than the remembered epochs.

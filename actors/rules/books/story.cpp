@@ -32,13 +32,35 @@ std::optional<std::uint64_t> place_in(const std::vector<message_offset>& list,
   return static_cast<std::uint64_t>(found - list.begin());
 }
 
+bool contains(const std::vector<offset_range>& ranges, message_offset offset) {
+  return std::ranges::any_of(ranges, [offset](const auto& each) { return contains(each, offset); });
+}
+
+/// Steps of the same rank stay in recorded order.
+story_step::kind rank_of(story_step::kind what) {
+  using enum story_step::kind;
+  switch (what) {
+  case prepared:
+    return received;
+  case released:
+  case rolled_back:
+    return group_created;
+  case given_back:
+    return delivered;
+  case filtered:
+    return acked;
+  default:
+    return what;
+  }
+}
+
 /// Sorts by time, then by attempt, then by `kind`.
 auto order_of(const story_step& s) {
   using kind = story_step::kind;
-  const auto attempt = s.attempt > 0          ? s.attempt
-                       : s.what < kind::begun ? 0
-                                              : std::numeric_limits<std::uint32_t>::max();
-  const auto what = s.what == kind::given_back ? kind::delivered : s.what; // in recorded order
+  const auto what = rank_of(s.what);
+  const auto attempt = s.attempt > 0        ? s.attempt
+                       : what < kind::begun ? 0
+                                            : std::numeric_limits<std::uint32_t>::max();
   return std::tuple{s.at, attempt, what};
 }
 
@@ -78,6 +100,7 @@ result<void> storyteller::entry(const struct entry& e) {
   const auto body = e.body.view();
   switch (e.kind) {
   case entry_kind::messages:
+  case entry_kind::prepared:
     return is_own(e) ? read_published(e) : result<void>{};
   case entry_kind::delivery:
     return take(decode_delivery_record(body));
@@ -98,6 +121,8 @@ result<void> storyteller::entry(const struct entry& e) {
     return take(decode_transfer_record(body));
   case entry_kind::history:
     return take(decode_history_record(body));
+  case entry_kind::decision:
+    return take(decode_decision_record(body));
   case entry_kind::epoch_start:
     tell(e, kind::leader_changed);
     is_written_ = true;
@@ -119,7 +144,26 @@ result<void> storyteller::read_published(const struct entry& e) {
   story_.producer = is_request ? request_producer : body->producer;
   story_.number = is_request ? batch_number{1} : body->number;
   tell(e, kind::received).who = story_.producer;
-  return read_batch_of(e, e.body.slice(body->batch));
+  const auto batch = e.body.slice(body->batch);
+  if (auto fine = read_batch_of(e, batch); !fine || e.kind != entry_kind::prepared)
+    return fine;
+  return read_prepared(e, batch);
+}
+
+result<void> storyteller::read_prepared(const struct entry& e, const shared_bytes& batch) {
+  const auto plain = plain_batch(batch);
+  if (!plain)
+    return plain.error();
+  const auto names = transactions_of(plain->view());
+  if (!names)
+    return names.error();
+  if (story_.place < names->size()) {
+    story_.transaction_group = (*names)[story_.place].group;
+    story_.transaction_id = (*names)[story_.place].id;
+  }
+  story_.transaction = message_outcome::unknown;
+  tell(e, kind::prepared);
+  return {};
 }
 
 result<void> storyteller::read_batch_of(const struct entry& e, const shared_bytes& batch) {
@@ -149,6 +193,28 @@ result<void> storyteller::read_batch_of(const struct entry& e, const shared_byte
 
 // ---- The message's fate -------------------------------------------------------------------------
 
+/// The first decision wins. If that one was dropped from the log, a later one must not pass for it.
+void storyteller::read(const decision_record& r, const struct entry& e) {
+  if (is_decided_ || (story_.is_there && story_.transaction == message_outcome::plain))
+    return;
+  if (contains(r.committed, asked_.offset) && asked_.outcome != message_outcome::rolled_back) {
+    is_decided_ = true;
+    story_.transaction = message_outcome::committed;
+    tell(e, kind::released);
+  } else if (contains(r.rolled_back, asked_.offset) &&
+             asked_.outcome != message_outcome::committed) {
+    roll_back(e, {});
+  }
+}
+
+void storyteller::roll_back(const struct entry& e, const std::string& reason) {
+  is_decided_ = true;
+  story_.transaction = message_outcome::rolled_back;
+  tell(e, kind::rolled_back).reason = reason;
+  for (auto& [group, of] : parts_)
+    of.is_settled = true;
+}
+
 void storyteller::read(const delivery_record& r, const struct entry& e) {
   for (const auto& changes : r.groups)
     if (is_for(changes.group))
@@ -158,9 +224,12 @@ void storyteller::read(const delivery_record& r, const struct entry& e) {
 /// A change to a settled message has no effect, as in the group itself.
 void storyteller::settle(part& of, const group_changes& changes, const struct entry& e) {
   const auto is_it = [this](const auto& each) { return each.offset == asked_.offset; };
-  const auto acks = [this](const offset_range& each) { return contains(each, asked_.offset); };
-  if (!of.is_settled && std::ranges::any_of(changes.acked, acks)) {
+  if (!of.is_settled && contains(changes.acked, asked_.offset)) {
     tell(e, kind::acked, changes.group).attempt = of.failed + 1;
+    of.is_settled = true;
+  }
+  if (!of.is_settled && contains(changes.filtered, asked_.offset)) {
+    tell(e, kind::filtered, changes.group);
     of.is_settled = true;
   }
   for (const auto& each : changes.started)
@@ -194,6 +263,8 @@ void storyteller::settle(part& of, const group_changes& changes, const struct en
 void storyteller::read(const group_record& r, const struct entry& e) {
   if (r.action == group_action::close || !is_for(r.group))
     return;
+  if (story_.transaction == message_outcome::rolled_back)
+    return; // no seek or new group gets it
   auto& of = parts_[r.group];
   const bool has_gone_back = of.is_settled && !of.holds_letter && r.start <= asked_.offset;
   switch (r.action) {
@@ -211,9 +282,7 @@ void storyteller::read(const group_record& r, const struct entry& e) {
   case group_action::close:
     return;
   case group_action::purge:
-    if (!of.is_settled && std::ranges::any_of(r.purged, [this](const offset_range& each) {
-          return each.first <= asked_.offset && asked_.offset < each.end;
-        })) {
+    if (!of.is_settled && contains(r.purged, asked_.offset)) {
       tell(e, kind::skipped, r.group).reason = "purged";
       of.is_settled = true;
     }
@@ -259,6 +328,9 @@ void storyteller::read(const redrive_record& r, const struct entry& e) {
 void storyteller::read(const retention_record& r, const struct entry& e) {
   if (r.dropped_below <= asked_.offset)
     return;
+  if (story_.transaction == message_outcome::unknown && !is_decided_ &&
+      asked_.outcome != message_outcome::committed)
+    roll_back(e, "retention");
   for (auto& [group, of] : parts_)
     if (is_for(group) && !std::exchange(of.is_settled, true))
       tell(e, kind::dropped_unread, group);
@@ -339,7 +411,8 @@ bool storyteller::is_over() const {
     const auto& [group, of] = each;
     return !of.exists || !is_for(group) || (of.is_settled && !of.holds_letter && !of.goes_back);
   };
-  return story_.is_there && is_written_ && !asked_.groups.empty() &&
+  const bool awaits_decision = story_.transaction != message_outcome::plain && !is_decided_;
+  return story_.is_there && !awaits_decision && is_written_ && !asked_.groups.empty() &&
          std::ranges::all_of(parts_, is_done);
 }
 
@@ -373,8 +446,9 @@ void storyteller::forget_asides() {
   std::vector<story_step> kept;
   std::ranges::remove_copy_if(steps, std::back_inserter(kept), known);
   steps = std::move(kept);
-  const bool goes_on = std::ranges::any_of(
-      story_.groups, [](const standing& s) { return s.now < standing::place::dead_letter; });
+  const bool goes_on = std::ranges::any_of(story_.groups, [](const standing& s) {
+    return s.now != standing::place::dead_letter && s.now != standing::place::settled;
+  });
   const bool is_committed =
       reached_.contains(std::string{}) ||
       std::ranges::any_of(steps, [](const story_step& s) { return !s.group.empty(); });
@@ -396,6 +470,10 @@ message_story storyteller::close() {
                        [this](const standing& each) { return is_for(each.group); });
   if (story_.is_there)
     story_.told_from = {};
+  const bool is_open_or_gone = asked_.outcome == message_outcome::undecided ||
+                               asked_.outcome == message_outcome::rolled_back;
+  if (is_open_or_gone || (story_.transaction != message_outcome::plain && !is_decided_))
+    story_.transaction = asked_.outcome;
   std::ranges::stable_sort(story_.steps, {}, order_of);
   name_takers();
   forget_asides();

@@ -4,6 +4,7 @@
 // Source: docs/internals/audit.md.
 #pragma once
 
+#include "actors/rules/books/receipts.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/records.hpp"
@@ -41,7 +42,11 @@ struct story_step {
     transferred,      ///< the dead letter has arrived, as `id`
     transfer_ended,   ///< the dead letter did not go, and is an ordinary one again; `reason`
     transfer_doubted, ///< nobody knows whether the dead letter has arrived; `reason`
-    group_removed
+    group_removed,
+    filtered,   ///< the group's filter did not match
+    prepared,   ///< follows `received`
+    released,   ///< its transaction was committed
+    rolled_back ///< `reason`: `retention`, or empty for a decision
   };
   wall_time at{};
   kind what = kind::received;
@@ -70,6 +75,8 @@ struct message_story {
   std::vector<standing> groups;  ///< now; only groups that the message was meant for
   wall_time told_from{};         ///< the log has no steps before this time
   wall_time told_until{};        ///< reading ran out of time here; none: all was read
+  message_outcome transaction = message_outcome::plain; ///< now
+  std::string transaction_group{}, transaction_id{};    ///< only if `is_there`
 };
 
 /// The question, with the facts that only the leader knows.
@@ -80,6 +87,8 @@ struct story_question {
   log_index last; ///< committed and applied: how far the log is read
   std::vector<standing> groups;
   std::vector<history_record> unwritten;
+  /// `outcome_of(table, offset, message_outcome::unknown)`: tells which decision has won.
+  message_outcome outcome = message_outcome::unknown;
 };
 
 class storyteller {
@@ -118,6 +127,9 @@ private:
   void read(const retention_record& r, const struct entry& e);
   void read(const transfer_record& r, const struct entry& e);
   void read(const history_record& r, const struct entry& e);
+  void read(const decision_record& r, const struct entry& e);
+  [[nodiscard]] result<void> read_prepared(const struct entry& e, const shared_bytes& batch);
+  void roll_back(const struct entry& e, const std::string& reason);
   [[nodiscard]] std::uint32_t attempt_held(const std::string& group) const;
   void settle(part& of, const group_changes& changes, const struct entry& e);
   story_step& tell(const struct entry& e, kind what, const std::string& group = {});
@@ -134,6 +146,7 @@ private:
   std::string only_;        ///< the group that a redrive meant the message for; empty: all
   wall_time told_{};        ///< the time of the last step
   bool is_written_ = false; ///< the leader's events up to `told_` were read, or are lost
+  bool is_decided_ = false; ///< the step that ends the message's transaction was told
 };
 
 } // namespace waybill

@@ -30,8 +30,11 @@ its hash chain, and compares it with the broker's counters (the books), both by 
 checksum of the offsets:
   a partition   confirmed = live + dropped
   a group       arrived = acked + ready + leased + delayed + dead + redriven + purged + for others.
-                Messages skipped by a seek or deleted unread by retention are added on the right,
-                and messages that a seek made deliverable again on the left
+                Messages that are filtered, undecided, rolled back, skipped by a seek or deleted
+                unread by retention are added on the right, and messages that a seek made
+                deliverable again on the left
+  transactions  prepared = undecided + committed + rolled back + expired, per partition. Expired
+                messages were undecided when the topic's retention deleted them
   a gateway     confirmed + fanout + unconfirmed = stored + unroutable + returned + queue deleted,
                 per protocol and node, since that node started; needs the grant `monitor *`
 
@@ -79,6 +82,9 @@ std::string rest_of(const group_books& g) {
   add(g.ready, "ready");
   add(g.leased, "leased");
   add(g.delayed, "delayed");
+  add(g.undecided, "undecided");
+  add(g.filtered, "filtered");
+  add(g.rolled_back, "rolled back");
   add(g.dead, "dead");
   add(g.redriven, "redriven");
   add(g.purged, "purged");
@@ -170,6 +176,10 @@ private:
       take_end(name, end);
     partitions_.add({name, grouped(p.confirmed), grouped(p.live), grouped(p.dropped),
                      grouped(p.entries), grouped(p.at.index.value), one.balances() ? "yes" : "NO"});
+    if (const auto& t = p.transactions; t.prepared > 0)
+      transactions_.add({name, grouped(t.prepared), grouped(t.undecided), grouped(t.committed),
+                         grouped(t.rolled_back), grouped(t.expired),
+                         model::adds_up(t) && model::adds_up(p.transaction_sums) ? "yes" : "NO"});
     if (!p.not_compared.empty())
       faults_ += "Groups not compared with the leader's: " + name + ": " +
                  printable(p.not_compared, 2'000) + "\n";
@@ -210,6 +220,8 @@ private:
     std::string text = partitions_.empty() ? "No topics.\n\n" : partitions_.text() + "\n";
     if (!groups_.empty())
       text += groups_.text() + "\n";
+    if (!transactions_.empty())
+      text += transactions_.text() + "\n";
     if (topic.empty())
       text += edge_tables(all.edges);
     text += ends_text_ + faults_ + edge_faults(all.edges);
@@ -259,6 +271,13 @@ private:
                  {"ACKED", align::right},
                  {"BALANCES"},
                  {"OTHER"}}};
+  table transactions_{{{"PARTITION", align::left, overlong::stays_whole},
+                       {"PREPARED", align::right},
+                       {"UNDECIDED", align::right},
+                       {"COMMITTED", align::right},
+                       {"ROLLED BACK", align::right},
+                       {"EXPIRED", align::right},
+                       {"BALANCES"}}};
   std::string faults_;
   std::uint64_t expected_ = 0;
   std::atomic<std::uint64_t> audited_ = 0; // read by the progress thread

@@ -31,7 +31,9 @@ use by a node.
 
 --messages TOPIC prints the lost messages of that topic instead, in the format of `waybill import`:
 with keys, headers and times, in order per partition. Consumers may have received some of them
-before the restore.
+before the restore. Of prepared messages, it prints those that the directory has as committed.
+--undecided prints the undecided ones instead, with "transaction_group" and "transaction_id": import
+only those whose transactions your database has committed.
 
 With --json, each line is an object with "receipt" or "note".
 Exit status: 0 nothing is missing; 1 something is missing, or not everything could be compared. With
@@ -73,6 +75,7 @@ bool is_in_log(client& depot, const receipt& r) {
 struct lost_settings {
   std::string directory;
   std::string topic; ///< whose messages are printed; empty: the receipts of all
+  bool undecided = false;
 };
 
 class comparison {
@@ -96,8 +99,14 @@ public:
 
 private:
   void write_messages() {
-    const auto sum = write_lost_messages(s_.directory, s_.topic, to_write_);
+    const auto sum =
+        write_lost_messages(s_.directory, s_.topic, to_write_,
+                            s_.undecided ? lost_selection::undecided : lost_selection::committed);
     c_.err.note(counted(sum.written, "message") + " written out.");
+    if (sum.undecided > 0 && !s_.undecided)
+      note(counted(sum.undecided, "undecided message") + " omitted: --undecided prints them.");
+    if (sum.rolled_back > 0)
+      c_.err.note(counted(sum.rolled_back, "rolled-back message") + " omitted.");
     if (sum.unreadable > 0)
       note(counted(sum.unreadable, "message") + " cannot be read any more.");
     if (sum.redriven > 0)
@@ -181,9 +190,12 @@ void add_lost_command(command_spec& app, context& c) {
   command
       ->add_option("DIRECTORY", s->directory, "The node's data directory from before the restore")
       ->required();
-  command->add_option("--messages", s->topic, "Print this topic's lost messages, for import")
-      ->type_name("TOPIC")
-      ->check(name_of_something());
+  auto* messages =
+      command->add_option("--messages", s->topic, "Print this topic's lost messages, for import")
+          ->type_name("TOPIC")
+          ->check(name_of_something());
+  command->add_flag("--undecided", s->undecided, "Print the undecided messages instead")
+      ->needs(messages);
   command->footer(lost_explanation);
   command->callback([s, &c] {
     c.run = [s, &c] {

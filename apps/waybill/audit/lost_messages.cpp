@@ -1,6 +1,7 @@
 // The journal does not hold entries in their order, so their lines wait in a temporary file.
 #include "apps/waybill/audit/lost_messages.hpp"
 
+#include "apps/waybill/audit/prepared_lines.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "net/admin/message_json.hpp"
 #include "storage/model/compression.hpp"
@@ -25,6 +26,10 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
   const auto times = times_of(batch->view(), e.first_offset, e.stamped);
   if (!messages || !times)
     return std::nullopt;
+  const auto names = transactions_of(batch->view());
+  const bool is_prepared = e.kind == entry_kind::prepared;
+  if (is_prepared && (!names || names->size() != messages->size()))
+    return std::nullopt;
   std::string lines;
   auto offset = e.first_offset;
   for (const auto& each : *messages) {
@@ -39,7 +44,13 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
       m.deliver_at = timed->second.not_before;
       m.expires = timed->second.expires;
     }
-    lines += json_line(admin::message_json(topic, m));
+    auto line = admin::message_json(topic, m);
+    if (is_prepared) {
+      const auto& name = (*names)[m.offset.value - e.first_offset.value];
+      line["transaction_group"] = name.group;
+      line["transaction_id"] = name.id;
+    }
+    lines += json_line(line);
   }
   return lines;
 }
@@ -76,33 +87,76 @@ private:
   off_t end_ = 0;
 };
 
+/// The lost entries of an old directory, by their hashes.
+class lost_entries {
+public:
+  explicit lost_entries(lost_selection wanted) : wanted_{wanted} {}
+
+  void add(const std::string& topic, const entry& e) {
+    if (found_.contains(e.hash))
+      return;
+    if (e.kind == entry_kind::decision) // a copy of the body, which may share a larger buffer
+      decisions_.emplace(e.hash, e).first->second.body = shared_bytes{std::string{e.body.view()}};
+    if (!is_publish(e.kind))
+      found_.emplace(e.hash, spooled{e.kind, {}});
+    else if (const auto lines = import_lines(topic, e))
+      found_.emplace(e.hash, spooled{e.kind, spool_.add(*lines)});
+  }
+
+  void write(const std::vector<log_place>& places, written_messages& sum) {
+    logged_decisions decided;
+    for (const auto& each : places)
+      if (const auto decision = decisions_.find(each.at.hash); decision != decisions_.end())
+        decided.read(decision->second);
+    for (const auto& each : places) {
+      const auto count = each.offsets.end.value - each.offsets.first.value;
+      const auto own = found_.find(each.at.hash);
+      if (own == found_.end() || !is_publish(own->second.kind)) {
+        (own == found_.end() ? sum.unreadable : sum.redriven) += count;
+        continue;
+      }
+      auto lines = spool_.read(own->second.lines);
+      const auto sorted = own->second.kind == entry_kind::prepared
+                              ? decided.sort(lines, each.offsets.first)
+                              : sorted_lines{.committed = {std::move(lines), count}};
+      const auto& chosen =
+          wanted_ == lost_selection::committed ? sorted.committed : sorted.undecided;
+      print(chosen.lines);
+      sum.written += chosen.messages;
+      sum.undecided += sorted.undecided.messages;
+      sum.rolled_back += sorted.rolled_back;
+    }
+  }
+
+private:
+  struct spooled {
+    entry_kind kind = entry_kind::messages;
+    line_spool::piece lines; ///< only of a publish
+  };
+
+  const lost_selection wanted_;
+  line_spool spool_;
+  std::map<hash128, spooled> found_;
+  std::map<hash128, entry> decisions_;
+};
+
 } // namespace
 
 written_messages write_lost_messages(const std::filesystem::path& directory,
                                      const std::string& topic,
-                                     const std::map<partition_id, std::vector<log_place>>& lost) {
-  line_spool spool;
-  std::map<hash128, std::optional<line_spool::piece>> found; // none: a redrive
+                                     const std::map<partition_id, std::vector<log_place>>& lost,
+                                     lost_selection wanted) {
+  lost_entries found{wanted};
   const auto read = read_old_entries(directory, [&](const entry& e) {
     const auto log = lost.find(e.partition);
-    if (log == lost.end() || e.index < log->second.front().at.index || found.contains(e.hash))
-      return;
-    if (e.kind != entry_kind::messages)
-      found.emplace(e.hash, std::nullopt);
-    else if (const auto lines = import_lines(topic, e))
-      found.emplace(e.hash, spool.add(*lines));
+    if (log != lost.end() && e.index >= log->second.front().at.index)
+      found.add(topic, e);
   });
   if (!read)
     throw client_error{read.error()};
   written_messages sum;
   for (const auto& [id, places] : lost)
-    for (const auto& each : places) {
-      const auto count = each.offsets.end.value - each.offsets.first.value;
-      const auto lines = found.find(each.at.hash);
-      (lines == found.end() ? sum.unreadable : lines->second ? sum.written : sum.redriven) += count;
-      if (lines != found.end() && lines->second)
-        print(spool.read(*lines->second));
-    }
+    found.write(places, sum);
   return sum;
 }
 

@@ -4,6 +4,7 @@
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/browsing.hpp"
 
 #include <algorithm>
 
@@ -44,7 +45,8 @@ std::string gaps(const message_trace& t) {
 /// steps may be missing, nobody knows.
 bool never_had_it(const message_trace& t, const group_standing& g) {
   const auto says_more = [&g](const trace_step& s) {
-    return s.what == "left-out" || (s.group == g.group && s.what != "group-created");
+    return s.what == "left-out" || s.what == "rolled-back" ||
+           (s.group == g.group && s.what != "group-created");
   };
   const auto creates_it = [&g](const trace_step& s) {
     return s.group == g.group && s.what == "group-created";
@@ -61,6 +63,11 @@ std::string trace_text(std::string_view topic, std::uint32_t partition, const me
   add(message_id(topic, partition, t.offset) + ": " + heading(t));
   if (!t.came_from.empty())
     add("It was dead letter " + traced_words(t.came_from) + " before.");
+  if (!t.transaction_group.empty())
+    add("Transaction " + traced_name(t.transaction_group) + "/" + traced_name(t.transaction_id) +
+        ": " + admin::transaction_text(t.transaction) + ".");
+  else if (t.transaction != transaction_state::committed)
+    add("Transaction: " + admin::transaction_text(t.transaction) + ".");
   table steps{{{"", align::left, overlong::stays_whole}, {"", align::right}, {""}, {""}}};
   for (const auto& each : t.steps)
     steps.add({"  " + iso_time(each.at),

@@ -4,6 +4,7 @@
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/browsing.hpp"
 #include "net/admin/verifying.hpp"
 
 #include <atomic>
@@ -29,6 +30,9 @@ UTF-16.
   unknown      it was never seen here, or no record of it remains
   no-receipt   the text is not a complete receipt
   not-asked    its partition did not answer in time, so it was not checked
+
+The line of a prepared message that is not committed adds "transaction undecided", "transaction
+rolled back" or "transaction outcome unknown". Its receipt is valid all the same.
 
 Offline partitions are checked too, including damaged ones. A message that is in-log there is
 delivered when the partition is back online.
@@ -127,7 +131,9 @@ private:
 
   static std::string in_words(const receipt_verdict& found) {
     const auto where = replicas_text(found.replicas);
-    return (where.empty() ? "" : "  " + where) +
+    const bool is_committed = found.transaction == transaction_state::committed;
+    return (is_committed ? "" : "  transaction " + admin::transaction_text(found.transaction)) +
+           (where.empty() ? "" : "  " + where) +
            (found.good || found.detail.empty() ? "" : "  " + printable(found.detail, 400));
   }
 

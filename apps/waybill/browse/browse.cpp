@@ -4,7 +4,9 @@
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/filters.hpp"
 #include "net/admin/letter_id.hpp"
+#include "net/admin/requests.hpp"
 #include "net/admin/seeking.hpp"
 
 #include <algorithm>
@@ -21,6 +23,7 @@ constexpr const char* browse_explanation =
   waybill browse orders                     the newest 10
   waybill browse orders --follow            these, then new ones
   waybill browse orders --from 15m --key order-17
+  waybill browse orders --filter "region = 'eu' AND amount > 100"
   waybill browse orders --partition 2 --from 1041 --max 5
   waybill browse orders/2/1041              one message in full
   waybill browse orders --from earliest --json | jq .body
@@ -29,6 +32,13 @@ Browsing is read-only: it creates no group, and no message is leased, counted or
 it. Messages that every group has settled are shown while they are still in the log, marked
 `settled`. For deleted messages, the reason is shown. Partitions are merged by publish time. Without
 --follow, the command stops after the messages that existed when it started.
+
+--filter and --tag select messages as a group's filter does. A message for which the filter cannot
+be evaluated is shown too, with the reason ("filter_error" in JSON).
+
+A prepared message that is not committed is marked `undecided` or `rolled back` ("transaction" in
+JSON). With --follow or --format raw, only committed messages are written, and with --follow a
+partition waits at an undecided message until it is decided.
 
 On a terminal, each body is truncated to one line; in a pipe, it is written in full on one line.
 --format raw writes the bodies unchanged, each followed by a newline (for a single message, only the
@@ -41,6 +51,7 @@ does not exist, or any other failure.)";
 constexpr std::size_t columns_usual = 80;
 constexpr std::size_t written_at_once = 64 * 1024;
 constexpr std::uint64_t newest_max = 1'000'000;
+constexpr milliseconds wait_noted_after{2'000};
 
 struct browse_settings {
   std::string what, from, format = "text";
@@ -48,6 +59,7 @@ struct browse_settings {
   std::optional<std::uint32_t> partition;
   std::optional<std::string> key;
   bool follow = false;
+  admin::filter_request filter;
 };
 
 /// How many characters of a body fit behind its indent. Into a pipe, all fit.
@@ -67,18 +79,17 @@ public:
   }
 
   status run() {
-    client depot = c_.connect();
     const auto what = options();
+    client depot = c_.connect();
     if (what.from == browse_options::start::offset)
       check_offset(depot.describe_topic(s_.what), s_.from);
     if (what.from == browse_options::start::time)
       c_.err.note("From " + told_time(what.at) + " on.");
-    const auto count = depot.browse(s_.what, what, [this](const browsed_message& m) {
-      text_ += shown(m);
-      return text_.size() < written_at_once || flush();
-    });
+    depot.browse(s_.what, what, [this](const browsed_message& m) { return take(m); });
     flush();
-    if (count == 0 && !s_.follow)
+    if (omitted_ > 0)
+      c_.err.note(counted(omitted_, "prepared message") + " omitted: not known to be committed.");
+    else if (count_ == 0 && !s_.follow)
       c_.err.note("There is no such message in " + s_.what + ".");
     for (const auto& each : gaps_.sentences(s_.what))
       c_.err.note(each);
@@ -86,17 +97,53 @@ public:
   }
 
 private:
+  /// @returns whether to go on
+  bool take(const browsed_message& m) {
+    if (const auto wait = waits_.find(m.partition);
+        wait != waits_.end() && wait->second.first <= m.offset)
+      waits_.erase(wait);
+    const bool is_raw = s_.format == "raw"; // has no room for remarks
+    if (m.transaction != transaction_state::committed && (s_.follow || is_raw)) {
+      ++omitted_;
+      return true;
+    }
+    if (is_raw && !m.filter_error.empty())
+      c_.err.note("The filter cannot be evaluated for " +
+                  message_id(s_.what, m.partition, m.offset) + ": " +
+                  sentence(printable(m.filter_error, 400)));
+    text_ += shown(m);
+    return ++count_ != s_.max && (text_.size() < written_at_once || flush());
+  }
+
+  /// Most transactions are decided at once, and need no remark.
+  void note_long_waits() {
+    const auto now = std::chrono::steady_clock::now();
+    std::erase_if(waits_, [this, now](const auto& each) {
+      const auto& [offset, since] = each.second;
+      if (now - since < wait_noted_after)
+        return false;
+      c_.err.note(undecided_text(s_.what, each.first, offset));
+      return true;
+    });
+  }
+
   browse_options options() {
     browse_options o;
     o.partition = s_.partition;
     o.key = s_.key;
-    o.most = s_.max;
-    o.follow = s_.follow;
+    o.filter = admin::filter_of(s_.filter).value_or("");
+    o.follow = o.stop_at_undecided = s_.follow;
+    o.stopped_at = [this](const browsed_message& m) {
+      waits_[m.partition] = {m.offset, std::chrono::steady_clock::now()};
+    };
     o.from = browse_options::start::newest;
     o.newest = newest_wanted(o.newest);
     if (!s_.from.empty())
       begin_at(place_in_log(s_.from), o);
-    o.goes_on = [this] { return flush() && !stop_signal::requested(); };
+    o.goes_on = [this] {
+      note_long_waits();
+      return flush() && !stop_signal::requested();
+    };
     o.gone = [this](const browse_gap& gap) { gaps_.add(gap); };
     o.absent = [this](std::uint32_t partition, const std::string& why) {
       is_whole_ = false;
@@ -160,6 +207,9 @@ private:
   std::size_t body_room_;
   std::string text_; ///< output that is not written yet
   gap_list gaps_;
+  std::uint64_t count_ = 0, omitted_ = 0;
+  /// By partition: the undecided message at which it waits, and since when.
+  std::map<std::uint32_t, std::pair<message_offset, std::chrono::steady_clock::time_point>> waits_;
   bool has_reader_ = true, is_whole_ = true;
 };
 
@@ -184,7 +234,8 @@ status show_one(context& c, const browse_settings& s, const admin::message_place
 
 status browse(context& c, const browse_settings& s) {
   if (const auto one = admin::parse_place(s.what)) {
-    if (!s.from.empty() || s.last || s.max || s.partition || s.key || s.follow)
+    if (!s.from.empty() || s.last || s.max || s.partition || s.key || s.follow ||
+        admin::filter_of(s.filter))
       throw usage_error{"A message id selects exactly one message: omit the filter options."};
     return show_one(c, s, *one);
   }
@@ -211,6 +262,7 @@ void add_browse_command(command_spec& app, context& c) {
       ->excludes(last);
   command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
   command->add_option("-k,--key", s->key, "Only messages with this key");
+  add_arguments(*command, admin::filter_arguments(s->filter));
   command->add_option("-n,--max,--most", s->max, "Stop after N messages")
       ->type_name("N")
       ->check(whole_number(1, std::numeric_limits<std::uint64_t>::max()));

@@ -27,8 +27,12 @@ std::string short_text(const std::string& topic, const browsed_message& m, std::
     text += "  key " + printable(m.key, key_max);
   if (!m.headers.empty())
     text += "  " + counted(m.headers.size(), "header");
-  if (m.settled)
+  if (m.transaction != transaction_state::committed)
+    text += "  " + admin::transaction_text(m.transaction);
+  else if (m.settled)
     text += "  settled";
+  if (!m.filter_error.empty())
+    text += "\n  The filter cannot be evaluated: " + printable(m.filter_error, words_max);
   return text + "\n  " + (m.body.empty() ? "(empty)" : printable(m.body, body_max)) + "\n";
 }
 
@@ -44,6 +48,8 @@ std::string whole_text(const std::string& topic, const browsed_message& m,
     text += shown_row("Not before", iso_time(m.deliver_at));
   if (m.expires != wall_time{})
     text += shown_row("Expires", iso_time(m.expires));
+  if (m.transaction != transaction_state::committed)
+    text += shown_row("Prepared", admin::transaction_text(m.transaction));
   for (const auto& each : groups)
     text += shown_row("Group", printable(each.group, words_max) + ": it " + standing_text(each));
   text += shown_row("Body", counted(m.body.size(), "byte"));
@@ -56,6 +62,14 @@ std::string whole_text(const std::string& topic, const browsed_message& m,
     at = end + 1;
   }
   return text;
+}
+
+std::string undecided_text(const std::string& topic, std::uint32_t partition,
+                           message_offset offset) {
+  return "Message " + message_id(topic, partition, offset) +
+         " is undecided, and holds back the later messages of its partition here: see `waybill "
+         "transaction list " +
+         topic + "`.";
 }
 
 void gap_list::add(const browse_gap& gap) {

@@ -18,6 +18,10 @@ namespace waybill::cli {
 [[nodiscard]] std::string whole_text(const std::string& topic, const browsed_message& m,
                                      const std::vector<group_standing>& groups);
 
+/// For a reader of the log that has stopped at an undecided message.
+[[nodiscard]] std::string undecided_text(const std::string& topic, std::uint32_t partition,
+                                         message_offset offset);
+
 /// Gathers the gaps: a log may lack many stretches, and nobody reads so many lines.
 class gap_list {
 public:

@@ -29,6 +29,9 @@ yet settled, and those that the topic retains (--keep). A message is acknowledge
 target has confirmed it. FROM retains messages for that group, so delete the group when you no
 longer need the copy.
 
+Of prepared messages, only committed ones are copied, as plain messages. A partition waits at an
+undecided message until it is decided. The group must have no filter.
+
 After a crash of either cluster or of this command, run the same command again: it resumes without
 duplicates, as long as the target remembers its producers (by default, 7 days after their last use).
 The target skips messages that it already got from this group, even after a seek. To copy them
@@ -131,10 +134,20 @@ private:
             .log = [this, side](const std::string& text) { c_.err.note(side + (": " + text)); }};
   }
 
+  /// The copy reads the log, which does not show in advance what a group's filter will let through.
+  static void expect_no_filter(const copying::job& j) {
+    for (const auto& each : j.source.list_groups(j.from.name))
+      if (each.name == j.group && !each.policy.filter.value_or("").empty())
+        throw client_error{{ec::bad_argument, "Group " + j.group +
+                                                  " has a filter, which a copy cannot apply: use "
+                                                  "another --group, or run `waybill group set " +
+                                                  j.from.name + " " + j.group + " --no-filter`."}};
+  }
+
   /// The messages of a copy never fail, so a crash should neither delay nor dead-letter them.
   void begin(const copying::job& j) {
     if (!is_new_group(j.source, j.from.name, j.group))
-      return;
+      return expect_no_filter(j);
     policy_change policy;
     policy.delay = milliseconds{100};
     policy.factor = 1;

@@ -1,6 +1,7 @@
 // Schedules the partitions of a copy, repeats after failures that pass, and finds the run's end.
 #include "apps/waybill/copy/copy_run.hpp"
 
+#include "apps/waybill/browse/browse_text.hpp"
 #include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
@@ -60,6 +61,9 @@ std::optional<failure> copy_run::stalled() const {
   const std::lock_guard lock{mutex_};
   if (fatal_ || options_.follow || clock::now() - progressed_at_ < options_.stall_timeout)
     return fatal_;
+  for (std::uint32_t partition = 0; partition < slots_.size(); ++partition)
+    if (const auto& s = slots_[partition]; s.undecided && *s.undecided < s.end)
+      return failure{ec::timed_out, undecided_text(job_.from.name, partition, *s.undecided)};
   return failure{passing_ ? passing_->code : ec::timed_out,
                  (has_all ? "The target has all messages, but the source has accepted no ack for "
                           : "Nothing could be copied for ") +
@@ -179,11 +183,25 @@ void copy_run::work() {
     s.furthest = std::max(s.furthest, s.copier->position());
     s.mark = s.copier->mark();
     s.counts = s.copier->counts();
+    track_undecided(partition);
     s.is_busy = has_more.value_or(false);
     if (s.is_busy)
       queue_.push_back(partition);
     if (!has_more)
       s.not_before = clock::now() + pause_after_failure;
+  }
+}
+
+/// @pre the mutex is held
+void copy_run::track_undecided(std::uint32_t partition) {
+  auto& s = slots_[partition];
+  const auto now = clock::now();
+  const auto before = std::exchange(s.undecided, s.copier->undecided());
+  if (before != s.undecided) {
+    s.undecided_since = now;
+  } else if (s.undecided && now - s.undecided_since >= between_failure_notes) {
+    s.undecided_since = now;
+    options_.note(undecided_text(job_.from.name, partition, *s.undecided));
   }
 }
 

@@ -48,6 +48,8 @@ private:
     copy_counts counts;
     bool is_busy = false; ///< in the queue, or with a worker
     clock::time_point not_before{};
+    std::optional<message_offset> undecided; ///< the message at which the copier waits
+    clock::time_point undecided_since{};     ///< or since that was last noted
   };
 
   void survey();
@@ -57,6 +59,7 @@ private:
   [[nodiscard]] std::optional<failure> stalled() const;
   [[nodiscard]] std::optional<failure> watch();
   void work();
+  void track_undecided(std::uint32_t partition);
   void acknowledge();
   void attempt(const std::function<void()>& task);
 

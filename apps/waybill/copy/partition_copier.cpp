@@ -30,7 +30,8 @@ struct page_receipts {
 };
 
 std::uint64_t settled_above_floor(const group_partition_info& group, message_offset end) {
-  const auto accounted = group.floor.value + group.ready + group.leased + group.delayed;
+  const auto accounted =
+      group.floor.value + group.ready + group.leased + group.delayed + group.undecided;
   return group.settled_ranges == 0 ? 0 : end.value - std::min(end.value, accounted);
 }
 
@@ -98,8 +99,12 @@ void partition_copier::open() {
 }
 
 bool partition_copier::copy_page() {
-  auto page = job_.source.browse_page(job_.from.name, partition_, {.offset = read_.next});
+  browse_question question{.offset = read_.next};
+  if (undecided_)
+    question.messages_max = 1; // until it is decided
+  auto page = job_.source.browse_page(job_.from.name, partition_, question);
   expect_same_log(page);
+  stop_at_undecided(page);
   for (const auto& gap : page.gone) {
     unbroken_from_ = std::max(unbroken_from_, gap.messages.end);
     unmarked_settled_ += gap.messages.end.value - gap.messages.first.value;
@@ -119,7 +124,21 @@ bool partition_copier::copy_page() {
     counts_ += std::exchange(unmarked_, {});
     settled_ahead_ -= std::min(settled_ahead_, std::exchange(unmarked_settled_, 0));
   }
-  return read_.next < page.end;
+  return !undecided_ && read_.next < page.end;
+}
+
+/// Batch numbers are offsets, so a message that is committed later could not follow later ones.
+void partition_copier::stop_at_undecided(browsed_page& page) {
+  const auto first = std::ranges::find_if(page.messages, [this](const browsed_message& m) {
+    return m.transaction == transaction_state::undecided && !is_settled_for_group(m.offset);
+  });
+  undecided_.reset();
+  if (first == page.messages.end())
+    return;
+  undecided_ = page.next = first->offset;
+  page.messages.erase(first, page.messages.end());
+  std::erase_if(page.gone,
+                [&page](const browse_gap& gap) { return gap.messages.first > page.next; });
 }
 
 /// A log that has lost its end gives the same offsets to other messages.
@@ -171,8 +190,12 @@ partition_copier::routed partition_copier::route(std::vector<browsed_message> me
 /// The log shows only what every group has settled. To ask about one group costs a call for each
 /// message, so that is done only where there is a reason.
 bool partition_copier::is_settled(const browsed_message& m, bool is_in_target) {
-  if (m.settled)
+  if (m.settled || m.transaction == transaction_state::rolled_back ||
+      m.transaction == transaction_state::undecided) // see `stop_at_undecided`
     return true;
+  // A rollback settles a message for every group, so one that is still needed was committed.
+  if (m.transaction == transaction_state::unknown)
+    return is_settled_for_group(m.offset);
   const bool may_lie_in_gap =
       !is_in_target && m.offset < end_at_start_ && unmarked_settled_ < settled_ahead_;
   return (may_lie_in_gap || may_be_redriven(m)) && is_settled_for_group(m.offset);

@@ -33,6 +33,8 @@ public:
   [[nodiscard]] const copied_mark& mark() const noexcept { return mark_; }
   /// How far the log was read. That is ahead of the mark while messages are being skipped.
   [[nodiscard]] message_offset position() const noexcept { return read_.next; }
+  /// The undecided message at which the last step has stopped.
+  [[nodiscard]] std::optional<message_offset> undecided() const noexcept { return undecided_; }
   /// Of the messages before the mark.
   [[nodiscard]] const copy_counts& counts() const noexcept { return counts_; }
 
@@ -48,6 +50,7 @@ private:
 
   void open();
   bool copy_page();
+  void stop_at_undecided(browsed_page& page);
   void expect_same_log(const browsed_page& page);
   [[nodiscard]] routed route(std::vector<browsed_message> messages);
   [[nodiscard]] bool is_settled(const browsed_message& m, bool is_in_target);
@@ -64,6 +67,7 @@ private:
   copied_mark mark_;
   copy_counts counts_;
   batch_bounds bounds_;
+  std::optional<message_offset> undecided_;
 
   // Of the producer's present opening.
   std::optional<producer> producer_;

@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <fcntl.h>
+#include <thread>
 #include <unistd.h>
 
 namespace waybill::cli {
@@ -28,12 +29,17 @@ and no group is needed. Each message is a line of JSON, as written by `consume -
 id, key, headers, published, deliver_at, expires and body. Bytes that are not UTF-8 are written as
 key_base64 and body_base64.
 
+Of prepared messages, only committed ones are written. At an undecided message the export waits for
+up to 5 seconds, or --timeout. Then that partition ends there and the exit status is 1, so that a
+later run continues with that message.
+
 If FILE exists, the export is appended to it: the same command resumes an interrupted run, or adds
 the messages published since. It stops after the messages that existed when it started.
 
 Exit status: 0 everything was written; 1 something is missing, as the error message explains.)";
 
 constexpr std::size_t exported_at_once = 1 << 20;
+constexpr milliseconds decision_timeout{5'000}, decision_poll_interval{100};
 
 struct export_settings {
   std::string topic, file = "-";
@@ -49,18 +55,16 @@ public:
     if (s_.file != "-")
       go_on_in_file();
     client depot = c_.connect();
+    const auto topic = depot.describe_topic(s_.topic);
     if (before_.messages > 0)
-      must_be_the_same(depot.describe_topic(s_.topic));
+      must_be_the_same(topic);
     start_ = std::chrono::steady_clock::now();
     {
       std::optional<progress> shown;
       if (out_ || ::isatty(STDOUT_FILENO) != 1) // else the text would run into the messages
         shown.emplace(c_.err, [this] { return progress_text({count_, "message", seconds()}); });
-      depot.browse(s_.topic, options(), [this](const browsed_message& m) {
-        text_ += json_line(message_json(s_.topic, m));
-        ++waiting_;
-        return text_.size() < exported_at_once || write();
-      });
+      depot.browse(s_.topic, options(), [this](const browsed_message& m) { return take(m); });
+      await_decisions(depot, topic);
       write();
     }
     if (out_ && trouble_.empty())
@@ -70,6 +74,56 @@ public:
   }
 
 private:
+  /// @returns whether to go on
+  bool take(const browsed_message& m) {
+    rolled_back_ += m.transaction == transaction_state::rolled_back ? 1 : 0;
+    unknown_ += m.transaction == transaction_state::unknown ? 1 : 0;
+    if (m.transaction != transaction_state::committed)
+      return true;
+    text_ += json_line(message_json(s_.topic, m));
+    ++waiting_;
+    return text_.size() < exported_at_once || write();
+  }
+
+  /// Continues the partitions that have stopped at undecided messages, up to their ends in `topic`.
+  void await_decisions(client& depot, const topic_info& topic) {
+    const auto timeout = c_.timeout.value_or(decision_timeout);
+    auto deadline = std::chrono::steady_clock::now() + timeout;
+    for (;;) {
+      std::erase_if(held_, [&topic](const auto& each) {
+        const auto& p = topic.partitions.at(each.first);
+        return p.state == "leading" && each.second >= p.next_offset;
+      });
+      if (held_.empty() || !trouble_.empty() || std::chrono::steady_clock::now() >= deadline)
+        return;
+      std::this_thread::sleep_for(decision_poll_interval);
+      const auto before = std::exchange(held_, {});
+      for (const auto& [partition, offset] : before) {
+        auto rest = options();
+        rest.partition = partition;
+        rest.places = {{partition, offset}};
+        depot.browse(s_.topic, rest, [this](const browsed_message& m) { return take(m); });
+      }
+      if (held_ != before)
+        deadline = std::chrono::steady_clock::now() + timeout;
+    }
+  }
+
+  /// Why prepared messages are missing; empty: none is.
+  [[nodiscard]] std::string transactions_trouble() const {
+    std::string text;
+    if (!held_.empty())
+      text = undecided_text(s_.topic, held_.begin()->first, held_.begin()->second) +
+             (held_.size() > 1
+                  ? " The same holds in " + counted(held_.size() - 1, "other partition") + "."
+                  : "") +
+             " Run the export again after the decision.";
+    if (unknown_ > 0)
+      text += (text.empty() ? "" : " ") + counted(unknown_, "prepared message") +
+              " omitted, because their outcome is no longer known: `waybill browse` shows them.";
+    return text;
+  }
+
   void go_on_in_file() {
     auto before = continue_export(s_.file, s_.topic);
     if (!before)
@@ -97,6 +151,8 @@ private:
     o.places = before_.places;
     o.partition = s_.partition;
     o.key = s_.key;
+    o.stop_at_undecided = true;
+    o.stopped_at = [this](const browsed_message& m) { held_[m.partition] = m.offset; };
     o.goes_on = [this] {
       if (stop_signal::requested())
         trouble_ = "Interrupted: not all messages were written.";
@@ -141,6 +197,8 @@ private:
   void tell() {
     if (trouble_.empty())
       trouble_ = trouble_absent_;
+    if (trouble_.empty())
+      trouble_ = transactions_trouble();
     for (const auto& each : gaps_.sentences(s_.topic))
       c_.err.note(each);
     if (!trouble_.empty())
@@ -149,6 +207,7 @@ private:
       auto line = json_line({{"topic", s_.topic},
                              {"messages", count_.load()},
                              {"messages_before", before_.messages},
+                             {"rolled_back", rolled_back_},
                              {"seconds", seconds()}});
       line.pop_back();
       c_.err.line(line);
@@ -157,6 +216,8 @@ private:
     std::string text = counted(count_, "message") + " of " + s_.topic + " written";
     if (before_.messages > 0)
       text += ", after " + grouped(before_.messages) + " from an earlier run";
+    if (rolled_back_ > 0)
+      text += ", " + grouped(rolled_back_) + " rolled back and omitted";
     c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
   }
 
@@ -168,6 +229,9 @@ private:
   std::uint64_t waiting_ = 0;            ///< messages in `text_`
   std::atomic<std::uint64_t> count_ = 0; // read by the progress thread
   gap_list gaps_;
+  std::map<std::uint32_t, message_offset>
+      held_; ///< by partition: the undecided message that ends it
+  std::uint64_t rolled_back_ = 0, unknown_ = 0;
   std::string trouble_, trouble_absent_;
   std::chrono::steady_clock::time_point start_;
 };

@@ -3,6 +3,7 @@
 #include "apps/waybill/restore/refetch.hpp"
 
 #include "apps/waybill/audit/lost_messages.hpp"
+#include "apps/waybill/audit/prepared_lines.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/text.hpp"
@@ -78,6 +79,39 @@ log_index first_diverged(const store& data, const partition_ref& partition,
   return log_index{low};
 }
 
+void for_each_entry(const store& data, partition_id partition, log_index next,
+                    const std::function<void(const entry&)>& visit) {
+  for (std::vector<entry> piece;
+       !(piece = value_of(data.read(partition, next, saved_piece_bytes))).empty();
+       next = log_index{piece.back().index.value + 1})
+    for (const auto& e : piece)
+      visit(e);
+}
+
+/// A file that is created with its first message.
+struct saved_file {
+  fs::path path;
+  std::uint64_t messages = 0;
+  std::optional<output_file> out{};
+
+  void add(const import_text& more) {
+    if (more.messages == 0)
+      return;
+    if (!out)
+      out.emplace(path.string(), output_file::opening::anew);
+    out->write(more.lines);
+    messages += more.messages;
+  }
+  /// Syncs the file. @returns whether it exists
+  [[nodiscard]] bool finish() const {
+    if (messages == 0)
+      return false;
+    sync_path(path);
+    sync_path(path.parent_path());
+    return true;
+  }
+};
+
 } // namespace
 
 refetch::refetch(target& into, partition_id partition, const archived_topic& topic,
@@ -121,32 +155,33 @@ void refetch::recover(target& into) {
 
 std::string save_diverged(target& from, const partition_ref& partition, shipping_source& source) {
   const auto& data = from.data();
-  auto next = first_diverged(data, partition, source);
-  const auto file =
-      made_folder(from, diverged_folder) /
-      (partition.topic + "-" + std::to_string(partition.id.number) + "-" +
-       to_string(value_of(data.current(partition.id)).last.hash).substr(0, 8) + ".jsonl");
-  std::uint64_t saved = 0;
-  std::optional<output_file> out;
-  for (std::vector<entry> piece;
-       !(piece = value_of(data.read(partition.id, next, saved_piece_bytes))).empty();
-       next = log_index{piece.back().index.value + 1})
-    for (const auto& e : piece) {
-      const auto lines =
-          e.kind == entry_kind::messages ? import_lines(partition.topic, e) : std::nullopt;
-      if (!lines)
-        continue;
-      if (!out)
-        out.emplace(file.string(), output_file::opening::anew);
-      out->write(*lines);
-      saved += e.message_count;
-    }
-  if (saved == 0)
-    return "The standby has no message that the source lacks.";
-  sync_path(file);
-  sync_path(file.parent_path());
-  return "The source lacks " + counted(saved, "message") + ", now saved in `" + file.string() +
-         "` for `waybill import`.";
+  const auto first = first_diverged(data, partition, source);
+  const auto stem = (made_folder(from, diverged_folder) /
+                     (partition.topic + "-" + std::to_string(partition.id.number) + "-" +
+                      to_string(value_of(data.current(partition.id)).last.hash).substr(0, 8)))
+                        .string();
+  logged_decisions decided;
+  for_each_entry(data, partition.id, first, [&decided](const entry& e) { decided.read(e); });
+  saved_file committed{stem + ".jsonl"}, undecided{stem + ".undecided"};
+  for_each_entry(data, partition.id, first, [&](const entry& e) {
+    auto lines = is_publish(e.kind) ? import_lines(partition.topic, e) : std::nullopt;
+    if (!lines)
+      return;
+    if (e.kind != entry_kind::prepared)
+      return committed.add({*std::move(lines), e.message_count});
+    const auto sorted = decided.sort(*lines, e.first_offset);
+    committed.add(sorted.committed);
+    undecided.add(sorted.undecided);
+  });
+  std::string text = "The standby has no message that the source lacks.";
+  if (committed.finish())
+    text = "The source lacks " + counted(committed.messages, "message") + ", now saved in `" +
+           committed.path.string() + "` for `waybill import`.";
+  if (undecided.finish())
+    text = (committed.messages > 0 ? text + " It also lacks " : "The source lacks ") +
+           counted(undecided.messages, "undecided message") + ", now saved in `" +
+           undecided.path.string() + "`: import only those whose transactions were committed.";
+  return text;
 }
 
 std::string diverged_files(const target& in) {
