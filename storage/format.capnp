@@ -22,7 +22,14 @@ struct Batch {
   # may stand one frame of zstd that holds it.
   messages @0 :List(Message);
   times @1 :List(MessageTimes);   # of those messages that have any; positions ascend
-  transactions @2 :List(TransactionName);   # of a prepared batch: one for each message. Else ignored
+}
+
+struct PreparedBatch {
+  # Transactional messages. It can be read as a Batch, which has no such field because repeated batches
+  # are recognised by their bytes, also across releases.
+  messages @0 :List(Message);
+  times @1 :List(MessageTimes);             # must be empty
+  transactions @2 :List(TransactionName);   # one for each message
 }
 
 struct TransactionName {

@@ -5,7 +5,6 @@
 #include "storage/format.capnp.h"
 #include "storage/model/assert.hpp"
 
-#include <capnp/any.h>
 #include <capnp/serialize.h>
 #include <kj/debug.h>
 #include <kj/exception.h>
@@ -198,10 +197,9 @@ void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into) {
   const auto words = into.size() / word_bytes;
   auto flat = kj::arrayPtr(reinterpret_cast<capnp::word*>(into.begin()), words);
   capnp::FlatMessageBuilder builder{flat.slice(1, words)};
-  // A plain batch has no pointer to transactions: it may repeat the bytes of an older release.
-  auto batch = builder.getRoot<capnp::AnyPointer>()
-                   .initAsAnyStruct(0, b.transactions.empty() ? 2 : 3)
-                   .as<format::Batch>();
+  if (!b.transactions.empty())
+    builder.initRoot<format::PreparedBatch>();
+  auto batch = builder.getRoot<format::Batch>();
   auto list = batch.initMessages(static_cast<unsigned>(messages.size()));
   for (unsigned i = 0; i < list.size(); ++i)
     write_message(list[i], messages[i].message);
@@ -212,7 +210,7 @@ void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into) {
         write_times(times[next++], i, messages[i].message);
   }
   if (!b.transactions.empty()) {
-    auto names = batch.initTransactions(list.size());
+    auto names = builder.getRoot<format::PreparedBatch>().initTransactions(list.size());
     for (unsigned i = 0; i < names.size(); ++i) {
       const auto& [group, id] = b.transactions[i];
       names[i].setGroup(capnp::Text::Reader(group.c_str(), group.size()));

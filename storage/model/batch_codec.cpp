@@ -111,7 +111,9 @@ std::string batch_of(const std::vector<message_view>& messages,
   for (const auto& each : names)
     words += 4 + (each.group.size() + each.id.size()) / sizeof(capnp::word);
   capnp::MallocMessageBuilder builder{static_cast<unsigned>(words)};
-  auto root = builder.initRoot<format::Batch>();
+  if (!names.empty())
+    builder.initRoot<format::PreparedBatch>();
+  auto root = builder.getRoot<format::Batch>();
   auto list = root.initMessages(static_cast<unsigned>(messages.size()));
   for (unsigned i = 0; i < list.size(); ++i)
     fill(list[i], messages[i]);
@@ -121,7 +123,8 @@ std::string batch_of(const std::vector<message_view>& messages,
       fill(out[i], times[i]);
   }
   if (!names.empty()) {
-    auto out = root.initTransactions(static_cast<unsigned>(names.size()));
+    auto out = builder.getRoot<format::PreparedBatch>().initTransactions(
+        static_cast<unsigned>(names.size()));
     for (unsigned i = 0; i < out.size(); ++i) {
       out[i].setGroup(detail::text_of(names[i].group));
       out[i].setId(detail::text_of(names[i].id));
@@ -335,7 +338,7 @@ std::optional<std::string> objection_to(const transaction_name& name) {
 
 result<void> check_prepared(std::string_view batch) {
   const auto read = [](flat_message& in) -> result<std::uint32_t> {
-    const auto root = in.root<format::Batch>();
+    const auto root = in.root<format::PreparedBatch>();
     const auto names = root.getTransactions();
     if (names.size() != root.getMessages().size())
       return failure{ec::malformed_batch,
@@ -356,7 +359,7 @@ result<void> check_prepared(std::string_view batch) {
 
 result<std::vector<transaction_name>> transactions_of(std::string_view batch) {
   const auto read = [](flat_message& in) -> result<std::vector<transaction_name>> {
-    const auto list = in.root<format::Batch>().getTransactions();
+    const auto list = in.root<format::PreparedBatch>().getTransactions();
     std::vector<transaction_name> names;
     names.reserve(list.size());
     for (const auto each : list)
@@ -427,7 +430,7 @@ result<std::string>
 with_headers(std::string_view batch,
              const std::map<std::uint32_t, std::vector<std::pair<std::string, std::string>>>& to) {
   const auto read = [&](flat_message& in) -> result<std::string> {
-    const auto root = in.root<format::Batch>();
+    const auto root = in.root<format::PreparedBatch>();
     const auto messages = root.getMessages();
     if (!to.empty() && to.rbegin()->first >= messages.size())
       return failure{ec::bad_argument, no_such_message(to.rbegin()->first, messages.size())};
@@ -442,14 +445,14 @@ with_headers(std::string_view batch,
     for (const auto& each : views)
       words += words_of(each);
     capnp::MallocMessageBuilder builder{static_cast<unsigned>(words)};
-    auto out = builder.initRoot<format::Batch>();
+    if (root.hasTransactions())
+      builder.initRoot<format::PreparedBatch>().setTransactions(root.getTransactions());
+    auto out = builder.getRoot<format::Batch>();
     auto list = out.initMessages(static_cast<unsigned>(views.size()));
     for (unsigned i = 0; i < list.size(); ++i)
       fill(list[i], views[i]);
     if (times.size() > 0)
       out.setTimes(times);
-    if (root.hasTransactions())
-      out.setTransactions(root.getTransactions());
     return flatten(builder);
   };
   return read_flat<std::string>(batch, ec::damaged, batch_name, read);

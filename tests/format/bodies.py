@@ -28,10 +28,12 @@ def plain_batch(batch: bytes) -> bytes:
 def check_body(e: Entry) -> None:
     """Section 5: as many messages as the header says, and a publish body that is one."""
     batch = b""
-    if e.kind == 2:
+    if e.kind in (2, 10):
         name, size = struct.unpack_from("<II", e.body, 24)
-        changed, name = name >> 31, name & 0x7fffffff
+        changed, has_user, name = name >> 31, name >> 30 & 1, name & 0x3fffffff
         at = 32 + (name + 7) // 8 * 8 + 16 * changed
+        if has_user:
+            at += 8 + (struct.unpack_from("<Q", e.body, at)[0] + 7) // 8 * 8
         if len(e.body) - at != size:
             raise ValueError("the batch has another size than its body says")
         batch = plain_batch(e.body[at:])
@@ -50,6 +52,8 @@ def check_body(e: Entry) -> None:
         found = len(message.structs(message.pointer(message.root(), 0)))
         if found != e.messages:
             raise ValueError(f"{found} messages in the batch, {e.messages} in the header")
+        if e.kind == 10 and len(message.structs(message.pointer(message.root(), 2))) != found:
+            raise ValueError("a prepared batch without one transaction name for each message")
 
 
 def check_transfer(record: Capnp, root: Any, e: Entry) -> None:

@@ -433,3 +433,22 @@ TEST_CASE("messages are joined with headers added, and those of the same name re
   REQUIRE_FALSE(bad);
   CHECK(bad.error().code == ec::damaged);
 }
+
+TEST_CASE("a plain batch has the bytes that older releases give it", "[nouns]") {
+  const auto root = batch_of_bodies({"body"}).substr(8, 8);
+  CHECK(root == std::string{"\0\0\0\0\0\0\2\0", 8}); // no data, two pointers
+}
+
+TEST_CASE("a prepared batch has a valid name for each message", "[nouns]") {
+  const std::vector<message_view> messages{{"key", {}, "one"}, {{}, {}, "two"}};
+  const std::vector<transaction_name> names{{"shop", "order/1"}, {"shop", std::string(128, 'x')}};
+  const auto batch = with_headers(batch_of_prepared(messages, names), {{0, {{"a", "b"}}}});
+  REQUIRE(batch);
+  CHECK(check_prepared(*batch));
+  CHECK(*transactions_of(*batch) == names);
+  CHECK(check_prepared(batch_of_bodies({"plain"})).error().code == ec::malformed_batch);
+  for (const auto& wrong : std::vector<transaction_name>{
+           {"", "1"}, {"a/b", "1"}, {"a", std::string(129, 'x')}, {"a", "1\n"}, {"a", "\xff"}})
+    CHECK(check_prepared(batch_of_prepared({messages[0]}, {wrong})).error().code ==
+          ec::bad_argument);
+}

@@ -153,7 +153,7 @@ TEST_CASE("an entry of another version or kind is refused, though it is intact",
   refused(0, 'X', "magic number");
   refused(1, 2, "version 2");
   refused(2, 0, "kind 0");
-  refused(2, 10, "kind 10");
+  refused(2, 12, "kind 12");
   refused(3, 1, "kind");
 }
 
@@ -209,6 +209,22 @@ TEST_CASE("a batch that was changed keeps the hash of what was sent", "[nouns]")
   CHECK(hash_as_sent(*read) == hash_of("as it was sent"));
   CHECK((read->batch.data() - body.view().data()) % 8 == 0);
   CHECK_FALSE(decode_publish_body(body.view().substr(0, body.size() - 1)));
+}
+
+TEST_CASE("a prepared batch keeps its user", "[nouns]") {
+  publish_body sent{"sender", producer_epoch{1}, batch_number{2}, batch_number{1}, "batch"};
+  sent.user = GENERATE("a", "eight888", "more than eight");
+  if (GENERATE(false, true))
+    sent.sent = hash_of("as it was sent");
+  const auto body = encode_publish_body(sent);
+  const auto read = decode_publish_body(body.view());
+  REQUIRE(read);
+  CHECK(read->user == sent.user);
+  CHECK(read->sent == sent.sent);
+  CHECK(read->batch == "batch");
+  CHECK((read->batch.data() - body.view().data()) % 8 == 0);
+  for (std::size_t length = 0; length < body.size(); ++length)
+    CHECK_FALSE(decode_publish_body(body.view().substr(0, length)));
 }
 
 TEST_CASE("the body of a batch that ends too early, goes on, or is garbage is damaged", "[nouns]") {

@@ -70,14 +70,16 @@ public:
   log_position position() {
     return {log_index{number()}, epoch{number()}, hash128{number(), number()}};
   }
-  failed_because why() { return static_cast<failed_because>(1 + below(5)); }
+  failed_because why() { return static_cast<failed_because>(1 + below(6)); }
   group_policy policy() {
     return {.lease = span(),
             .attempts_max = number32(),
             .delay = span(),
             .factor = factor(),
             .delay_max = span(),
-            .jitter = factor()};
+            .jitter = factor(),
+            .filter = bytes(40),
+            .expires = span()};
   }
   attempt_started started() { return {message_offset{number()}, number32()}; }
   attempt_failed failed() {
@@ -95,8 +97,12 @@ public:
             bytes(300)};
   }
   group_changes changes() {
-    return {name(), list(5, [&] { return range(); }), list(5, [&] { return started(); }),
-            list(5, [&] { return failed(); }), list(5, [&] { return dead(); })};
+    return {name(),
+            list(5, [&] { return range(); }),
+            list(5, [&] { return started(); }),
+            list(5, [&] { return failed(); }),
+            list(5, [&] { return dead(); }),
+            list(5, [&] { return range(); })};
   }
   delivery_record delivery() {
     return {list(4, [&] { return changes(); })};
@@ -201,8 +207,8 @@ public:
                                               name(),     time(),     time()};
     for (auto i = below(6); i > 0; --i)
       g.dead_letters[message_offset{number()}] = time();
-    g.counts = {tallied(), tallied(), tallied(), tallied(), tallied(), tallied(),
-                number(),  tallied(), tallied(), tallied(), number()};
+    g.counts = {tallied(), tallied(), tallied(), tallied(), tallied(), tallied(), number(),
+                tallied(), tallied(), tallied(), number(),  tallied(), tallied()};
     for (auto i = below(4); i > 0; --i)
       g.transfers[log_index{number()}] = transfer_of();
     for (auto i = below(4); i > 0; --i)
@@ -213,6 +219,18 @@ public:
     timed_messages some;
     for (auto i = below(6); i > 0; --i)
       some[message_offset{number()}] = {time(), time()};
+    return some;
+  }
+  decision_record decision() {
+    return {list(5, [&] { return range(); }), list(5, [&] { return range(); })};
+  }
+  transactions_snapshot transactions() {
+    transactions_snapshot some{{},
+                               list(4, [&] { return range(); }),
+                               message_offset{number()},
+                               {{1 + below(1'000), number()}, tallied(), tallied(), tallied()}};
+    for (auto i = below(6); i > 0; --i)
+      some.undecided[message_offset{number()}] = {{name(), name()}, name(), position(), time()};
     return some;
   }
   partition_snapshot partition_state() {
@@ -237,7 +255,9 @@ public:
                return epoch_begin{epoch{number()}, log_index{number()}, message_offset{number()}};
              }),
         below(2) == 0,
-        below(2) == 0};
+        below(2) == 0,
+        {},
+        transactions()};
   }
 
 private:

@@ -44,6 +44,8 @@ const std::vector<record_kind>& record_kinds() {
        [](std::string_view b) { return refusal(decode_retention_record(b)); }},
       {"transfer", [](random_values& r) { return encode(r.transfer()); },
        [](std::string_view b) { return refusal(decode_transfer_record(b)); }},
+      {"decision", [](random_values& r) { return encode(r.decision()); },
+       [](std::string_view b) { return refusal(decode_decision_record(b)); }},
       {"history", [](random_values& r) { return encode(r.history()); },
        [](std::string_view b) { return refusal(decode_history_record(b)); }},
       {"partition", [](random_values& r) { return encode(r.partition_state()); },
@@ -88,6 +90,7 @@ TEST_CASE("every record comes back from its bytes as it was", "[nouns]") {
     round_trip(random.redrive(), decode_redrive_record);
     round_trip(random.retention(), decode_retention_record);
     round_trip(random.transfer(), decode_transfer_record);
+    round_trip(random.decision(), decode_decision_record);
     round_trip(random.history(), decode_history_record);
     round_trip(random.partition_state(), decode_partition_snapshot);
     round_trip(random.dead(), decode_dead_letter);
@@ -217,8 +220,8 @@ TEST_CASE("what a record's type forbids is refused, though its bytes are well fo
             r.initPolicy().setFactor(std::numeric_limits<double>::quiet_NaN());
           })),
           "number");
-  damaged(decode_dead_letter(made_by_hand<format::DeadLetter>([](auto r) { r.setWhy(6); })),
-          "reason code 6");
+  damaged(decode_dead_letter(made_by_hand<format::DeadLetter>([](auto r) { r.setWhy(7); })),
+          "reason code 7");
   damaged(decode_delivery_record(made_by_hand<format::DeliveryRecord>([](auto r) {
             auto group = r.initGroups(1)[0];
             group.setGroup("billing");

@@ -150,7 +150,7 @@ TEST_CASE("a key's partition is the published FNV-1a of its bytes, modulo the pa
 
 TEST_CASE("the codes of errors have the names and numbers of the clients' contract", "[nouns]") {
   const auto enumerants = capnp::Schema::from<wire::ErrorCode>().getEnumerants();
-  REQUIRE(enumerants.size() == static_cast<unsigned>(ec::in_doubt) + 1);
+  REQUIRE(enumerants.size() == static_cast<unsigned>(ec::already_decided) + 1);
   std::set<std::string_view> names;
   for (const auto enumerant : enumerants) {
     const auto code = static_cast<ec>(enumerant.getOrdinal());

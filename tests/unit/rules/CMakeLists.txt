@@ -14,12 +14,13 @@ waybill_test(log_rules_test
   SOURCES follow_call_test.cpp follower_log_test.cpp leader_log_test.cpp log_match_test.cpp LIBRARIES waybill_rules)
 waybill_test(link_rules_test OPTIMISED SOURCES link_frames_test.cpp link_greeting_test.cpp LIBRARIES waybill_rules)
 waybill_test(ledger_rules_test
-  SOURCES ledger_test.cpp ledger_groups_test.cpp receipts_test.cpp books_marks_test.cpp audit_rota_test.cpp LIBRARIES waybill_rules)
+  SOURCES ledger_test.cpp ledger_groups_test.cpp ledger_transactions_test.cpp
+          receipts_test.cpp books_marks_test.cpp audit_rota_test.cpp LIBRARIES waybill_rules)
 waybill_test(delivery_rules_test
   SOURCES offset_set_test.cpp delivery_settle_test.cpp delivery_times_test.cpp delivery_attempts_test.cpp
   delivery_groups_test.cpp delivery_order_test.cpp
   delivery_purge_test.cpp diagnosis_test.cpp delivery_retention_test.cpp delivery_seek_test.cpp delivery_silence_test.cpp
-  delivery_take_test.cpp delivery_suspects_test.cpp
+  delivery_filter_test.cpp delivery_take_test.cpp delivery_suspects_test.cpp
   LIBRARIES waybill_rules)
 waybill_test(delivery_model_test OPTIMISED
   SOURCES delivery_history.cpp delivery_model_test.cpp LIBRARIES waybill_rules)
