@@ -1,5 +1,6 @@
 // What one look at a log shows, and where it ends.
 #include "actors/rules/books/message_filter.hpp"
+#include "actors/rules/filter/expression.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -72,4 +73,20 @@ TEST_CASE("a batch goes as it lies there only if all of it fits") {
   CHECK_FALSE(whole.takes_whole(5, 100));
   CHECK(whole.takes_whole(4, 100));
   CHECK(whole.is_full());
+}
+
+TEST_CASE("a filter shows what matches, and what it cannot evaluate with the reason") {
+  const std::vector<message_view> batch{{"", {{"amount", "120"}}, ""},
+                                        {"", {{"amount", "80"}}, ""},
+                                        {"", {{"amount", "plenty"}}, ""},
+                                        {"", {}, ""}};
+  const auto expression = filter_expression::parse("amount > 100");
+  REQUIRE(expression);
+  message_filter large{{}, &*expression};
+  CHECK_FALSE(large.takes_whole(1, 1));
+  const auto made = large.choose(batch, first, offsets(100, 104));
+  CHECK(made.positions == places{0, 2});
+  REQUIRE(made.errors.size() == 1);
+  CHECK(made.errors[0].offset == message_offset{102});
+  CHECK(made.errors[0].reason.find("amount") != std::string::npos);
 }

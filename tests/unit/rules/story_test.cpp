@@ -37,6 +37,12 @@ public:
         {"till", producer_epoch{1}, batch_number{4}, batch_number{3}, batch, {}});
     add(entry_kind::messages, std::string{body.view()}, messages);
   }
+  void prepare() {
+    const auto batch = batch_of_prepared({{"order-17", {}, "two boxes"}}, {{"shop", "17"}});
+    const auto body = encode_publish_body(
+        {"till", producer_epoch{1}, batch_number{4}, batch_number{3}, batch, {}});
+    add(entry_kind::prepared, std::string{body.view()}, 1);
+  }
   template <class Record>
   void change(entry_kind what, const Record& record) {
     add(what, encode(record));
@@ -76,8 +82,13 @@ public:
   /// As a reader of the log does.
   [[nodiscard]] message_story tell(std::uint64_t offset, std::vector<standing> groups,
                                    std::size_t first = 0) {
-    storyteller teller{
-        {{}, "orders", message_offset{offset}, log_index{log_.size()}, std::move(groups), {}}};
+    storyteller teller{{{},
+                        "orders",
+                        message_offset{offset},
+                        log_index{log_.size()},
+                        std::move(groups),
+                        {},
+                        outcome}};
     read = 0;
     for (auto e = log_.begin() + static_cast<std::ptrdiff_t>(first);
          e != log_.end() && !teller.is_over(); ++e, ++read) {
@@ -89,6 +100,7 @@ public:
   }
 
   epoch leading{1};
+  message_outcome outcome = message_outcome::unknown; ///< by the leader's table
   wall_time now = first_stamp;
   std::size_t read = 0; ///< entries, by the last `tell`
 
@@ -105,6 +117,45 @@ std::vector<kind> kinds_of(const message_story& story) {
 }
 
 } // namespace
+
+TEST_CASE("a prepared message's story has only the decision that won", "[story]") {
+  const std::vector own{just(message_offset{0})};
+  log_scene log;
+  log.prepare();
+  log.outcome = message_outcome::undecided;
+  const auto open = log.tell(0, {{"billing", place::undecided}});
+  CHECK(kinds_of(open) == std::vector{kind::received, kind::prepared});
+  CHECK(open.transaction == message_outcome::undecided);
+  CHECK(open.transaction_id == "17");
+
+  SECTION("a commit, after which the filter sees it") {
+    log.outcome = message_outcome::committed;
+    log.change(entry_kind::decision, decision_record{own, {}});
+    log.change(entry_kind::decision, decision_record{{}, own});
+    log.settle({"billing", {}, {}, {}, {}, own});
+    CHECK(kinds_of(log.tell(0, {{"billing", place::settled}})) ==
+          std::vector{kind::received, kind::prepared, kind::released, kind::filtered});
+  }
+  SECTION("a rollback, also if its entry was dropped") {
+    log.outcome = message_outcome::rolled_back;
+    log.change(entry_kind::decision, decision_record{{}, own});
+    log.change(entry_kind::decision, decision_record{own, {}});
+    CHECK(kinds_of(log.tell(0, {{"billing", place::settled}})) ==
+          std::vector{kind::received, kind::prepared, kind::rolled_back});
+    const auto rest = log.tell(0, {{"billing", place::settled}}, 2);
+    CHECK(rest.steps.empty());
+    CHECK(rest.transaction == message_outcome::rolled_back);
+  }
+  SECTION("retention") {
+    log.outcome = message_outcome::rolled_back;
+    retention_record dropped;
+    dropped.dropped_below = message_offset{1};
+    log.change(entry_kind::retention, dropped);
+    const auto story = log.tell(0, {{"billing", place::settled}});
+    REQUIRE(kinds_of(story) == std::vector{kind::received, kind::prepared, kind::rolled_back});
+    CHECK(story.steps.back().reason == "retention");
+  }
+}
 
 TEST_CASE("a message that fails, dies, is sent back and acknowledged tells exactly that",
           "[story]") {
