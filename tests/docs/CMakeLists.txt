@@ -13,6 +13,9 @@ waybill_program_test(docs_alarms_page_self_test
 waybill_program_test(docs_tutorial
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybilld waybill LABELS system)
+waybill_program_test(docs_examples
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/examples_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS system)
 waybill_program_test(docs_commands
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill LABELS system)

@@ -4,41 +4,26 @@
 Example: tests/docs/tutorial_test.py --bin build/release/apps
 """
 import os
-import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
 from support.checks import must, say  # noqa: E402
 from support.local_cluster import LocalCluster  # noqa: E402
-from support.programs import in_one_line, parse_bin  # noqa: E402
+from support.programs import parse_bin  # noqa: E402
+from support.transcript import matches, steps  # noqa: E402
 
 PAGE = ROOT / "docs" / "tutorial.md"
 KILL = "waybill cluster kill 1"
 ATTEMPTS_FAILED = 3  # the exit status of `consume`
 
 
-def steps() -> Iterator[tuple[str, str]]:
-    """Each command of the `console` blocks, and the output that is shown for it."""
-    for block in re.findall(r"^```console\n(.*?)^```", PAGE.read_text(encoding="utf-8"), re.MULTILINE | re.DOTALL):
-        for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
-            command, _, shown = step.partition("\n")
-            yield command, shown
-
-
-def matches(shown: str, printed: str) -> bool:
-    """Line breaks and spaces may differ, `…` is any text, and a command shown without output may print anything."""
-    pattern = ".*".join(re.escape(in_one_line(part)) for part in shown.split("…"))
-    return not shown or re.fullmatch(pattern, in_one_line(printed)) is not None
-
-
 def follow(cluster: LocalCluster, work: Path) -> None:
     environment = cluster.environment | {"PATH": f"{cluster.program.parent}{os.pathsep}{os.environ['PATH']}"}
-    for command, shown in steps():
+    for command, shown in steps(PAGE):
         if command == KILL:
             command = f"waybill cluster kill {cluster.await_in_sync()['orders', 0]['leader']} --dir {cluster.directory}"
         say(f"$ {command}")
@@ -51,7 +36,7 @@ def follow(cluster: LocalCluster, work: Path) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
-    must("the page kills a node", KILL in dict(steps()))
+    must("the page kills a node", KILL in dict(steps(PAGE)))
     with tempfile.TemporaryDirectory(prefix="waybill-tutorial-") as directory:
         with LocalCluster(binaries, Path(directory)) as cluster:
             follow(cluster, Path(directory))

@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""Filters, broadcast and transactional messages on a cluster whose leader is killed between the decisions.
+
+Example: tests/system/messaging_cluster_test.py --bin build/release/apps
+"""
+import sys
+import tempfile
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+from support.checks import must, say, until  # noqa: E402
+from support.local_cluster import LocalCluster  # noqa: E402
+from support.programs import parse_bin  # noqa: E402
+
+COUNT = 300
+INSTANCE = ("--group", "cache", "--broadcast", "--instance", "a")
+
+
+def prepare(cluster: LocalCluster, tag: str) -> list[str]:
+    return cluster.call("publish", "orders", "--tag", tag, "--prepare", "shop", "--id-from-key", "--key-field", "1",
+                        lines=[f"{tag}-{each}" for each in range(COUNT)]).split()
+
+
+def drain(cluster: LocalCluster, *words: str) -> list[str]:
+    return sorted(cluster.call("consume", "orders", "--idle-exit", "1s", *words).split())
+
+
+def run(cluster: LocalCluster) -> None:
+    cluster.call("topic", "create", "orders")
+    leader = cluster.await_in_sync()["orders", 0]["leader"]
+    cluster.call("group", "set", "orders", "shipping", "--tag", "paid")
+    must("a new instance has nothing", not drain(cluster, *INSTANCE))
+    paid, new = prepare(cluster, "paid"), prepare(cluster, "new")
+    cluster.call("transaction", "commit", lines=paid[:100] + new)
+    cluster.call("transaction", "rollback", lines=paid[100:200])
+    cluster.act("kill", leader)
+
+    status, said = cluster.try_call("transaction", "commit", "--json", lines=paid[:200])
+    must("the new leader knows each decision", status == 1 and said.count('"already_decided"') == 100
+         and '"committed":100' in said, said[-1000:])
+    must("and the undecided messages", cluster.call("transaction", "list", "orders", "--receipts").split() == paid[200:])
+    cluster.call("transaction", "check", "orders", "--group", "shop", "--older", "0", "--once",
+                 "--exec", "grep -q '[02468]$' && echo commit || echo rollback")
+    wanted = sorted(f"paid-{each}" for each in [*range(100), *range(200, COUNT, 2)])
+    must("the filtered group gets the committed messages of its tag", drain(cluster, "--group", "shipping") == wanted)
+    must("the instance gets all committed messages",
+         drain(cluster, *INSTANCE) == sorted(wanted + [f"new-{each}" for each in range(COUNT)]))
+    counts = cluster.objects("group", "describe", "orders", "shipping")[0]["partitions"][0]
+    must("the others are counted once each",
+         [counts[each] for each in ("filtered", "rolled_back", "undecided", "ready")] == [COUNT, 150, 0, 0], counts)
+    cluster.act("start", leader)
+    cluster.await_in_sync()
+    until("the books balance", lambda: cluster.audit()[0] == 0)
+    say("decisions, filters and instances outlive their leader")
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__).resolve()
+    with tempfile.TemporaryDirectory(prefix="waybill-messaging-") as directory:
+        with LocalCluster(binaries, Path(directory)) as cluster:
+            run(cluster)
+
+
+if __name__ == "__main__":
+    main()
