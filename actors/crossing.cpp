@@ -58,8 +58,9 @@ constexpr bool is_known(alarm_level x) { return x <= alarm_level::critical; }
 constexpr bool is_known(group_wish::kind x) { return x <= group_wish::kind::reasons; }
 constexpr bool is_known(group_wish::subject x) { return x <= group_wish::subject::consumers; }
 constexpr bool is_known(failed_because x) {
-  return x >= failed_because::nack && x <= failed_because::filter;
+  return x >= failed_because::nack && x <= failed_because::overflow;
 }
+constexpr bool is_known(overflow_mode x) { return x <= overflow_mode::refuse_and_dead_letter; }
 
 template <class T>
 struct optional_member {

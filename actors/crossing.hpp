@@ -34,11 +34,11 @@
   X(replica_mark, 3)                                                                               \
   X(node_greeting, 4)                                                                              \
   /* publishing */                                                                                 \
-  X(publish_request, 11, 10)                                                                       \
-  X(publish_outcome, 7, 6)                                                                         \
+  X(publish_request, 12, 10)                                                                       \
+  X(publish_outcome, 8, 6)                                                                         \
   X(opened_here, 3)                                                                                \
   /* consuming */                                                                                  \
-  X(join_request, 9, 6)                                                                            \
+  X(join_request, 10, 6)                                                                           \
   X(join_result, 2)                                                                                \
   X(entry_origin, 3)                                                                               \
   X(chunk, 6)                                                                                      \
@@ -56,14 +56,14 @@
   X(undecided_list, 3)                                                                             \
   X(transaction_view, 6)                                                                           \
   /* administration */                                                                             \
-  X(group_policy, 9, 7)                                                                            \
-  X(group_counts, 13, 11)                                                                          \
+  X(group_policy, 15, 7)                                                                           \
+  X(group_counts, 14, 11)                                                                          \
   X(group_view, 18, 16)                                                                            \
   X(partition_view, 15, 14)                                                                        \
-  X(policy_update, 10, 7)                                                                          \
+  X(policy_update, 16, 7)                                                                          \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
-  X(close_wish, 4)                                                                                 \
+  X(close_wish, 6, 4)                                                                              \
   X(close_result, 1)                                                                               \
   X(seek_target, 5)                                                                                \
   X(seek_result, 4)                                                                                \
@@ -78,7 +78,7 @@
   X(letter_transfer, 2)                                                                            \
   X(replica_finding, 4)                                                                            \
   X(verify_result, 4, 3)                                                                           \
-  X(audited_group, 18, 15)                                                                         \
+  X(audited_group, 19, 15)                                                                         \
   X(audited_partition, 18, 13)                                                                     \
   X(audit_answer, 4)                                                                               \
   X(standing, 3)                                                                                   \

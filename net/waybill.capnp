@@ -57,6 +57,7 @@ enum ErrorCode {
   underWay @33;       # the dead letter is on its way to another partition
   inDoubt @34;        # likewise, and nobody knows whether it arrived: a person decides
   alreadyDecided @35; # the transaction has the opposite outcome
+  queueFull @36;      # a group has reached its length limit
 }
 
 struct Error {
@@ -153,12 +154,14 @@ interface Session {
   # node passes over both.
   subscribeWith @50 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
                      creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool,
-                     onRequest :Bool, exclusive :Bool, filter :Text, broadcast :Bool, expiresMs :UInt64)
+                     onRequest :Bool, exclusive :Bool, filter :Text, broadcast :Bool, expiresMs :UInt64,
+                     priority :Int32)
       -> (outcome :SubscribeOutcome);
   # As `subscribe`, in a finalized cluster. Answers when the group exists in every partition that has a leader.
   # `filter`: a new group gets it; `badArgument` if the group has another, or none. Empty: whichever the group has.
   # `broadcast`: a new group starts behind the last message. The client names it GROUP.INSTANCE.
   # `expiresMs`: of a new group, as in `Policy`.
+  # `priority`: the consumer gets messages only while no consumer of a higher priority has credit left.
 
   decide @51 (topic :Text, partition :UInt32, decisions :List(Decision)) -> (outcome :DecideOutcome);
   # Commits or rolls back prepared messages, 1,000 at most, and answers when that is committed. The first decision
@@ -185,7 +188,7 @@ interface Session {
   setGroup @7 (topic :Text, group :Text, policy :Policy) -> (outcome :Done);
   # Creates the group if it does not exist.
   configureGroup @53 (topic :Text, group :Text, policy :Policy, keepFilter :Bool) -> (outcome :Done);
-  # As `setGroup`, for a policy with `filter` or `expiresMs`, in a finalized cluster. A new group has them from its
+  # As `setGroup`, for a policy with `filter` or a later field, in a finalized cluster. A new group has them from its
   # start. `keepFilter`: as in `subscribeWith`, an existing group with another filter is `badArgument`.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
@@ -328,12 +331,15 @@ interface Session {
   # The nodes raise an alarm when that time is older than `lateAfterMs`. `forget` removes the record.
   listBackups @47 () -> (outcome :BackupsOutcome);
 
-  listAmqpDefinitions @48 () -> (outcome :AmqpDefinitionsOutcome);
+  listAmqpDefinitions @48 (onlyGranted :Bool) -> (outcome :AmqpDefinitionsOutcome);
   # Everything that was declared on any node before this call, with the predeclared exchanges. `overloaded` while the
-  # node cannot tell.
+  # node cannot tell. `onlyGranted`: only what the user has a grant on; it then needs no `monitor *`.
   declareAmqp @49 (definitions :AmqpDefinitions) -> (outcome :Done);
-  # Declares the exchanges, then the queues, then the bindings, with the grants and the rules of AMQP's own methods; at
-  # most 1,000 of each. Stops at the first refusal. It may be repeated.
+  # Declares virtual hosts, policies, exchanges, queues and bindings, in that order, with the grants and the rules of AMQP's
+  # own methods; at most 1,000 of each. A policy replaces the one of its name. Stops at the first refusal. It may be repeated.
+  deleteAmqp @55 (definitions :AmqpDefinitions, ifEmpty :Bool, ifUnused :Bool) -> (outcome :Done);
+  # Deletes them in the opposite order, by host and name, and passes over what does not exist. A virtual host goes with all
+  # that is in it; with `ifEmpty` only if it has no queue.
   listUsers @33 () -> (outcome :UsersOutcome);
   # All of them for an administrator; for anybody else that user alone.
   changeUser @34 (change :UserChange) -> (outcome :ChangeUserOutcome);
@@ -690,6 +696,8 @@ struct AmqpDefinitions {
     autoDelete @3 :Bool;
     internal @4 :Bool;
     arguments @5 :Data;
+    vhost @6 :Text = "/";
+    policy @7 :Text;              # only in lists: the one that applies
   }
   struct Queue {
     name @0 :Data;
@@ -697,6 +705,9 @@ struct AmqpDefinitions {
     autoDelete @2 :Bool;
     exclusive @3 :Bool;           # only in lists
     arguments @4 :Data;
+    vhost @5 :Text = "/";
+    policy @6 :Text;              # only in lists
+    topic @7 :Text;               # only in lists
   }
   struct Binding {
     source @0 :Data;
@@ -704,10 +715,24 @@ struct AmqpDefinitions {
     toExchange @2 :Bool;          # else the destination is a queue
     routingKey @3 :Data;
     arguments @4 :Data;
+    vhost @5 :Text = "/";
+  }
+  struct Vhost {
+    name @0 :Text;
+  }
+  struct Policy {
+    name @0 :Text;
+    pattern @1 :Text;             # a regular expression
+    applyTo @2 :Text = "all";     # or queues, exchanges, classic_queues, quorum_queues, streams
+    priority @3 :Int32;
+    definition @4 :Data;          # a field table, like `arguments`
+    vhost @5 :Text = "/";
   }
   exchanges @0 :List(Exchange);
   queues @1 :List(Queue);
   bindings @2 :List(Binding);
+  vhosts @3 :List(Vhost);
+  policies @4 :List(Policy);
 }
 
 struct AmqpExchange {
@@ -715,6 +740,7 @@ struct AmqpExchange {
   type @1 :Text;
   bindings @2 :UInt32;            # that begin here
   unroutable @3 :UInt64;          # messages that this node has dropped since it started: no queue, and not mandatory
+  vhost @4 :Text = "/";
 }
 
 struct AmqpQueue {
@@ -724,6 +750,8 @@ struct AmqpQueue {
   exclusive @3 :Bool;
   autoDelete @4 :Bool;
   arguments @5 :Text;             # for people
+  vhost @6 :Text = "/";
+  policy @7 :Text;                # the one that applies
 }
 
 struct SettleOutcome {
@@ -814,9 +842,15 @@ struct Policy {
   jitter @5 :Float64 = -1;
   ordered @6 :Int8 = -1;          # 1: one message of each key at a time, in order, and a key's messages to one
                                   # consumer; 0: not; negative: leave as it is
-  hasFilter @7 :Bool;             # false: leave it as it is. Set these three with `configureGroup`
+  hasFilter @7 :Bool;             # false: leave it as it is. Set this and all below with `configureGroup`
   filter @8 :Text;                # only messages that match are delivered (docs/filters.md); empty: all
   expiresMs @9 :Int64 = -1;       # the group is deleted after so long without a consumer; 0: never
+  maxLength @10 :Int64 = -1;      # of the messages that wait in a partition; 2^63 - 1: none. In answers, negative: none
+  maxBytes @11 :Int64 = -1;       # of their bodies; likewise
+  overflow @12 :Int8 = -1;        # 0: refuse; 1: the oldest become dead letters; 2: refuse, and AMQP's become dead letters
+  priorities @13 :Int32 = -1;     # the highest priority that counts, at most 255; 0: none
+  singleActive @14 :Int8 = -1;    # 1: only one consumer at a time gets messages
+  failForMs @15 :Int64 = -1;      # after `attemptsMax`, a message is retried each second until it has failed so long
 }
 
 struct GroupInfo {
@@ -929,7 +963,8 @@ struct DeadLetterInfo {
   partition @0 :UInt32;
   offset @1 :UInt64;
   attempts @2 :UInt32;
-  why @3 :Text;                   # "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter"
+  why @3 :Text;                   # "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter",
+                                  # "overflow"
   reason @4 :Text;
   consumer @5 :Text;
   firstDelivered @6 :Int64;
@@ -1062,6 +1097,7 @@ struct GroupBooks {
   filtered @16 :UInt64;
   undecided @17 :UInt64;
   rolledBack @18 :UInt64;
+  overflowed @19 :UInt64;         # of all that ever became dead letters: those beyond the length limit
 }
 
 struct GroupSums {

@@ -46,6 +46,7 @@ struct MessageTimes {
   delayMs @2 :UInt64;
   expires @3 :Int64;     # not delivered from here on: then a dead letter, why 5
   ttlMs @4 :UInt64;
+  inOrder @5 :Bool;      # with `ttlMs` alone: it is a queue's, and earlier such messages expire first
 }
 
 struct OffsetRange {
@@ -61,7 +62,8 @@ struct AttemptStarted {
 struct AttemptFailed {
   offset @0 :UInt64;
   attempt @1 :UInt32;
-  why @2 :UInt8;      # 1 nack, 2 lease expired, 3 disconnected, 4 leader changed, 5 expired, 6 filter
+  why @2 :UInt8;      # 1 nack, 2 lease expired, 3 disconnected, 4 leader changed, 5 expired, 6 filter,
+                      # 7 overflow
   reason @3 :Text;
   consumer @4 :Text;
   firstDelivered @5 :Int64;  # milliseconds since 1970 UTC, as every time here
@@ -106,6 +108,12 @@ struct Policy {
   ordered @6 :Bool;
   filter @7 :Text;      # empty: none
   expiresMs @8 :UInt64; # the group is removed after so long without a consumer; 0: never
+  maxLength @9 :Int64 = -1;   # negative: no limit
+  maxBytes @10 :Int64 = -1;
+  overflow @11 :UInt8;        # 0 refuse, 1 dead letter, 2 both
+  priorities @12 :UInt8;      # the highest; 0: none
+  singleActive @13 :Bool;
+  failForMs @14 :UInt64;
 }
 
 struct GroupRecord {
@@ -254,6 +262,7 @@ struct AttemptsState {
   consumer @5 :Text;
   firstDelivered @6 :Int64;
   notBefore @7 :Int64;
+  failingMs @8 :UInt64;   # counted towards the policy's `failForMs`
 }
 
 struct DeadLetterHeld {
@@ -292,6 +301,7 @@ struct GroupCounts {
   droppedSeen @11 :UInt64;    # of `droppedUnread`: those that a person knows of
   filtered @12 :UInt64;
   rolledBack @13 :UInt64;
+  overflowed @14 :UInt64;     # of `dead`
 }
 
 struct Skipped {
@@ -323,6 +333,11 @@ struct TimedMessage {
   offset @0 :UInt64;
   notBefore @1 :Int64;   # 0: none
   expires @2 :Int64;     # 0: none
+}
+
+struct ExpiryRun {
+  offsets @0 :OffsetRange;   # messages with `inOrder`
+  expires @1 :Int64;         # of the last one
 }
 
 struct Mark {
@@ -385,4 +400,5 @@ struct PartitionState {
   closed @16 :Bool;               # the partition takes no more messages
   requests @17 :List(RememberedRequest);   # the oldest first
   transactions @18 :Transactions;          # none: nothing was ever prepared
+  expiries @19 :List(ExpiryRun);           # that some group may still need; ascending
 }

@@ -17,9 +17,9 @@
 namespace waybill {
 
 /// By `failed_because`, whose numbers begin with 1.
-using counts_by_reason = std::array<std::uint64_t, 6>;
-inline constexpr std::array<std::string_view, 6> reason_names{
-    "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter"};
+using counts_by_reason = std::array<std::uint64_t, 7>;
+inline constexpr std::array<std::string_view, 7> reason_names{
+    "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter", "overflow"};
 [[nodiscard]] constexpr std::size_t place_of(failed_because why) noexcept {
   return static_cast<std::size_t>(why) - 1;
 }
@@ -52,6 +52,7 @@ struct group_counters {
   counts_by_reason failed{};              ///< deliveries
   counts_by_reason dead{};                ///< messages that became dead letters
   std::uint64_t filtered = 0;
+  std::uint64_t refused = 0; ///< by the length limit
   group_counters& operator+=(const group_counters& other) noexcept;
 };
 

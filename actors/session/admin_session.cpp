@@ -191,9 +191,7 @@ struct admin_session_state : admin_letter_calls {
           call, failure{ec::bad_name, "\"" + what.group +
                                           "\" is not a valid group name: use 1 to 128 characters "
                                           "of a-z A-Z 0-9 . _ -, not beginning with a dot"});
-    const group_settings settings{what.change.filter.value_or(""),
-                                  what.change.expires.value_or(milliseconds{0})};
-    if (const auto why = bad_settings(settings, *args.node))
+    if (const auto why = bad_update(what.change, *args.node))
       return answer(call, *why);
     at_every_leader(call, what.topic, [this, what](const partition_leader_actor& leader) {
       return self->request(leader, patience(), atom::group_v, what.group, what.change);

@@ -69,7 +69,8 @@ namespace waybill {
           .name = what.consumer,
           .filter = settings.filter,
           .expires = uses_default ? broadcast_expires : settings.expires,
-          .starts_at_end = settings.is_broadcast};
+          .starts_at_end = settings.is_broadcast,
+          .priority = settings.priority};
 }
 
 [[nodiscard]] inline failure not_created(const subscribe_call& what, std::uint32_t partition) {

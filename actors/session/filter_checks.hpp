@@ -1,5 +1,5 @@
-// What sessions refuse of filters and expiring groups, before they ask a leader. Each check answers
-// why; none: the call is fine.
+// What sessions refuse of filters and other group settings, before they ask a leader. Each check
+// answers why; none: the call is fine.
 #pragma once
 
 #include "actors/context.hpp"
@@ -25,7 +25,29 @@ namespace waybill {
     return needs_finalize("a broadcast");
   if (settings.expires != milliseconds{0} && !node.is_finalized())
     return needs_finalize("a group that expires");
+  if (settings.priority != 0 && !node.is_finalized())
+    return needs_finalize("a consumer's priority");
   return bad_filter(settings.filter, node);
+}
+
+[[nodiscard]] inline std::optional<failure> bad_update(const policy_update& change,
+                                                       const node_context& node) {
+  if (change.overflow > overflow_mode::refuse_and_dead_letter)
+    return failure{ec::bad_argument, "the overflow mode is not known here: use refuse, "
+                                     "dead-letter or refuse-and-dead-letter"};
+  if (!node.is_finalized()) {
+    if (change.max_length.value_or(no_length_limit) < no_length_limit ||
+        change.max_bytes.value_or(no_length_limit) < no_length_limit ||
+        change.overflow > overflow_mode::refuse)
+      return needs_finalize("a length limit");
+    if (change.priorities.value_or(0) > 0)
+      return needs_finalize("a group with priorities");
+    if (change.single_active.value_or(false))
+      return needs_finalize("a single active consumer");
+    if (change.fail_for.value_or(milliseconds{0}) != milliseconds{0})
+      return needs_finalize("a group's fail-for");
+  }
+  return bad_settings({change.filter.value_or(""), change.expires.value_or(milliseconds{0})}, node);
 }
 
 } // namespace waybill

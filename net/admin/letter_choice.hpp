@@ -15,8 +15,8 @@
 namespace waybill::admin {
 
 /// The causes of a dead letter, as the contract names them.
-inline constexpr std::array<std::string_view, 6> letter_whys = {
-    "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter"};
+inline constexpr std::array<std::string_view, 7> letter_whys = {
+    "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter", "overflow"};
 
 /// Conditions on a dead letter. A condition that is not set is true of all.
 struct letter_choice {

@@ -43,7 +43,8 @@ std::string failure_of(const trace_step& s) {
                                {"disconnected", "the connection to {who} was lost"},
                                {"leader-changed", "the partition's leader changed"},
                                {"expired", "the message expired"},
-                               {"filter", "the filter cannot be evaluated{reason}"}};
+                               {"filter", "the filter cannot be evaluated{reason}"},
+                               {"overflow", "the group was at its length limit"}};
   return filled(look_up(known, s.why), s);
 }
 

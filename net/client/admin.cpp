@@ -27,6 +27,18 @@ void check_policy(const policy_change& change) {
     refuse("the jitter must be a fraction from 0 to 1");
   if (change.expires && change.expires->count() < 0)
     refuse("a group's expiry must be 0 (never) or more");
+  if (change.max_length > no_length_limit || change.max_bytes > no_length_limit)
+    refuse("a length limit must fit in 63 bits");
+  if (change.priorities > priority_max)
+    refuse("the highest priority must be from 0 (none) to 255");
+  if (change.fail_for && change.fail_for->count() < 0)
+    refuse("a group's fail-for must not be negative");
+}
+
+/// `setGroup` would pass over these.
+bool needs_configure_group(const policy_change& change) {
+  return change.filter || change.expires || change.max_length || change.max_bytes ||
+         change.overflow || change.priorities || change.single_active || change.fail_for;
 }
 
 /// The contract reads negative values as "unchanged", so such a mistake would pass in silence.
@@ -123,9 +135,13 @@ purged admin_api::purge_topic(const std::string& topic, std::uint32_t partition,
 
 std::vector<group_info> admin_api::list_groups(const std::string& topic) {
   auto groups = ask(*this, model::list_groups_request{topic});
-  for (auto& each : groups) { // an older node tells neither
+  for (auto& each : groups) { // an older node tells none of these
     each.policy.filter = each.policy.filter.value_or("");
     each.policy.expires = each.policy.expires.value_or(milliseconds{0});
+    each.policy.overflow = each.policy.overflow.value_or(overflow_mode::refuse);
+    each.policy.priorities = each.policy.priorities.value_or(0);
+    each.policy.single_active = each.policy.single_active.value_or(false);
+    each.policy.fail_for = each.policy.fail_for.value_or(milliseconds{0});
   }
   return groups;
 }
@@ -133,7 +149,7 @@ std::vector<group_info> admin_api::list_groups(const std::string& topic) {
 void admin_api::set_group(const std::string& topic, const std::string& group,
                           const policy_change& change) {
   check_policy(change);
-  if (change.filter || change.expires)
+  if (needs_configure_group(change))
     ask(*this, model::configure_group_request{topic, group, change});
   else
     ask(*this, model::set_group_request{topic, group, change});

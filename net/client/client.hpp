@@ -291,6 +291,9 @@ struct consume_options {
   /// be created, also after a reconnect. An instance that has run before has missed messages there.
   /// Called from the library's thread, and must not block.
   std::function<void(const std::vector<std::uint32_t>& partitions)> group_created{};
+  /// The consumer gets messages only while no consumer of a higher priority has credit left. In a
+  /// group with a single active consumer, the highest one is active.
+  std::int32_t priority = 0;
 };
 
 /// The group of one instance of a broadcast, `GROUP.INSTANCE`. An empty instance stands for the

@@ -125,11 +125,13 @@ void consumer::impl::subscribe_now() {
   if (!net || is_finished_)
     return;
   subscription_gone();
-  if (options_.filter.empty() && !options_.expires) // a broadcast always has an expiry
+  // A broadcast always has an expiry.
+  if (options_.filter.empty() && !options_.expires && options_.priority == 0)
     return send_subscription(net->session().subscribeRequest(), *net);
   auto request = net->session().subscribeWithRequest();
   request.setFilter(capnp::Text::Reader{options_.filter.c_str(), options_.filter.size()});
   request.setBroadcast(options_.broadcast);
+  request.setPriority(options_.priority);
   request.setExpiresMs(
       static_cast<std::uint64_t>(options_.expires.value_or(milliseconds{0}).count()));
   send_subscription(kj::mv(request), *net);

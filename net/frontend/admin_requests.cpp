@@ -65,6 +65,12 @@ set_group_call to_call(const model::configure_group_request& r) {
   call.change.filter = r.policy.filter;
   call.change.expires = r.policy.expires;
   call.change.keep_filter = r.keep_filter;
+  call.change.max_length = r.policy.max_length;
+  call.change.max_bytes = r.policy.max_bytes;
+  call.change.overflow = r.policy.overflow;
+  call.change.priorities = r.policy.priorities;
+  call.change.single_active = r.policy.single_active;
+  call.change.fail_for = r.policy.fail_for;
   return call;
 }
 
@@ -280,9 +286,10 @@ amqp_definition_calls& amqp_of(const client_context& client) {
 }
 
 void list_amqp_definitions(const route& /*by*/, client_context& client,
-                           const model::any_request& /*request*/,
-                           const model::answer_handler& then) {
-  amqp_of(client).list(client, [then](result<model::amqp_definitions> found) {
+                           const model::any_request& request, const model::answer_handler& then) {
+  const auto& asked =
+      *static_cast<const model::list_amqp_definitions_request*>(request.value.get());
+  amqp_of(client).list(client, asked, [then](result<model::amqp_definitions> found) {
     if (found)
       then(model::erased_answer<model::list_amqp_definitions_request>(*std::move(found)));
     else
@@ -298,6 +305,17 @@ void declare_amqp(const route& /*by*/, client_context& client, const model::any_
       then(model::erased_answer<model::declare_amqp_request>({}));
     else
       then(declared.error());
+  });
+}
+
+void delete_amqp(const route& /*by*/, client_context& client, const model::any_request& request,
+                 const model::answer_handler& then) {
+  const auto& asked = *static_cast<const model::delete_amqp_request*>(request.value.get());
+  amqp_of(client).remove(client, asked, [then](const result<void>& deleted) {
+    if (deleted)
+      then(model::erased_answer<model::delete_amqp_request>({}));
+    else
+      then(deleted.error());
   });
 }
 
@@ -374,6 +392,7 @@ constexpr route routes[]{
     {&model::describe_amqp_request::call, describe_amqp},
     {&model::list_amqp_definitions_request::call, list_amqp_definitions},
     {&model::declare_amqp_request::call, declare_amqp},
+    {&model::delete_amqp_request::call, delete_amqp},
 };
 
 } // namespace

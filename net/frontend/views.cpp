@@ -116,7 +116,13 @@ group_info to_model(const group_details& from) {
                     .jitter = policy.jitter,
                     .ordered = policy.ordered,
                     .filter = policy.filter,
-                    .expires = policy.expires},
+                    .expires = policy.expires,
+                    .max_length = policy.max_length,
+                    .max_bytes = policy.max_bytes,
+                    .overflow = policy.overflow,
+                    .priorities = policy.priorities,
+                    .single_active = policy.single_active,
+                    .fail_for = policy.fail_for},
                    {}};
   for (const auto& [partition, view] : from.partitions)
     group.partitions.push_back({.partition = partition,
@@ -197,6 +203,8 @@ std::string_view failure_word(failed_because why) {
     return "expired";
   case failed_because::filter:
     return "filter";
+  case failed_because::overflow:
+    return "overflow";
   }
   return "unknown";
 }

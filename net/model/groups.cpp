@@ -25,6 +25,18 @@ WAYBILL_TABLE(
             .sent_with("hasFilter"),
         WAYBILL_FIELD(expires, "expiresMs", "expires_ms",
                       "The group is deleted after this long without a consumer; 0: never"),
+        WAYBILL_FIELD(max_length, "maxLength", "max_length",
+                      "The most messages that may wait in a partition; null: no limit")
+            .or_null(),
+        WAYBILL_FIELD(max_bytes, "maxBytes", "max_bytes", "Likewise, for the bytes of their bodies")
+            .or_null(),
+        WAYBILL_FIELD(overflow, "overflow", "overflow", "What happens at a limit")
+            .one_of("refuse dead-letter refuse-and-dead-letter"),
+        WAYBILL_FIELD(priorities, "priorities", "priorities", "The highest priority; 0: none"),
+        WAYBILL_FIELD(single_active, "singleActive", "single_active",
+                      "Only one consumer at a time gets messages"),
+        WAYBILL_FIELD(fail_for, "failForMs", "fail_for_ms",
+                      "A message becomes a dead letter only after it has failed for this long"),
     });
 
 WAYBILL_TABLE(

@@ -23,6 +23,16 @@ struct policy_change {
   /// The group is deleted, with its messages and dead letters, after this long without a consumer.
   /// 0: never.
   std::optional<milliseconds> expires{};
+  /// Limits on the messages that wait in each partition, and on the bytes of their bodies. 0 is a
+  /// limit; `no_length_limit` removes one. In an answer, absent means no limit.
+  std::optional<std::uint64_t> max_length{}, max_bytes{};
+  std::optional<overflow_mode> overflow{};
+  /// Higher priorities, up to this one, are delivered first (`priority_header`). 0: none.
+  std::optional<std::uint32_t> priorities{};
+  /// Only one consumer at a time gets the messages of a partition.
+  std::optional<bool> single_active{};
+  /// After `attempts_max`, a message is retried about once a second until it has failed so long.
+  std::optional<milliseconds> fail_for{};
 };
 struct group_partition_info {
   std::uint32_t partition = 0;
@@ -41,7 +51,7 @@ struct group_partition_info {
 };
 struct group_info {
   std::string name;
-  policy_change policy; ///< all present
+  policy_change policy; ///< all present, but for limits that the group does not have
   std::vector<group_partition_info> partitions;
 };
 /// A consumer, and the messages that it holds.

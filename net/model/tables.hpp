@@ -41,7 +41,7 @@ WAYBILL_HAS_TABLE(edge_report);
 
 /// For `field::one_of`.
 inline constexpr const char* dead_letter_causes =
-    "nack lease-expired disconnected leader-changed expired filter";
+    "nack lease-expired disconnected leader-changed expired filter overflow";
 inline constexpr const char* transaction_states = "committed undecided rolled-back unknown";
 inline constexpr const char* protocol_names = "native amqp http";
 inline constexpr const char* drop_reasons =

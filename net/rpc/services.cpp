@@ -55,8 +55,9 @@ public:
   kj::Promise<void> subscribeWith(SubscribeWithContext context) override {
     const auto params = context.getParams();
     const auto expires = std::min<std::uint64_t>(params.getExpiresMs(), INT64_MAX);
-    return join(context, {read(params.getFilter()),
-                          milliseconds{static_cast<std::int64_t>(expires)}, params.getBroadcast()});
+    return join(context,
+                {read(params.getFilter()), milliseconds{static_cast<std::int64_t>(expires)},
+                 params.getBroadcast(), params.getPriority()});
   }
   template <class Context>
   kj::Promise<void> join(Context context, group_settings settings) {

@@ -32,6 +32,13 @@ struct group_policy {
   bool ordered = false;
   std::string filter{};   ///< the group gets only messages that match; empty: all
   milliseconds expires{}; ///< the group is removed after so long without a consumer; 0: never
+  /// Limits on the messages that wait, and on the bytes of their bodies, in each partition.
+  std::optional<std::uint64_t> max_length{}, max_bytes{};
+  overflow_mode overflow = overflow_mode::refuse;
+  std::uint32_t priorities = 0; ///< the highest priority that counts; 0: none do
+  bool single_active = false;   ///< only one consumer at a time gets messages
+  /// After `attempts_max`, a message is retried about once a second until it has failed so long.
+  milliseconds fail_for{};
   friend bool operator==(const group_policy&, const group_policy&) = default;
 };
 
@@ -42,7 +49,8 @@ enum class failed_because : std::uint8_t {
   disconnected = 3,   ///< the consumer vanished while it held the message
   leader_changed = 4, ///< a counted delivery was out when its leader ended
   expired = 5,        ///< the message expired: a dead letter, whatever attempts are left
-  filter = 6          ///< the group's filter cannot evaluate a header: likewise
+  filter = 6,         ///< the group's filter cannot evaluate a header: likewise
+  overflow = 7        ///< the message exceeded the group's length limit: likewise
 };
 
 /// Delivery number `attempt` (>= 2) of a message is about to be sent: committed before it is.
@@ -261,6 +269,8 @@ struct attempts_state {
   std::string consumer;
   wall_time first_delivered{};
   wall_time not_before{};
+  /// Counts towards `group_policy::fail_for`: the time from its first failure until `not_before`.
+  milliseconds failing_for{};
   friend bool operator==(const attempts_state&, const attempts_state&) = default;
 };
 
@@ -279,6 +289,7 @@ struct group_counts {
   std::uint64_t dropped_seen = 0; ///< of `dropped_unread`: those that a person has seen
   tally filtered{};               ///< settled because the group's filter does not match them
   tally rolled_back{}; ///< settled by a decision; those that retention took are `dropped_unread`
+  std::uint64_t overflowed = 0; ///< of `dead`: those that exceeded the group's length limit
   friend bool operator==(const group_counts&, const group_counts&) = default;
 };
 
@@ -343,9 +354,18 @@ struct addressed_range {
 struct message_times {
   wall_time not_before{}; ///< not delivered before
   wall_time expires{};    ///< not delivered from here on: a dead letter instead
+  /// Set if the message expires in the order of the log. It then belongs to an `expiry_run`.
+  milliseconds queue_ttl{};
   friend bool operator==(const message_times&, const message_times&) = default;
 };
 using timed_messages = std::map<message_offset, message_times>;
+
+/// Neighbours with their queue's time to live, and when the last of them expires.
+struct expiry_run {
+  offset_range offsets;
+  wall_time expires{};
+  friend bool operator==(const expiry_run&, const expiry_run&) = default;
+};
 
 /// A place in a log, with the encoded bytes published before it and the time of the last of those
 /// entries.
@@ -387,6 +407,7 @@ struct partition_snapshot {
   bool is_closed = false;                     ///< by `group_action::close`
   std::vector<remembered_request> requests{}; ///< the oldest first
   transactions_snapshot transactions{};
+  std::vector<expiry_run> expiries{}; ///< that some group may still need, ascending
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

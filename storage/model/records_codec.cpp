@@ -39,9 +39,21 @@ double finite(double x) {
 }
 
 failed_because why_of(std::uint8_t number) {
-  if (number < 1 || number > 6)
+  if (number < 1 || number > 7)
     throw bad_content{"reason code " + std::to_string(number) + " is not known here"};
   return static_cast<failed_because>(number);
+}
+
+overflow_mode overflow_of(std::uint8_t number) {
+  if (number > 2)
+    throw bad_content{"overflow mode " + std::to_string(number) + " is not known here"};
+  return static_cast<overflow_mode>(number);
+}
+
+std::optional<std::uint64_t> length_limit_of(std::int64_t number) {
+  if (number < 0)
+    return std::nullopt;
+  return static_cast<std::uint64_t>(number);
 }
 
 naming naming_of(std::uint8_t number) {
@@ -190,6 +202,14 @@ void put(format::Policy::Builder out, const group_policy& p) {
   if (!p.filter.empty())
     out.setFilter(text_of(p.filter));
   out.setExpiresMs(span_of(p.expires));
+  if (p.max_length)
+    out.setMaxLength(static_cast<std::int64_t>(*p.max_length));
+  if (p.max_bytes)
+    out.setMaxBytes(static_cast<std::int64_t>(*p.max_bytes));
+  out.setOverflow(static_cast<std::uint8_t>(p.overflow));
+  out.setPriorities(static_cast<std::uint8_t>(p.priorities));
+  out.setSingleActive(p.single_active);
+  out.setFailForMs(span_of(p.fail_for));
 }
 group_policy take(format::Policy::Reader in) {
   return {.lease = milliseconds_of(in.getLeaseMs()),
@@ -200,7 +220,13 @@ group_policy take(format::Policy::Reader in) {
           .jitter = finite(in.getJitter()),
           .ordered = in.getOrdered(),
           .filter = string_of(in.getFilter()),
-          .expires = milliseconds_of(in.getExpiresMs())};
+          .expires = milliseconds_of(in.getExpiresMs()),
+          .max_length = length_limit_of(in.getMaxLength()),
+          .max_bytes = length_limit_of(in.getMaxBytes()),
+          .overflow = overflow_of(in.getOverflow()),
+          .priorities = in.getPriorities(),
+          .single_active = in.getSingleActive(),
+          .fail_for = milliseconds_of(in.getFailForMs())};
 }
 
 // ---- The checkpoint -----------------------------------------------------------------------------
@@ -239,6 +265,7 @@ void put(format::AttemptsState::Builder out, const attempts_item& item) {
   out.setConsumer(text_of(a.consumer));
   out.setFirstDelivered(stamp_of(a.first_delivered));
   out.setNotBefore(stamp_of(a.not_before));
+  out.setFailingMs(span_of(a.failing_for));
 }
 attempts_item take(format::AttemptsState::Reader in) {
   return {message_offset{in.getOffset()},
@@ -248,7 +275,8 @@ attempts_item take(format::AttemptsState::Reader in) {
            .reason = string_of(in.getReason()),
            .consumer = string_of(in.getConsumer()),
            .first_delivered = time_of(in.getFirstDelivered()),
-           .not_before = time_of(in.getNotBefore())}};
+           .not_before = time_of(in.getNotBefore()),
+           .failing_for = milliseconds_of(in.getFailingMs())}};
 }
 
 void put(format::DeadLetterHeld::Builder out, const held_item& item) {
@@ -416,6 +444,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   out.setHasSums(s.has_sums);
   out.setClosed(s.is_closed);
   put_list([&](unsigned n) { return out.initRequests(n); }, s.requests);
+  put_list([&](unsigned n) { return out.initExpiries(n); }, s.expiries);
   if (s.transactions.counts.prepared.count > 0)
     put(out.initTransactions(), s.transactions);
 }
@@ -436,7 +465,8 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .has_sums = in.getHasSums(),
           .is_closed = in.getClosed(),
           .requests = take_list<remembered_request>(in.getRequests()),
-          .transactions = take(in.getTransactions())};
+          .transactions = take(in.getTransactions()),
+          .expiries = take_list<expiry_run>(in.getExpiries())};
 }
 
 template <class Schema, class T>

@@ -34,6 +34,18 @@ using producer_epoch = tagged<struct fence_tag>;      ///< grows each time a pro
 using batch_number = tagged<struct batch_number_tag>; ///< a producer's own; 0: none before it
 using consumer_id = tagged<struct consumer_id_tag>;   ///< one subscription of one process of ours
 
+/// What happens to a message that exceeds a group's length limit. Numbers are on disk and the wire.
+enum class overflow_mode : std::uint8_t {
+  refuse = 0,                ///< the producer gets `queue_full`
+  dead_letter = 1,           ///< the oldest ready messages become dead letters
+  refuse_and_dead_letter = 2 ///< as `refuse`; what AMQP publishes also becomes a dead letter
+};
+/// Given as a group's `max_length` or `max_bytes`, it removes that limit.
+inline constexpr std::uint64_t no_length_limit = INT64_MAX;
+/// The header that holds a message's priority, as a decimal number up to `priority_max`.
+inline constexpr std::string_view priority_header = "priority";
+inline constexpr std::uint32_t priority_max = 255;
+
 /// The highest-numbered batch that a partition has taken from a producer.
 struct last_batch {
   batch_number number;        ///< 0: no batch was taken
@@ -134,6 +146,8 @@ struct receipt {
 /// A topic's, group's or producer's name: 1 to 128 of `a-z A-Z 0-9 . _ -`, not beginning with a
 /// dot.
 [[nodiscard]] bool is_valid_name(std::string_view name) noexcept;
+/// How the topics of AMQP's virtual hosts begin, except for those of `/`.
+inline constexpr std::string_view vhost_topics = "waybill.vhost.";
 /// A key's partition: 64-bit FNV-1a of the key's bytes, modulo the partitions. Clients in every
 /// language use this function, so that a key keeps its partition.
 [[nodiscard]] std::uint32_t partition_of_key(std::string_view key,

@@ -44,6 +44,15 @@ result<void> groups_state::check_policy(const group_policy& p, const delivery_li
   if (p.expires < milliseconds{0} || p.expires > expires_max)
     return failure{ec::bad_argument,
                    "The policy's expiry must be between 0 (never) and ten years."};
+  if (p.fail_for < milliseconds{0} || p.fail_for > expires_max)
+    return failure{ec::bad_argument, "The policy's fail-for must be between 0 and ten years."};
+  if (p.priorities > priority_max)
+    return failure{ec::bad_argument, "The policy's highest priority is " +
+                                         std::to_string(p.priorities) +
+                                         "; it must be between 0 (none) and 255."};
+  if (p.priorities > 0 && p.ordered)
+    return failure{ec::bad_argument,
+                   "A group cannot be ordered and have priorities: turn one of the two off."};
   return {};
 }
 

@@ -141,6 +141,8 @@ std::string reason_of(const repeated_failure& each) {
     return "because they expired";
   case failed_because::filter:
     return "because the filter cannot evaluate them";
+  case failed_because::overflow:
+    return "because the group is at its length limit";
   }
   return "for an unknown reason";
 }

@@ -20,6 +20,13 @@ group_policy default_policy(const delivery_limits& limits) {
           .jitter = limits.jitter};
 }
 
+void change_limit(std::optional<std::uint64_t>& limit, std::optional<std::uint64_t> change) {
+  if (change >= no_length_limit)
+    limit.reset();
+  else if (change)
+    limit = change;
+}
+
 group_policy changed_policy(group_policy p, const policy_update& change) {
   p.lease = change.lease.value_or(p.lease);
   p.attempts_max = change.attempts_max.value_or(p.attempts_max);
@@ -30,6 +37,12 @@ group_policy changed_policy(group_policy p, const policy_update& change) {
   p.ordered = change.ordered.value_or(p.ordered);
   p.filter = change.filter.value_or(p.filter);
   p.expires = change.expires.value_or(p.expires);
+  change_limit(p.max_length, change.max_length);
+  change_limit(p.max_bytes, change.max_bytes);
+  p.overflow = change.overflow.value_or(p.overflow);
+  p.priorities = change.priorities.value_or(p.priorities);
+  p.single_active = change.single_active.value_or(p.single_active);
+  p.fail_for = change.fail_for.value_or(p.fail_for);
   return p;
 }
 

@@ -28,7 +28,8 @@ struct publish_request {
   shared_bytes body;          ///< encoded publish_body
   /// An interceptor has refused it: it is taken for a repeat alone.
   failure refused{ec::none, {}};
-  bool is_prepared = false; ///< each message waits for a decision; the body names the owner
+  bool is_prepared = false;  ///< each message waits for a decision; the body names the owner
+  bool is_divisible = false; ///< the AMQP gateway sends it, and can leave messages out
 };
 struct publish_outcome {
   std::uint64_t question = 0;
@@ -38,6 +39,9 @@ struct publish_outcome {
   bool repeated = false;
   bool elsewhere = false;     ///< said by the session: the leader is on another node than itself
   std::uint32_t messages = 0; ///< said by the session: how many the committed batch holds
+  /// The positions of the messages beyond a length limit, ascending. With `queue_full` the others
+  /// would fit; in a committed batch these become dead letters.
+  std::vector<std::uint32_t> excess{};
 };
 
 struct opened_here {
@@ -57,6 +61,7 @@ struct join_request {
   std::string filter{};
   milliseconds expires{};     ///< of a new group; 0: never
   bool starts_at_end = false; ///< a new group starts at the first undecided message, or the end
+  std::int32_t priority = 0;  ///< it gets messages only while no higher consumer has room
 };
 struct join_result {
   milliseconds lease{};
@@ -127,6 +132,9 @@ struct close_wish {
   std::optional<milliseconds> if_unused_for{};
   bool if_no_letters = false; ///< no group holds a dead letter
   bool if_one_group = false;  ///< a second group counts as use
+  /// For `if_empty`: messages do not count that consumers hold whose names begin with this.
+  std::string own_consumers{};
+  std::uint64_t own_letters = 0; ///< with `own_consumers`: so many dead letters do not count either
 };
 enum class close_verdict : std::uint8_t { closed, not_empty, in_use };
 struct close_result {
@@ -168,6 +176,11 @@ struct policy_update {
   /// `filter` and `expires` apply only to a new group. An existing group with another filter is
   /// refused, as at a join.
   bool keep_filter = false;
+  std::optional<std::uint64_t> max_length{}, max_bytes{}; ///< `no_length_limit`: none
+  std::optional<overflow_mode> overflow{};
+  std::optional<std::uint32_t> priorities{}; ///< 0: none
+  std::optional<bool> single_active{};
+  std::optional<milliseconds> fail_for{}; ///< 0: none
 };
 
 /// Where a group goes on reading.

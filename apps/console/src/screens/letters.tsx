@@ -39,6 +39,7 @@ const whys: Record<Reason["why"], string> = {
   "leader-changed": "leader changed",
   expired: "message expired",
   filter: "filter could not be evaluated",
+  overflow: "length limit exceeded",
 };
 
 const toggled = (all: string[], one: string) =>
