@@ -14,12 +14,14 @@ add_library(waybill_rules STATIC
   rules/delivery/delivery_policy.cpp rules/delivery/diagnosis.cpp rules/delivery/dispatch.cpp
   rules/delivery/dispatch_begin.cpp rules/delivery/dispatch_deliver.cpp rules/delivery/dispatch_ordered.cpp
   rules/delivery/dispatch_silence.cpp rules/delivery/dispatch_times.cpp
+  rules/delivery/dispatch_priorities.cpp rules/delivery/dispatch_turns.cpp rules/filter/message_priority.cpp
   rules/delivery/dispatch_view.cpp rules/delivery/gathering.cpp rules/delivery/group.cpp
   rules/delivery/groups_state.cpp rules/delivery/groups_view.cpp rules/delivery/key_order.cpp
   rules/delivery/offset_ranges.cpp rules/delivery/offset_set.cpp
   rules/delivery/producers.cpp rules/delivery/redriven_batch.cpp rules/delivery/request_keys.cpp
   rules/delivery/publish_lane.cpp rules/delivery/retention.cpp
   rules/delivery/transfers.cpp rules/delivery/transaction_table.cpp rules/delivery/dispatch_filter.cpp
+  rules/delivery/dispatch_limits.cpp rules/delivery/deliveries_limits.cpp rules/serving/length_limits.cpp
   rules/replication/adoption.cpp rules/replication/can_stop.cpp rules/replication/claimant.cpp
   rules/replication/cluster_view.cpp rules/replication/commit_wait.cpp
   rules/replication/copy_keeper.cpp rules/replication/election.cpp rules/replication/follower.cpp
@@ -46,7 +48,8 @@ target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_ru
 add_library(waybill_amqp_rules STATIC
   rules/amqp/arguments.cpp rules/amqp/confirm_window.cpp rules/amqp/deaths.cpp rules/amqp/envelope.cpp
   rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
-  rules/amqp/names.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
+  rules/amqp/memory_frames.cpp rules/amqp/memory_queue_state.cpp
+  rules/amqp/names.cpp rules/amqp/policies.cpp rules/amqp/streams.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
   rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
 
@@ -84,7 +87,7 @@ add_library(waybill_actors STATIC
   node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_outcomes.cpp
   node/browse_reader.cpp
   node/extension_supervisor.cpp node/link_supervisor.cpp node/lost_lists.cpp node/lost_survey.cpp
-  node/node_link.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
+  node/node_link.cpp node/peer_relay.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
   node/story_reader.cpp node/disk_monitor.cpp node/filling_writer.cpp
   session/admin_session.cpp session/consumer_session.cpp session/producer_session.cpp
   session/session_supervisor.cpp session/transaction_calls.cpp
@@ -134,7 +137,7 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines)|transaction_alarms)[.]"
   HOT sessions "^session/((consumer|producer)_session|transaction_calls)"
   HOT storage "^node/storage_|^partition/replica_follower"
-  HOT links "^crossing|^links/(far_actors|link)|^node/node_link"
+  HOT links "^crossing|^links/(far_actors|link)|^node/(node_link|peer_relay)"
   COLD coordination "^coordination/"
   COLD topics "^partition/supervising/(adoption|move|topic)_"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"

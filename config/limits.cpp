@@ -233,6 +233,10 @@ void add_delivery_kinds(keys& to) {
       "delivery.filter-ahead-max", "messages", {1, 1'000'000},
       "How many matching messages a group's filter finds ahead of its consumers, per partition.",
       "Later messages are examined when consumers have taken some; nothing is refused.", none));
+  to.push_back(count<g, &m::ranked_max>(
+      "delivery.priority-ahead-max", "messages", {1, 100'000'000},
+      "How many waiting messages a group with priorities sorts, per partition.",
+      "Later messages are sorted when consumers have taken some; nothing is refused.", none));
   to.push_back(count<g, &m::undecided_max>(
       "delivery.undecided-max", "messages", {1, 100'000},
       "Maximum prepared messages without a decision per partition.",

@@ -83,6 +83,7 @@ struct delivery_limits {
   std::uint64_t undecided_max = 10'000;    ///< prepared messages without a decision, per partition
   std::uint64_t rolled_back_ranges_max = 100'000; ///< per partition; beyond: prepares are refused
   milliseconds undecided_alarm_after{300'000};    ///< 0: never
+  std::uint64_t ranked_max = 1'000'000;           ///< sorted by priority, per group and partition
 };
 
 struct producer_limits {
@@ -131,9 +132,14 @@ struct amqp_limits {
   milliseconds heartbeat{60'000};     ///< offered to clients, in whole seconds; 0: none
   std::uint64_t exchanges_max = 10'000;
   std::uint64_t bindings_max = 100'000;
-  milliseconds confirm_timeout{30'000};     ///< of a publish, or of another call to a queue
-  milliseconds consumer_timeout{1'800'000}; ///< from a delivery to its acknowledgement
+  milliseconds confirm_timeout{30'000};         ///< of a publish, or of another call to a queue
+  milliseconds consumer_timeout{1'800'000};     ///< from a delivery to its acknowledgement
+  milliseconds fail_for{3'600'000};             ///< of a queue without `x-delivery-limit`
+  std::uint64_t exclusive_bytes_max = 1u << 30; ///< of the queues in one node's memory
 };
+
+/// Of a cluster.
+inline constexpr std::size_t amqp_vhosts_max = 1'000, amqp_policies_max = 1'000;
 
 struct memory_limits {
   /// Of all caches and buffers together (config/memory_plan.hpp); 0: half of what the process may

@@ -7,6 +7,8 @@
 #include "storage/model/records_codec.hpp"
 
 #include <algorithm>
+#include <tuple>
+#include <utility>
 
 namespace waybill {
 
@@ -137,22 +139,32 @@ std::optional<delivery_pump::whole_message> delivery_pump::message_at(message_of
 std::map<consumer_id, chunks> delivery_pump::pack(const std::vector<delivery_order>& orders,
                                                   epoch_list epochs) {
   // Per entry and consumer: a compressed one is taken apart for all of them in turn.
-  std::map<std::pair<message_offset, consumer_id>, std::vector<const delivery_order*>> together;
+  // A consumer's offsets ascend, except where a lower priority begins: that starts a new run.
+  struct ascending_run {
+    std::size_t number = 0;
+    message_offset last{};
+  };
+  using chunk_key = std::tuple<std::size_t, message_offset, consumer_id>;
+  std::map<chunk_key, std::vector<const delivery_order*>> together;
+  std::map<consumer_id, ascending_run> runs;
   std::map<message_offset, cached_entry_ptr> sources;
   cached_entry_ptr source;
   for (const auto& order : orders) {
-    if (!source || !holds(*source, order.offset))
+    if (!source || !holds(*source, order.offset)) {
       source = find(order.offset);
-    WAYBILL_ASSERT(source);
+      WAYBILL_ASSERT(source);
+      sources[source->content.first_offset] = source;
+    }
     const auto first = source->content.first_offset;
-    sources[first] = source;
-    together[{first, order.consumer}].push_back(&order);
+    auto& run = runs[order.consumer];
+    if (std::exchange(run.last, order.offset) > order.offset)
+      ++run.number;
+    together[{run.number, first, order.consumer}].push_back(&order);
   }
   std::map<consumer_id, chunks> result;
-  for (auto& [key, some] : together) {
-    std::ranges::sort(some, {}, &delivery_order::offset);
-    const auto& from = *sources.at(key.first);
-    result[key.second].emplace_back(make_chunk(from, some)).origin =
+  for (const auto& [key, some] : together) {
+    const auto& from = *sources.at(std::get<message_offset>(key));
+    result[std::get<consumer_id>(key)].emplace_back(make_chunk(from, some)).origin =
         origin_of(from.content, epochs);
   }
   return result;

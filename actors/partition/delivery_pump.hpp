@@ -45,7 +45,8 @@ public:
   };
   [[nodiscard]] std::optional<whole_message> message_at(message_offset offset,
                                                         epoch_list epochs = {});
-  /// What goes to whom. @pre `size_of` answered for each of them since the last `let_go`
+  /// What goes to whom, in the order given. @pre `size_of` answered for each of them since the last
+  /// `let_go`
   [[nodiscard]] std::map<consumer_id, chunks> pack(const std::vector<delivery_order>& orders,
                                                    epoch_list epochs = {});
 

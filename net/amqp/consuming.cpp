@@ -4,6 +4,8 @@
 #include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/deaths.hpp"
 #include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/streams.hpp"
+#include "net/amqp/stream_reading.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::amqp {
@@ -29,9 +31,10 @@ std::optional<bool> wants_place(const basic_consume& what) {
 // ---- Consumers ----------------------------------------------------------------------------------
 
 /// Each consumer may have all of a shared prefetch. What is beyond it waits in the subscription.
-std::uint32_t consuming::credit() const {
-  return prefetch_ == 0 || shared_prefetch_ == 0 ? std::max(prefetch_, shared_prefetch_)
-                                                 : std::min(prefetch_, shared_prefetch_);
+std::uint32_t consuming::credit(const subscription& of) const {
+  const auto own = of.own_prefetch;
+  return own == 0 || shared_prefetch_ == 0 ? std::max(own, shared_prefetch_)
+                                           : std::min(own, shared_prefetch_);
 }
 
 void consuming::add(const subscription_ptr& made) {
@@ -55,16 +58,30 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   std::string filter;
   if (auto refused = read_filter(what.arguments, "a consumer", filter))
     co_return refused;
+  std::int32_t priority = 0;
+  if (auto refused = read_consumer_priority(what.arguments, priority))
+    co_return refused;
+  if (!scope_.all.sessions.node().is_finalized())
+    priority = 0; // as in the previous release, which a leader may still run
+  const auto placed = co_await position_consumer(scope_, what, queue, prefetch_, filter);
+  if (placed.why)
+    co_return placed.why;
+  queue = placed.queue;
   const auto made = std::make_shared<subscription>(
       scope_, news_,
-      subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place, filter});
+      subscription_terms{queue, tag, what.no_ack, what.exclusive, *with_place, filter, priority});
   const bool is_full = !scope_.client.has_room();
   if (is_full)
     made->throttle();
-  auto why = co_await made->open(credit());
-  if (why)
+  made->own_prefetch = prefetch_;
+  auto why = co_await made->open(credit(*made));
+  if (why) {
+    release_position(scope_.all.sessions, *queue);
     co_return why;
-  const auto noted = co_await scope_.all.at_home(scope_.all.queues.note_consumer(queue));
+  }
+  result<void> noted;
+  if (queue->auto_delete && !queue->in_memory)
+    noted = co_await scope_.all.at_home(scope_.all.queues.note_consumer(queue));
   if (!noted) {
     made->close(leaving::closed);
     co_return refusal_of(noted.error());
@@ -97,8 +114,7 @@ queue_ptr consuming::cancel(std::string_view tag) {
   return gone->terms().queue;
 }
 
-/// The present consumers follow too. Celery raises the prefetch for each task that waits for its
-/// time, and would stand still otherwise.
+/// A consumer keeps the prefetch that it began with. The shared one holds for all at once.
 verdict consuming::set_prefetch(const basic_qos& what) {
   if (what.prefetch_bytes != 0)
     return refusal{reply::not_implemented,
@@ -106,8 +122,11 @@ verdict consuming::set_prefetch(const basic_qos& what) {
   auto& changed = what.global ? shared_prefetch_ : prefetch_;
   if (std::exchange(changed, what.prefetch_count) == what.prefetch_count)
     return std::nullopt; // libraries repeat it before each consumer
-  for (const auto& [tag, each] : consumers_)
-    each->set_prefetch(credit());
+  for (const auto& [tag, each] : consumers_) {
+    if (scope_.client.prefetch_is_retroactive)
+      each->own_prefetch = prefetch_;
+    each->set_prefetch(credit(*each));
+  }
   scope_.flush_soon();
   return std::nullopt;
 }
@@ -155,6 +174,9 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
     const opened_message message{stored, from->terms().queue->topic, which.what.attempt,
                                  place ? &*place : nullptr};
     content what{message.properties, message.body};
+    std::string with_offset;
+    if (from->terms().queue->terms.is_stream)
+      what.properties = with_offset = with_stream_offset(what.properties, which.what.offset);
     std::optional<std::string> shorter;
     if (!what.fits(client.frame_max))
       shorter = without_own_headers(what.properties, properties_bytes_max(client.frame_max));
@@ -191,7 +213,7 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
 /// The prefetch is kept here too: tags whose leases ended with a leader still count for the client.
 bool consuming::may_deliver(const subscription& from) const {
   return from.has_waiting() && !from.is_paused() &&
-         (from.terms().no_ack || prefetch_ == 0 || from.out() < prefetch_);
+         (from.terms().no_ack || from.own_prefetch == 0 || from.out() < from.own_prefetch);
 }
 
 void consuming::line_up(const subscription& which) {
@@ -210,7 +232,7 @@ consuming::subscription_ptr consuming::next_in_line() {
     auto first = find(line_.front());
     if (!first || !may_deliver(*first))
       lined_up_.erase(line_.front());
-    else if (has_shared_room || first->terms().no_ack)
+    else if (has_shared_room || first->terms().queue->name == scope_.reply_to)
       return first;
     else
       parked_.push_back(line_.front());
@@ -360,6 +382,16 @@ void consuming::tick(milliseconds now) {
 
 // ---- basic.get ----------------------------------------------------------------------------------
 
+/// The session ends with its queue or its grant, so neither needs the coordinator's word.
+queue_ptr consuming::queue_of_getter(const std::string& name) const {
+  const auto found = getters_.find(name);
+  if (found == getters_.end() || !found->second.first->is_open())
+    return nullptr;
+  auto queue = scope_.all.view()->find_queue(scope_.client.vhost, name);
+  const bool is_same = queue && queue->id == found->second.first->terms().queue->id;
+  return is_same && queue->stage == queue_stage::ready ? queue : nullptr;
+}
+
 task<verdict> consuming::open_getter(queue_ptr queue) {
   const auto found = getters_.find(queue->name);
   if (found != getters_.end() && found->second.first->is_open() &&
@@ -374,6 +406,9 @@ task<verdict> consuming::open_getter(queue_ptr queue) {
 }
 
 task<verdict> consuming::get(basic_get what, queue_ptr queue) {
+  if (queue->terms.is_stream)
+    co_return refusal{reply::not_implemented,
+                      "basic.get not supported by stream queues " + named(*queue)};
   auto& sessions = scope_.all.sessions;
   while (!scope_.client.has_room())
     co_await scope_.client.room.next();
@@ -419,7 +454,9 @@ consuming::settlement consuming::meaning_of(const basic_settle& what) const {
 
 void consuming::carry_out(const unacked& what, const settlement& as) {
   out_of_consumers_ -= what.from->terms().tag.empty() ? 0 : 1;
-  what.from->settle(what.which, as.how, as.reason);
+  // A stream keeps its messages, so a rejection only frees the consumer's prefetch.
+  const bool is_of_stream = what.from->terms().queue->terms.is_stream;
+  what.from->settle(what.which, is_of_stream ? settle_kind::ack : as.how, as.reason);
 }
 
 verdict consuming::settle(const basic_settle& what) {

@@ -2,6 +2,7 @@
 #include "net/amqp/declaring.hpp"
 
 #include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::amqp {
@@ -17,22 +18,25 @@ std::uint32_t shown_count(std::uint64_t count) {
 
 /// Dead letters keep their routing key unless the queue names one. Through the default exchange and
 /// `waybill.topics` they could then reach anything.
-need need_for_letters(const queue_terms& terms) {
-  const auto& exchange = *terms.dead_letter_exchange;
-  const auto& key = terms.dead_letter_routing_key;
+need need_for_letters(const queue_record& queue) {
+  const auto& exchange = *queue.terms.dead_letter_exchange;
+  const auto& key = queue.terms.dead_letter_routing_key;
   if (!exchange.empty() && exchange != topics_exchange)
-    return need_of(need::kind::publish, exchange);
+    return {need::kind::publish, topic_of(queue.vhost, exchange)};
+  if (!key && queue.vhost != default_vhost)
+    return {need::kind::publish, plain_topic_of(queue.vhost, "*")};
   if (!key)
     return {need::kind::publish, exchange.empty() ? "*" : "waybill.*"};
-  return {need::kind::publish, exchange.empty() ? topic_of(*key) : *key};
+  return {need::kind::publish,
+          exchange.empty() ? topic_of(queue.vhost, *key) : plain_topic_of(queue.vhost, *key)};
 }
 
 /// A group has none of a queue's terms. Passing over them would break what their owner relies on.
 verdict objection_to_group(const queue_record& wish) {
-  if (!difference({.name = wish.name, .durable = wish.durable}, wish))
+  if (!difference({.name = wish.name, .durable = wish.durable, .vhost = wish.vhost}, wish))
     return std::nullopt;
   return refusal{reply::precondition_failed,
-                 named("queue", wish.name) + " is a group of a topic: declare it without " +
+                 named(wish) + " is a group of a topic: declare it without " +
                      "arguments, exclusive and auto-delete, or choose another name"};
 }
 
@@ -40,19 +44,39 @@ verdict objection_to_group(const queue_record& wish) {
 
 // ---- Finding ------------------------------------------------------------------------------------
 
+task<std::optional<result<queue_ptr>>> declaring::find_in_memory(std::string name) {
+  using answer = result<queue_ptr>;
+  auto& memory = all_.queues.memory();
+  const auto listed = all_.view()->find_queue(client_.vhost, name);
+  if (listed && listed->in_memory && listed->owner == client_.owner && memory.find(*listed))
+    co_return answer{listed};
+  const auto located = listed ? nullptr : memory.locate(client_.vhost, name);
+  if (!located)
+    co_return std::nullopt;
+  const auto exists = co_await all_.out.exists(located);
+  if (!exists)
+    co_return answer{exists.error()};
+  co_return answer{*exists ? located : nullptr};
+}
+
 task<found_queue> declaring::find(std::string_view name, need::kind to) {
   const std::string meant{name.empty() ? scope_.last_queue : name};
   if (meant.empty())
     co_return found_queue{nullptr, refusal{reply::not_found, "no previously declared queue"}};
-  const auto known = co_await all_.catch_up();
-  const auto found = co_await all_.at_home(all_.queues.find(meant));
+  auto known = freshness::fresh;
+  auto looked_up = co_await find_in_memory(meant);
+  if (!looked_up) {
+    known = co_await all_.catch_up();
+    looked_up = co_await all_.at_home(all_.queues.find(scope_.client.vhost, meant));
+  }
+  const auto& found = *looked_up;
   if (!found)
     co_return found_queue{nullptr, refusal_of(found.error())};
   const auto queue = *found;
   const auto needed = queue ? need{to, queue->topic, queue->group} : need_of(to, meant);
   auto why = co_await client_.permit(needed);
   if (!why && !queue)
-    why = missing(named("queue", meant), known);
+    why = missing(named("queue", meant, scope_.client.vhost), known);
   if (!why && queue->owner && queue->owner != scope_.client.owner)
     why = locked(*queue);
   co_return found_queue{why ? nullptr : queue, why};
@@ -60,16 +84,50 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
 
 // ---- Declaring ----------------------------------------------------------------------------------
 
+/// Dead letters, and the counting of attempts that leads to them, need a topic.
+bool declaring::belongs_in_memory(queue_record wish) const {
+  if (!wish.owner || !all_.settings.exclusive_in_memory || !all_.sessions.node().is_finalized())
+    return false;
+  wish.policy = all_.view()->policy_for(wish);
+  if (wish.policy && read_terms(wish))
+    return false;
+  const auto& terms = wish.terms;
+  return !terms.dead_letter_exchange && !terms.fail_for && terms.retry_delay.count() == 0 &&
+         !(all_.settings.keep_expired && terms.message_ttl);
+}
+
+void declaring::generate_name(queue_record& wish, std::string_view prefix,
+                              std::string_view suffix) const {
+  const auto letters = tls::random_text(drawn_letters);
+  wish.name = std::string{prefix}.append(letters).append(suffix);
+  // A policy for all queues does not make replies durable.
+  wish.in_memory = belongs_in_memory(
+      prefix == reply_prefix ? queue_record{.owner = wish.owner, .vhost = {}} : wish);
+  if (const auto tag = node_tag(client_.owner.node); wish.in_memory)
+    wish.name.replace(prefix.size(), tag.size(), tag);
+}
+
 task<found_queue> declaring::create(queue_record wish) {
   auto why = co_await client_.permit(need_of(need::kind::manage, wish.name));
   if (why && wish.name.starts_with("amq."))
     why->words =
         "the node generates this queue's name, so this user needs `manage` and `consume` on '" +
-        std::string{wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-"} + "*'";
+        plain_topic_of(wish.vhost, wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-") +
+        "*'";
+  if (!why && wish.terms.is_stream && !all_.sessions.node().is_finalized())
+    why = refusal{reply::precondition_failed, needs_finalize("a stream").detail};
+  if (!why && (wish.terms.priorities > 0 || wish.terms.single_active) &&
+      !all_.sessions.node().is_finalized())
+    why = refusal{reply::precondition_failed,
+                  needs_finalize("a queue with priorities or a single active consumer").detail};
   if (!why && wish.terms.dead_letter_exchange)
-    why = co_await client_.permit(need_for_letters(wish.terms));
+    why = co_await client_.permit(need_for_letters(wish));
   if (why)
     co_return found_queue{nullptr, why};
+  if (wish.in_memory && wish.name.starts_with(reply_prefix)) { // its consumer opens it
+    wish.topic = topic_of(wish.vhost, wish.name);
+    co_return found_queue{std::make_shared<const queue_record>(std::move(wish)), {}};
+  }
   if (wish.owner)
     scope_.client.exclusive_queues.insert(wish.name); // first, for the connection may end meanwhile
   const auto maker = client_.topic_maker();
@@ -83,7 +141,7 @@ task<verdict> declaring::join(queue_ptr group, std::string arguments) {
   auto why = co_await client_.permit(needed);
   std::string filter;
   if (!why)
-    why = read_filter(arguments, named("queue", group->name), filter);
+    why = read_filter(arguments, named(*group), filter);
   if (why)
     co_return why;
   policy_update change;
@@ -100,7 +158,7 @@ task<verdict> declaring::permit_declaring(std::string name) {
   if (client_.user().may(need_of(need::kind::know, name)))
     co_return std::nullopt;
   co_await all_.catch_up();
-  const auto found = co_await all_.at_home(all_.queues.find(name));
+  const auto found = co_await all_.at_home(all_.queues.find(scope_.client.vhost, name));
   if (found && *found && !(*found)->is_declared())
     enough = {need::kind::consume, (*found)->topic, (*found)->group};
   const need least{need::kind::know, enough.topic, enough.group};
@@ -156,7 +214,8 @@ task<verdict> declaring::serve(queue_declare what) {
   queue_record wish{.name = std::string{what.name},
                     .durable = what.durable && !what.exclusive,
                     .auto_delete = what.auto_delete,
-                    .arguments = std::string{what.arguments}};
+                    .arguments = std::string{what.arguments},
+                    .vhost = client_.vhost};
   if (what.exclusive)
     wish.owner = scope_.client.owner;
   if (auto why = what.passive ? verdict{} : read_terms(wish))
@@ -167,9 +226,10 @@ task<verdict> declaring::serve(queue_declare what) {
     if (what.passive) {
       found = co_await find(what.name, need::kind::know);
     } else if (what.name.empty()) {
-      wish.name = "amq.gen-" + tls::random_text(drawn_letters);
+      generate_name(wish, generated_prefix, {});
       found = co_await create(wish);
     } else {
+      wish.in_memory = belongs_in_memory(wish);
       found = co_await find_or_create(wish);
     }
     if (found.why)
@@ -196,12 +256,12 @@ task<found_queue> declaring::make_reply_queue(basic_consume what) {
     co_return found_queue{nullptr, refusal{reply::precondition_failed,
                                            what.no_ack ? "reply consumer already set"
                                                        : "reply consumer cannot acknowledge"}};
-  // The name has the shape of RabbitMQ's, which some clients look for.
-  const queue_record wish{.name = std::string{reply_queue} + ".q." +
-                                  tls::random_text(drawn_letters) + "==",
-                          .durable = false,
-                          .auto_delete = true,
-                          .owner = scope_.client.owner};
+  queue_record wish{.name = {},
+                    .durable = false,
+                    .auto_delete = true,
+                    .owner = scope_.client.owner,
+                    .vhost = client_.vhost};
+  generate_name(wish, reply_prefix, "==");
   auto made = co_await create(wish);
   if (!made.why)
     made.why = co_await client_.permit(need_of(need::kind::consume, wish.name));
@@ -213,18 +273,14 @@ task<found_queue> declaring::make_reply_queue(basic_consume what) {
 // ---- Purging and deleting -----------------------------------------------------------------------
 
 /// The end of each partition is fixed first. So a purge that is repeated takes nothing newer.
-task<verdict> declaring::serve(queue_purge what) {
-  const auto found = co_await find(what.name, need::kind::manage);
-  if (found.why)
-    co_return found.why;
-  purge_topic_call purge{found.queue->topic, 0, {found.queue->group, {}, false}};
-  std::uint64_t purged = 0;
+task<verdict> declaring::purge_topic(queue_ptr queue, std::uint64_t& purged) {
+  purge_topic_call purge{queue->topic, 0, {queue->group, {}, false}};
   for (;;) {
     const bool only_looks = purge.wish.only_look = !purge.wish.only_look;
     if (only_looks)
       purge.wish.before = message_offset{UINT64_MAX};
     const admin_call call = purge;
-    const auto told = co_await all_.at_home(all_.queues.ask(found.queue, call));
+    const auto told = co_await all_.at_home(all_.queues.ask(queue, call));
     const auto* const why = failure_in(told);
     if (why && (why->code == ec::unknown_partition || why->code == ec::unknown_group))
       break;
@@ -236,6 +292,24 @@ task<verdict> declaring::serve(queue_purge what) {
       purged += result.groups.front().messages;
     purge.partition += only_looks ? 0 : 1;
   }
+  co_return std::nullopt;
+}
+
+task<verdict> declaring::serve(queue_purge what) {
+  const auto found = co_await find(what.name, need::kind::manage);
+  if (found.why)
+    co_return found.why;
+  if (found.queue->terms.is_stream)
+    co_return refusal{reply::not_implemented,
+                      "queue.purge not supported by stream queues " + named(*found.queue)};
+  std::uint64_t purged = 0;
+  if (!found.queue->in_memory) {
+    auto why = co_await purge_topic(found.queue, purged);
+    if (why)
+      co_return why;
+  } else if (const auto held = all_.queues.memory().find(*found.queue)) {
+    purged = held->purge();
+  }
   client_.note("queue purge " + escaped(found.queue->name), {});
   if (!what.no_wait)
     scope_.write(id::queue_purge_ok).u32(shown_count(purged));
@@ -245,7 +319,7 @@ task<verdict> declaring::serve(queue_purge what) {
 /// Other groups may need a topic, so no leader can close it for one of them. Such a group is
 /// deleted without conditions or not at all.
 task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
-  const auto whose = named("queue", queue->name);
+  const auto whose = named(*queue);
   if (!queue->is_declared() && (what.if_empty || what.if_unused))
     co_return refusal{reply::precondition_failed,
                       whose + " is a group of a topic: delete it without if-empty and if-unused"};
@@ -258,7 +332,11 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
   close_wish wish{.if_empty = what.if_empty, .if_no_letters = what.if_empty};
   if (what.if_unused)
     wish.if_unused_for = milliseconds{0};
-  const auto removed = co_await all_.at_home(all_.queues.remove(queue, wish));
+  if (what.if_empty)
+    wish.own_consumers = consumer_prefix_of(scope_.client.socket->address());
+  auto removal =
+      what.if_empty ? all_.queues.remove_if_empty(queue, wish) : all_.queues.remove(queue, wish);
+  const auto removed = co_await all_.at_home(std::move(removal));
   if (!removed)
     co_return refusal_of(removed.error());
   if (*removed != close_verdict::closed)

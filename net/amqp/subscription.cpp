@@ -1,6 +1,7 @@
 // A consumer session's calls and news.
 #include "net/amqp/subscription.hpp"
 
+#include "net/amqp/stream_reading.hpp"
 #include "storage/model/assert.hpp"
 
 namespace waybill::amqp {
@@ -28,7 +29,7 @@ void subscription::note_news() {
 // ---- Opening ------------------------------------------------------------------------------------
 
 std::string subscription::consumer_name() const {
-  const auto name = "amqp " + scope_.client.socket->address() + " " +
+  const auto name = consumer_prefix_of(scope_.client.socket->address()) +
                     (terms_.tag.empty() ? "basic.get" : escaped(terms_.tag));
   return name.substr(0, consumer_name_bytes);
 }
@@ -37,7 +38,8 @@ pending<result<frontend::subscription_info>> subscription::subscribe() {
   const auto asked = wanted();
   granted_ = is_paused_ ? credit{} : asked;
   pending<result<frontend::subscription_info>> answer{bridge_.on()};
-  source_ = scope_.client.user().subscribe(
+  source_ = open_source(
+      scope_.client, terms_.queue,
       {id_,
        terms_.queue->topic,
        terms_.queue->group,
@@ -48,7 +50,8 @@ pending<result<frontend::subscription_info>> subscription::subscribe() {
        is_paused_,
        terms_.exclusive,
        0,
-       {terms_.filter}},
+       {terms_.filter, terms_.queue->terms.is_stream ? stream_group_expires : milliseconds{0},
+        false, terms_.priority}},
       {bridge_.timeout(), scope_.client.deliveries, prefetch_}, *this,
       [this, answer](const result<frontend::subscription_info>& opened) {
         if (opened) // before the first delivery
@@ -59,7 +62,7 @@ pending<result<frontend::subscription_info>> subscription::subscribe() {
 }
 
 task<verdict> subscription::open(std::uint32_t prefetch) {
-  const auto whose = named("queue", terms_.queue->name);
+  const auto whose = named(*terms_.queue);
   const need needed{need::kind::consume, terms_.queue->topic, terms_.queue->group};
   prefetch_ = prefetch;
   for (const auto until = bridge_.deadline();;) {
@@ -156,20 +159,23 @@ void subscription::settle(const held_delivery& which, settle_kind how, std::stri
 
 // ---- Calls to the session -----------------------------------------------------------------------
 
-frontend::callback<result<void>> subscription::counted_call() {
-  return [alive = scope_.alive, round = scope_.unanswered.begin()](const result<void>& outcome) {
-    if (!*alive)
-      return;
-    if (!outcome)
-      (*alive)->incomplete = {ec::lease_lost,
-                              "a message's lease had expired, so it will be redelivered"};
-    (*alive)->unanswered.end(round);
-  };
+frontend::callback<result<void>> subscription::counted_call(open_calls channel_scope::*among) {
+  return
+      [alive = scope_.alive, among, round = (scope_.*among).begin()](const result<void>& outcome) {
+        if (!*alive)
+          return;
+        if (!outcome)
+          (*alive)->incomplete = {ec::lease_lost,
+                                  "a message's lease had expired, so it will be redelivered"};
+        ((*alive)->*among).end(round);
+      };
 }
 
 void subscription::send(std::uint32_t partition, settle_request request) {
+  const auto among =
+      request.kind == settle_kind::ack ? &channel_scope::acks : &channel_scope::unanswered;
   source_->settle(partition, std::move(request),
-                  [then = counted_call()](const result<settle_outcome>& outcome) {
+                  [then = counted_call(among)](const result<settle_outcome>& outcome) {
                     const bool is_settled =
                         outcome && outcome->why.code == ec::none && outcome->lost.empty();
                     then(is_settled ? result<void>{} : failure{ec::lease_lost, {}});
@@ -298,6 +304,7 @@ void subscription::close(leaving how) {
   wants_credit_ = false;
   flush();
   source_->close(how, how == leaving::closed ? counted_call() : nullptr);
+  release_position(bridge_, *terms_.queue);
   gathered_.clear();
   note_news();
 }

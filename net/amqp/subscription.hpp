@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/rules/delivery/offset_set.hpp"
-#include "net/amqp/scope.hpp"
+#include "net/amqp/message_source.hpp"
 
 namespace waybill::amqp {
 
@@ -13,6 +13,7 @@ struct subscription_terms {
   bool no_ack = false, exclusive = false;
   bool with_place = false; ///< deliveries say where their message stood first, for an inbox
   std::string filter{};    ///< empty: the group's
+  std::int32_t priority = 0;
 };
 
 /// A message that the subscription holds.
@@ -54,6 +55,8 @@ public:
 
   // ---- Credit. The channel can wait for each call that changes a group.
   void set_prefetch(std::uint32_t prefetch);
+  /// The consumer's own bound, without the channel's shared one; 0: none.
+  std::uint32_t own_prefetch = 0;
   /// Nothing more comes; what comes all the same is given back.
   void pause();
   /// The leaders send nothing more; what they have sent still goes to the client.
@@ -87,7 +90,8 @@ private:
   [[nodiscard]] pending<result<frontend::subscription_info>> subscribe();
   [[nodiscard]] std::string consumer_name() const;
   /// Counts a call for the channel, until the result is called with its outcome.
-  [[nodiscard]] frontend::callback<result<void>> counted_call();
+  [[nodiscard]] frontend::callback<result<void>>
+  counted_call(open_calls channel_scope::*among = &channel_scope::unanswered);
   [[nodiscard]] credit wanted() const;
   void grant(credit next);
   void send(std::uint32_t partition, settle_request request);
@@ -100,7 +104,7 @@ private:
   bridge& bridge_;
   const subscription_terms terms_;
   const subscription_id id_;
-  std::unique_ptr<frontend::subscription> source_; ///< null before `open`
+  std::unique_ptr<message_source> source_; ///< null before `open`
   std::optional<failure> ended_;
   std::map<std::pair<std::uint32_t, settle_kind>, offset_set> gathered_; ///< by partition
   std::set<std::uint32_t> partitions_;                                   ///< that may have leases

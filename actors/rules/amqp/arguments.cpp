@@ -2,6 +2,9 @@
 #include "actors/rules/amqp/arguments.hpp"
 
 #include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/matching.hpp"
+#include "actors/rules/amqp/policies.hpp"
+#include "actors/rules/amqp/streams.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,13 +19,27 @@ constexpr std::int64_t replicas_most = 100;
 constexpr int hashes_max = 8; ///< each multiplies the work of routing, on the loop of all clients
 constexpr std::int64_t retry_delay_ms_max = 3'600'000;
 
-constexpr std::array<std::string_view, 4> type_names{"direct", "fanout", "topic", "headers"};
-/// A queue that ignored one of these would break what its owner relies on.
-constexpr std::array<std::string_view, 4> missing_arguments{
-    "x-max-length", "x-max-length-bytes", "x-max-priority", "x-single-active-consumer"};
-constexpr std::array<std::string_view, 7> compared_arguments{
-    "x-message-ttl",    "x-expires",          "x-dead-letter-exchange", "x-dead-letter-routing-key",
-    "x-delivery-limit", "x-consumer-timeout", "x-waybill-delay"};
+constexpr std::array<std::string_view, 5> type_names{"direct", "fanout", "topic", "headers",
+                                                     "x-consistent-hash"};
+constexpr std::array<std::string_view, 11> not_for_streams{"x-message-ttl",
+                                                           "x-expires",
+                                                           "x-dead-letter-exchange",
+                                                           "x-dead-letter-routing-key",
+                                                           "x-delivery-limit",
+                                                           "x-max-length",
+                                                           "x-overflow",
+                                                           "x-max-priority",
+                                                           "x-single-active-consumer",
+                                                           "x-waybill-delay",
+                                                           "x-waybill-fail-for"};
+constexpr std::array<std::string_view, 13> compared_arguments{
+    "x-message-ttl",           "x-expires",
+    "x-dead-letter-exchange",  "x-dead-letter-routing-key",
+    "x-delivery-limit",        "x-consumer-timeout",
+    "x-waybill-delay",         "x-max-length",
+    "x-max-length-bytes",      "x-overflow",
+    "x-waybill-fail-for",      "x-max-priority",
+    "x-single-active-consumer"};
 
 /// Reads arguments, and keeps the first objection.
 class argument_list {
@@ -60,6 +77,12 @@ public:
     if (find_field(table_, name))
       object(name, "give a string of at most 255 bytes");
     return std::nullopt;
+  }
+  bool flag(std::string_view name) {
+    const auto found = find_field(table_, name);
+    if (found && !found->as_boolean())
+      object(name, "give true or false");
+    return found && found->as_boolean().value_or(false);
   }
   [[nodiscard]] const verdict& objection() const { return why_; }
 
@@ -106,11 +129,63 @@ std::optional<exchange_type> type_named(std::string_view name) {
   return static_cast<exchange_type>(found - type_names.begin());
 }
 
+/// @pre the dead-letter exchange is read
+void read_limits(queue_terms& terms, argument_list& given) {
+  if (const auto most = given.integer("x-max-length", {0, INT64_MAX}))
+    terms.max_length = static_cast<std::uint64_t>(*most);
+  if (const auto most = given.integer("x-max-length-bytes", {0, INT64_MAX}))
+    terms.max_bytes = static_cast<std::uint64_t>(*most);
+  const auto overflow = given.text("x-overflow").value_or("drop-head");
+  if (overflow == "reject-publish-dlx" && terms.dead_letter_exchange)
+    terms.overflow = overflow_mode::refuse_and_dead_letter;
+  else if (overflow == "reject-publish" || overflow == "reject-publish-dlx")
+    terms.overflow = overflow_mode::refuse;
+  else if (overflow != "drop-head")
+    given.object("x-overflow", "give drop-head, reject-publish or reject-publish-dlx");
+  terms.fail_for = given.span("x-waybill-fail-for", 0);
+  if (!terms.fail_for && given.integer("x-delivery-limit", {-1, INT64_MAX}))
+    terms.fail_for = milliseconds{0};
+}
+
+/// A policy's other keys do not apply to a stream.
+verdict read_stream_terms(queue_record& of, argument_list& given) {
+  auto& terms = of.terms;
+  terms.is_stream = true;
+  terms.consumer_timeout = given.span("x-consumer-timeout", 1);
+  terms.replicas = static_cast<std::uint32_t>(
+      given.integer("x-initial-cluster-size", {1, replicas_most}).value_or(0));
+  if (const auto bytes = given.integer("x-max-length-bytes", {0, INT64_MAX}))
+    terms.stream_bytes = static_cast<std::uint64_t>(*bytes);
+  const auto age = given.text("x-max-age");
+  if (age)
+    terms.stream_age = stream_interval_of(*age);
+  if (age && !terms.stream_age)
+    given.object("x-max-age", "give a number and one of the units Y, M, D, h, m and s");
+  for (const auto name : not_for_streams)
+    if (find_field(of.arguments, name))
+      given.object(name, "a stream does not take it");
+  if (!of.durable || of.auto_delete || of.owner)
+    given.object("x-queue-type", "a stream must be durable, and neither exclusive nor auto-delete");
+  return given.objection();
+}
+
+void read_hash_terms(exchange_record& of, argument_list& given) {
+  of.hash_header = given.text("hash-header");
+  const auto& name = of.hash_property = given.text("hash-property");
+  if (name && of.hash_header)
+    given.object("hash-property", "hash-header and hash-property are mutually exclusive");
+  if (name && name != "message_id" && name != "correlation_id" && name != "timestamp")
+    given.object("hash-property", "give message_id, correlation_id or timestamp");
+}
+
 } // namespace
 
 verdict read_terms(queue_record& of) {
-  argument_list given{of.arguments, named("queue", of.name)};
-  auto& terms = of.terms;
+  const auto arguments = effective_arguments(of);
+  argument_list given{arguments, named(of)};
+  auto& terms = of.terms = {};
+  if (find_text(arguments, "x-queue-type") == "stream")
+    return read_stream_terms(of, given);
   terms.message_ttl = given.span("x-message-ttl", 0);
   terms.expires = given.span("x-expires", 1);
   terms.consumer_timeout = given.span("x-consumer-timeout", 1);
@@ -124,22 +199,21 @@ verdict read_terms(queue_record& of) {
         *limit < 0 ? attempts_most : std::min(*limit, attempts_most - 1) + 1);
   terms.retry_delay =
       milliseconds{given.integer("x-waybill-delay", {0, retry_delay_ms_max}).value_or(0)};
+  read_limits(terms, given);
   terms.replicas = static_cast<std::uint32_t>(
       given.integer("x-quorum-initial-group-size", {1, replicas_most}).value_or(0));
-  for (const auto name : missing_arguments)
-    if (const auto found = find_field(of.arguments, name); found && found->shown() != "false")
-      given.object(name, "Waybill does not support this; declare the queue without it");
+  terms.priorities =
+      static_cast<std::uint8_t>(given.integer("x-max-priority", {0, priority_max}).value_or(0));
+  terms.single_active = given.flag("x-single-active-consumer");
   const auto type = given.text("x-queue-type").value_or("classic");
-  if (type == "stream")
-    return refusal{reply::not_implemented,
-                   "Waybill has no stream queues: consume TOPIC/GROUP of a topic with --keep"};
   if (type != "classic" && type != "quorum")
-    given.object("x-queue-type", "give classic or quorum");
+    given.object("x-queue-type", "give classic, quorum or stream");
   return given.objection();
 }
 
 verdict read_terms(exchange_record& of) {
-  argument_list given{of.arguments, named("exchange", of.name)};
+  const auto arguments = effective_arguments(of);
+  argument_list given{arguments, named(of)};
   of.alternate = given.text("alternate-exchange");
   const bool is_delayed = of.type == delayed_type;
   const auto routes = type_named(is_delayed ? given.text("x-delayed-type").value_or("") : of.type);
@@ -149,6 +223,8 @@ verdict read_terms(exchange_record& of) {
     given.object("x-delayed-type", "give direct, fanout, topic or headers");
   else
     return refusal{reply::command_invalid, "unknown exchange type '" + escaped(of.type) + "'"};
+  if (of.routes == exchange_type::consistent_hash)
+    read_hash_terms(of, given);
   return given.objection();
 }
 
@@ -157,7 +233,11 @@ verdict check_binding(const exchange_record& source, std::string_view arguments,
   if (source.routes == exchange_type::topic && std::ranges::count(key, '#') > hashes_max)
     return refusal{reply::precondition_failed,
                    "a binding key contains '#' more than " + std::to_string(hashes_max) + " times"};
-  argument_list given{arguments, "a binding of " + named("exchange", source.name)};
+  if (source.routes == exchange_type::consistent_hash && weight_of(key) == 0)
+    return refusal{reply::precondition_failed,
+                   "The binding key must be an integer greater than 0: '" + escaped(key) +
+                       "' is no weight for " + named(source)};
+  argument_list given{arguments, "a binding of " + named(source)};
   if (source.routes == exchange_type::headers)
     if (const auto how = given.text("x-match").value_or("all");
         how != "all" && how != "any" && how != "all-with-x" && how != "any-with-x")
@@ -176,9 +256,19 @@ verdict read_filter(std::string_view arguments, const std::string& whose, std::s
   return std::nullopt;
 }
 
+verdict read_consumer_priority(std::string_view arguments, std::int32_t& into) {
+  const auto value = find_integer(arguments, "x-priority");
+  if (!value && find_field(arguments, "x-priority"))
+    return refusal{reply::precondition_failed,
+                   "invalid arg 'x-priority' for a consumer: give a whole number"};
+  into =
+      static_cast<std::int32_t>(std::clamp<std::int64_t>(value.value_or(0), INT32_MIN, INT32_MAX));
+  return std::nullopt;
+}
+
 refusal locked(const queue_record& queue) {
   return {reply::resource_locked,
-          "cannot obtain exclusive access to locked " + named("queue", queue.name) +
+          "cannot obtain exclusive access to locked " + named(queue) +
               ". It could be originally declared on another connection or the exclusive property "
               "value does not match that of the original declaration."};
 }
@@ -186,9 +276,13 @@ refusal locked(const queue_record& queue) {
 verdict difference(const queue_record& current, const queue_record& received) {
   if (current.owner != received.owner)
     return locked(current);
-  const auto whose = named("queue", current.name);
+  const auto whose = named(current);
   auto why = flags_differ(whose, {{"durable", current.durable, received.durable},
                                   {"auto_delete", current.auto_delete, received.auto_delete}});
+  if (!why && (current.terms.is_stream || received.terms.is_stream))
+    for (const auto* const name : {"x-queue-type", "x-max-age"})
+      if (!why)
+        why = argument_differs(name, whose, current, received);
   for (const auto name : compared_arguments)
     if (!why)
       why = argument_differs(name, whose, current, received);
@@ -196,7 +290,7 @@ verdict difference(const queue_record& current, const queue_record& received) {
 }
 
 verdict difference(const exchange_record& current, const exchange_record& received) {
-  const auto whose = named("exchange", current.name);
+  const auto whose = named(current);
   if (current.type != received.type)
     return inequivalent("type", whose, "'" + received.type + "'", "'" + current.type + "'");
   auto why = flags_differ(whose, {{"durable", current.durable, received.durable},

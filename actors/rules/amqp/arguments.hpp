@@ -10,12 +10,15 @@ namespace waybill::amqp {
 /// Of a declaration or a binding; its record has to fit the coordinator.
 inline constexpr std::size_t arguments_bytes_max = 16'384;
 
-/// Fills in what follows from the arguments. Unknown arguments are kept, and have no effect.
+/// Fills in what follows from the arguments and the policy. Unknown arguments are kept, and have no
+/// effect.
 /// @returns why they are refused
 [[nodiscard]] verdict read_terms(queue_record& of);
 [[nodiscard]] verdict read_terms(exchange_record& of);
 [[nodiscard]] verdict check_binding(const exchange_record& source, std::string_view arguments,
                                     std::string_view key = {});
+/// A consumer's argument `x-priority`, or 0. @returns why it is refused
+[[nodiscard]] verdict read_consumer_priority(std::string_view arguments, std::int32_t& into);
 /// The argument `x-waybill-filter`. `into` stays as it is without one.
 /// @returns why it is refused
 [[nodiscard]] verdict read_filter(std::string_view arguments, const std::string& whose,

@@ -1,13 +1,14 @@
-// Exchanges, queues and bindings as the coordinator keeps them: their keys and their text.
-// Source: docs/internals/format.md.
+// Virtual hosts, policies, exchanges, queues and bindings as the coordinator keeps them: their keys
+// and their text. Source: docs/internals/format.md.
 //
 // Each exchange and queue has a random id, and a binding names ids. So a binding is void as soon as
 // either end is deleted, and never holds for a later one of the same name.
 #pragma once
 
 #include "actors/rules/amqp/names.hpp"
-#include "storage/model/types.hpp"
+#include "storage/model/records.hpp"
 
+#include <array>
 #include <chrono>
 #include <memory>
 #include <variant>
@@ -23,8 +24,38 @@ inline constexpr std::string_view sharded_prefix = "amqp/shards/";
 inline constexpr std::size_t unsharded_bindings_max = 256;
 using entity_id = tagged<struct entity_tag>;
 
-enum class exchange_type : std::uint8_t { direct, fanout, topic, headers };
+enum class exchange_type : std::uint8_t { direct, fanout, topic, headers, consistent_hash };
 inline constexpr std::string_view delayed_type = "x-delayed-message";
+
+/// `/` has no record.
+struct vhost_record {
+  std::string name;
+  entity_id id{};
+};
+
+enum class policy_target : std::uint8_t {
+  all,
+  queues,
+  exchanges,
+  classic_queues,
+  quorum_queues,
+  streams
+};
+/// As RabbitMQ's `apply-to` has them.
+inline constexpr std::array<std::string_view, 6> policy_target_names{
+    "all", "queues", "exchanges", "classic_queues", "quorum_queues", "streams"};
+
+/// Arguments for the queues and exchanges whose names match. Each change has a new id.
+struct policy_record {
+  std::string name;
+  entity_id id{};
+  std::string vhost{default_vhost};
+  std::string pattern{}; ///< a regular expression
+  policy_target target = policy_target::all;
+  std::int32_t priority = 0;
+  std::string definition{}; ///< a table
+};
+using policy_ptr = std::shared_ptr<const policy_record>;
 
 struct exchange_record {
   std::string name;
@@ -40,6 +71,11 @@ struct exchange_record {
   // Kept for `auto_delete` alone.
   wall_time redeclared{}; ///< by a client that has yet to bind; 0: none has
   std::uint64_t uses = 0; ///< makes each write differ, so that a removal notices it
+
+  std::string vhost{default_vhost};
+  policy_ptr policy{}; ///< that applies; it is not stored, and `topology` fills it in
+  /// What `x-consistent-hash` hashes instead of the routing key; `read_terms` fills them in.
+  std::optional<std::string> hash_header{}, hash_property{};
 };
 using exchange_ptr = std::shared_ptr<const exchange_record>;
 
@@ -51,13 +87,23 @@ struct queue_owner {
   friend bool operator==(const queue_owner&, const queue_owner&) = default;
 };
 
-/// What a queue's arguments ask for.
+/// What a queue's arguments and its policy ask for.
 struct queue_terms {
   std::optional<milliseconds> message_ttl{}, expires{}, consumer_timeout{};
   std::optional<std::string> dead_letter_exchange{}, dead_letter_routing_key{};
   std::uint32_t attempts = 20;
   milliseconds retry_delay{0};
   std::uint32_t replicas = 0; ///< 0: as the cluster does
+  /// A stream is a topic with `keep` and without the group `queue`. It has only these terms, and
+  /// `replicas`.
+  bool is_stream = false;
+  std::optional<milliseconds> stream_age{};
+  std::optional<std::uint64_t> stream_bytes{};
+  std::optional<std::uint64_t> max_length{}, max_bytes{};
+  overflow_mode overflow = overflow_mode::dead_letter;
+  std::optional<milliseconds> fail_for{}; ///< none: `amqp.fail-for`
+  std::uint8_t priorities = 0;            ///< the highest
+  bool single_active = false;
 };
 
 /// Making and deleting take several steps, each of which may be repeated. Whoever finds a record in
@@ -77,6 +123,12 @@ struct queue_record {
   std::optional<queue_owner> owner{};
   std::string arguments{}; ///< a table
   queue_terms terms{};     ///< `read_terms` fills it in
+  std::string vhost{default_vhost};
+  policy_ptr policy{}; ///< as of an exchange
+  std::string
+      applied{}; ///< the `policy_digest` that its group, or a stream's topic, has been set to
+  /// It has no topic: its messages are in the memory of its owner's node.
+  bool in_memory = false;
 
   [[nodiscard]] bool is_declared() const { return id != entity_id{}; }
 };
@@ -89,8 +141,10 @@ struct binding_record {
   entity_id id{};          ///< higher for a later binding; 0: the previous release has made it
 };
 
-[[nodiscard]] std::string exchange_key(std::string_view name);
-[[nodiscard]] std::string queue_key(std::string_view name);
+[[nodiscard]] std::string vhost_key(std::string_view name);
+[[nodiscard]] std::string policy_key(std::string_view vhost, std::string_view name);
+[[nodiscard]] std::string exchange_key(std::string_view vhost, std::string_view name);
+[[nodiscard]] std::string queue_key(std::string_view vhost, std::string_view name);
 /// Equal bindings have the same two keys, and may lie under either or both.
 [[nodiscard]] std::string key_of(const binding_record& what);
 [[nodiscard]] std::string sharded_key_of(const binding_record& what);
@@ -98,12 +152,22 @@ struct binding_record {
 /// @param noise random
 [[nodiscard]] entity_id binding_id(wall_time now, entity_id noise);
 
+[[nodiscard]] inline std::string named(const exchange_record& what) {
+  return named("exchange", what.name, what.vhost);
+}
+[[nodiscard]] inline std::string named(const queue_record& what) {
+  return named("queue", what.name, what.vhost);
+}
+
+[[nodiscard]] std::string to_text(const vhost_record& what);
+[[nodiscard]] std::string to_text(const policy_record& what);
 [[nodiscard]] std::string to_text(const exchange_record& what);
 [[nodiscard]] std::string to_text(const queue_record& what);
 [[nodiscard]] std::string to_text(const binding_record& what);
 
 /// `monostate`: the text is no record that this version knows.
-using any_record = std::variant<std::monostate, exchange_record, queue_record, binding_record>;
+using any_record = std::variant<std::monostate, exchange_record, queue_record, binding_record,
+                                vhost_record, policy_record>;
 [[nodiscard]] any_record parse_record(std::string_view text);
 /// The record's id; for a binding without one, a hash below all ids. 0: it is no record.
 [[nodiscard]] entity_id identity_of(const any_record& what);

@@ -40,6 +40,7 @@ void deliveries::impl::created(const group& g) {
   auto& leading = add(g);
   if (begun) // a new group has no attempts to take over
     leading.begin(g, gathered, applied_at, spread{0.5});
+  leading.expire_in_order(g, state.expiries, applied_at);
 }
 
 void deliveries::impl::removed(const group& g) {
@@ -54,6 +55,11 @@ void deliveries::impl::removed(const group& g) {
 void deliveries::impl::timed_arrived(message_offset offset) {
   for (auto& [name, each] : groups)
     each.leading.arrived(each.state, offset, applied_at);
+}
+
+void deliveries::impl::expiries_arrived() {
+  for (auto& [name, each] : groups)
+    each.leading.expire_in_order(each.state, state.expiries, applied_at);
 }
 
 void deliveries::impl::committed(offset_range messages) {
@@ -71,6 +77,7 @@ void deliveries::impl::reopened(const group& g, const std::vector<offset_range>&
   leading.begins_by(state.next);
   for (const auto& range : messages)
     leading.reopened(g, range, applied_at);
+  leading.expire_in_order(g, state.expiries, applied_at);
 }
 
 void deliveries::impl::seek_begins(const group_record& record) {
@@ -105,6 +112,10 @@ void deliveries::set_credit(consumer_id who, std::uint32_t messages, std::uint64
 
 void deliveries::set_taking(consumer_id who, taking now) {
   impl_->consumers.at(who)->leading.set_taking(who, now);
+}
+
+void deliveries::set_priority(consumer_id who, std::int32_t priority) {
+  impl_->consumers.at(who)->leading.set_priority(who, priority);
 }
 
 bool deliveries::may_get_soon(consumer_id who) const {
@@ -204,8 +215,10 @@ settling deliveries::give_back(consumer_id who, std::span<const offset_range> ra
 
 void deliveries::tick(const moment& told, double random) {
   const auto now = impl_->timely(told);
-  for (auto& [name, each] : impl_->groups)
+  for (auto& [name, each] : impl_->groups) {
     each.leading.tick(each.state, impl_->gathered, now, spread{random});
+    each.leading.expire_in_order(each.state, impl_->state.expiries, now);
+  }
 }
 
 std::optional<milliseconds> deliveries::next_tick() const {
@@ -247,6 +260,14 @@ std::size_t deliveries::examine(const moment& now, const filter_lookup& look, st
   return examined;
 }
 
+bool deliveries::rank(const moment& told, const priority_lookup& look, std::size_t most) {
+  const auto now = impl_->timely(told);
+  bool has_more = false;
+  for (auto& [name, each] : impl_->groups)
+    has_more |= each.leading.rank(each.state, impl_->state.next, now, look, most, impl_->wanted);
+  return has_more;
+}
+
 std::optional<proposal> deliveries::propose(const moment& told, double random, burials letters) {
   const auto now = impl_->timely(told);
   if (!may_propose())
@@ -255,6 +276,7 @@ std::optional<proposal> deliveries::propose(const moment& told, double random, b
     if (!impl_->begun) {
       each.leading.inherit(impl_->state.next);
       each.leading.begin(each.state, impl_->gathered, now, spread{random});
+      each.leading.expire_in_order(each.state, impl_->state.expiries, now);
     }
     each.leading.prepare(each.state, impl_->gathered, now);
     if (letters == burials::proposed)

@@ -24,6 +24,8 @@
 
 namespace waybill {
 
+class body_sizes;
+
 /// A dead letter takes its message's size twice on the disk. So on a full disk the message waits
 /// instead, and is delivered to nobody; only its failed attempt is recorded.
 enum class burials : std::uint8_t { proposed, postponed };
@@ -56,6 +58,8 @@ public:
   /// A consumer that takes gets the next ready message, whatever its credit, and then takes no
   /// more. @pre the consumer has joined, for this and for `may_get_soon`
   void set_taking(consumer_id who, taking now);
+  /// The consumer gets messages only while no higher one has room. @pre it has joined
+  void set_priority(consumer_id who, std::int32_t priority);
   /// After `deliver`: whether a message for the consumer may only wait for a read, a commit or the
   /// group's filter.
   [[nodiscard]] bool may_get_soon(consumer_id who) const;
@@ -112,18 +116,32 @@ public:
   /// match. Nothing happens before the first `propose`. Messages that are not found go to `wanted`.
   /// @returns how many it has examined; `most`: call again in the next turn
   std::size_t examine(const moment& now, const filter_lookup& look, std::size_t most);
+  /// After `examine`: in each group with priorities, looks up at most `most` ready messages. Those
+  /// that are not found go to `wanted`. @returns whether to call again in the next turn
+  [[nodiscard]] bool rank(const moment& now, const priority_lookup& look, std::size_t most);
   /// The oldest changes that must be committed, in a record of bounded size; none: there are none,
   /// or it may not propose. The first call takes over from earlier leaders, and nothing is
   /// delivered before it. @pre the entries of earlier epochs are applied
   [[nodiscard]] std::optional<proposal> propose(const moment& now, double random,
                                                 burials letters = burials::proposed);
-  /// At most `most` messages that may go out now, by group and then by offset. A consumer that
+  /// At most `most` messages that may go out now, by group, priority and offset. A consumer that
   /// holds nothing gets one message whatever its size. A redelivery comes out only after its
   /// `attempt_started` is committed.
   [[nodiscard]] std::vector<delivery_order> deliver(const moment& now, const message_lookup& look,
                                                     std::size_t most);
   /// Messages that `deliver` did not find since the last call: they must be read.
   [[nodiscard]] std::vector<message_offset> wanted();
+
+  // ---- Length limits. A group that does not exist is empty.
+  [[nodiscard]] group_backlog backlog_of(std::string_view group, const body_sizes& sizes) const;
+  /// After `deliver`, for `overflow_mode::dead_letter`: the oldest messages beyond the limit are to
+  /// become dead letters. @returns how many
+  std::uint64_t drop_oldest(std::string_view group, const body_sizes& sizes);
+  /// Likewise these messages, which have just arrived.
+  void overflow(std::string_view group, offset_range messages);
+  /// Prepares the dead letters of expired and dropped messages that are in memory. Their sizes are
+  /// known, so far more fit a proposal than `propose` alone puts there.
+  void bury_loaded(const moment& now, const message_lookup& look);
 
   // ---- For people and for the books. None or empty: there is no such group.
   [[nodiscard]] std::vector<group_view> views() const;

@@ -78,6 +78,9 @@ using message_lookup = std::function<std::optional<message_facts>(message_offset
 using filter_lookup = std::function<std::optional<filter_verdict>(
     const std::string& group, const std::string& filter, message_offset)>;
 
+/// A message's priority. None: the message is not in memory yet.
+using priority_lookup = std::function<std::optional<std::uint32_t>(message_offset)>;
+
 /// A proposal is closed beyond this size, the messages of its dead letters counted; a single change
 /// that is larger comes alone.
 inline constexpr std::uint64_t proposal_bytes_max = 1 << 20;
@@ -168,6 +171,20 @@ struct group_count {
   /// How long the partition has had no such consumer and no other use, under this leader.
   milliseconds unused_for{};
   bool is_closed = false; ///< the partition takes no more messages
+};
+
+/// What counts against a group's length limit: unsettled messages that no consumer holds.
+struct group_backlog {
+  std::uint64_t messages = 0;
+  std::uint64_t bytes = 0;  ///< of their bodies; 0 without a limit in bytes
+  std::uint64_t credit = 0; ///< further messages that consumers would take at once
+};
+
+/// How close a group is to its length limit.
+enum class length_state : std::uint8_t {
+  below,
+  near, ///< at four fifths or more
+  full  ///< a message did not fit, and the group has stayed near its limit since
 };
 
 /// How full a group is, for alarms; cheap to ask for.

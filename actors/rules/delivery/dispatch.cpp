@@ -38,6 +38,8 @@ result<void> dispatch::join(const group& g, consumer_id who, std::string name,
   }
   auto& c = found == consumers_.end() ? consumers_[who] : found->second;
   c.name = std::move(name);
+  if (c.credit_bytes == 0)
+    c.place_in_line = ++last_in_line_;
   c.credit_messages = messages;
   c.credit_bytes = bytes;
   silent_.erase(who);
@@ -49,6 +51,8 @@ void dispatch::set_credit(consumer_id who, std::uint32_t messages, std::uint64_t
   const auto found = consumers_.find(who);
   if (found == consumers_.end())
     return;
+  if (found->second.credit_bytes == 0)
+    found->second.place_in_line = ++last_in_line_;
   found->second.credit_messages = std::min<std::uint64_t>(messages, limits_.credit_messages_max);
   found->second.credit_bytes = std::min(bytes, limits_.credit_bytes_max);
   if (messages == 0)
@@ -81,6 +85,7 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
   open_.erase(who);
   silent_.erase(who);
   probations_.erase(who);
+  awaited_.erase(who);
   consumers_.erase(found);
 }
 
@@ -109,7 +114,8 @@ std::vector<consumer_id> dispatch::consumers() const {
 }
 
 void dispatch::refresh(consumer_id who, const consumer& c) {
-  if (c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) && !silent_.contains(who))
+  if (c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) && !silent_.contains(who) &&
+      !is_passive(who) && !awaited_.contains(who))
     open_.insert(who);
   else
     open_.erase(who);
@@ -279,7 +285,9 @@ proposal_number dispatch::fail(const group& g, gathering& out, offset_range piec
     const auto first_delivered = known != g.attempts().end() && known->second.failed > 0
                                      ? known->second.first_delivered
                                      : of.delivered;
-    if (of.attempt >= policy.attempts_max || how.then == after_failure::bury) {
+    const auto failing_for =
+        known != g.attempts().end() ? known->second.failing_for : milliseconds{};
+    if (is_last_attempt(policy, of.attempt, failing_for) || how.then == after_failure::bury) {
       last = out.bury(g.name(),
                       {.offset = offset,
                        .attempts = of.attempt,
@@ -294,6 +302,8 @@ proposal_number dispatch::fail(const group& g, gathering& out, offset_range piec
       continue;
     }
     const auto wait = how.delay ? *how.delay : delay_after(policy, of.attempt, random.next());
+    if (wait == milliseconds{0})
+      requeuing_.add(just(offset));
     last = out.fail(g.name(), {.offset = offset,
                                .attempt = of.attempt,
                                .why = how.why,
@@ -383,7 +393,8 @@ bool dispatch::forget_waiting(message_offset offset) {
     return true;
   }
   const auto waited = returned_.remove(one) + come_.remove(one) + to_start_.remove(one) +
-                      suspects_.remove(one) + expired_.remove(one);
+                      suspects_.remove(one) + expired_.remove(one) + ranked_.remove(one) +
+                      ranked_retries_.remove(one);
   return waited > 0 || forget_in_order(offset);
 }
 
@@ -404,15 +415,19 @@ void dispatch::settled(offset_range range) {
   expiring_.remove(range);
   overdue_.remove(range);
   given_up_.remove(range);
+  overflowed_.remove(range);
   seen_.remove(range);
   solitary_.remove(range);
   forget_verdicts(range);
+  end_requeuing(range);
   if (ordered_)
     settle_keys(range);
   if (settling_.remove(range) == range.end.value - range.first.value)
     return; // the common case: this leader proposed it, so it was in no other place
   for (auto* const waiting : {&returned_, &come_, &to_start_, &suspects_, &expired_})
     waiting->remove(range);
+  ranked_.remove(range);
+  ranked_retries_.remove(range);
   delayed_.remove(range);
   for (auto at = reserved_.lower_bound(range.first);
        at != reserved_.end() && at->first < range.end;)
@@ -458,6 +473,7 @@ void dispatch::started(const group& g, message_offset offset, const moment& now)
 void dispatch::failed(const group& g, message_offset offset, origin from, const moment& now) {
   if (!begun_ || g.settled().contains(offset))
     return;
+  end_requeuing(just(offset));
   const bool proposed_here = from == origin::own_proposal && settling_.remove(just(offset)) > 0;
   if (!proposed_here) {
     if (is_out(offset))

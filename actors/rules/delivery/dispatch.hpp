@@ -8,6 +8,7 @@
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/key_order.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
+#include "actors/rules/delivery/priority_levels.hpp"
 #include "actors/rules/delivery/schedule.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "config/limits.hpp"
@@ -25,6 +26,9 @@
 #include <vector>
 
 namespace waybill {
+
+class body_sizes;
+class expiry_runs;
 
 /// Spreads one random number over many messages: the first gets the number itself.
 class spread {
@@ -45,6 +49,7 @@ private:
 /// takes the replicated half it belongs to (`g`), and what it wants committed goes into a
 /// gathering. Nothing happens before `begin`, which comes once all earlier epochs' entries are
 /// applied. An undecided message has no place, except its key's turn, until it is committed.
+/// With priorities, `ranked_` and `ranked_retries_` are two more places.
 class dispatch {
 public:
   /// `timed`: the partition's messages that came with times. They and `transactions` outlive this.
@@ -64,7 +69,8 @@ public:
   void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
   void leave(const group& g, gathering& out, consumer_id who, leaving how, const moment& now,
              spread random);
-  /// @pre the consumer has joined, for these two
+  /// @pre the consumer has joined, for these three
+  void set_priority(consumer_id who, std::int32_t priority);
   void set_taking(consumer_id who, taking now);
   [[nodiscard]] bool may_get_soon(consumer_id who) const;
   [[nodiscard]] std::vector<consumer_id> consumers() const;
@@ -133,6 +139,10 @@ public:
            ahead_.range_count();
   }
 
+  /// As `deliveries::rank`.
+  bool rank(const group& g, message_offset next, const moment& now, const priority_lookup& look,
+            std::size_t most, std::set<message_offset>& wanted);
+
   // ---- what goes out
   /// While a purge of this leader is on its way to the disk; `resume` when one is applied.
   void pause() noexcept { ++pauses_; }
@@ -144,10 +154,25 @@ public:
   void bury_waiting(const group& g, gathering& out, const moment& now);
   /// Takes the dead letters out of a proposal, and leaves their failed attempts in it.
   void postpone_burials(const group& g, group_changes& proposed);
-  /// Appends at most `most` orders, ascending. Messages that were not found go to `wanted`.
+  /// Appends at most `most` orders, by priority and offset. Messages that were not found go to
+  /// `wanted`.
   void deliver(const group& g, message_offset next, const moment& now, const message_lookup& look,
                std::size_t most, std::vector<delivery_order>& orders,
                std::set<message_offset>& wanted);
+
+  // ---- length limits, and a queue's time to live (dispatch_limits.cpp)
+  /// Expires the runs that are due, in the order of the log. Call at each tick, and when messages
+  /// have come.
+  void expire_in_order(const group& g, const expiry_runs& runs, const moment& now);
+  /// These four are as in `deliveries`.
+  [[nodiscard]] group_backlog backlog(const group& g, message_offset next,
+                                      const body_sizes& sizes) const;
+  std::uint64_t drop_oldest(const group& g, message_offset next, const body_sizes& sizes);
+  void overflow(const group& g, offset_range range);
+  void bury_loaded(const group& g, gathering& out, const moment& now, const message_lookup& look,
+                   std::set<message_offset>& wanted);
+  /// Beyond the length limit, and not in a proposal yet.
+  [[nodiscard]] std::uint64_t overflowed_count() const noexcept { return overflowed_.count(); }
 
   // ---- for people and for the books
   /// Out, on its way out, or in a proposal that is not committed.
@@ -181,6 +206,9 @@ public:
   [[nodiscard]] std::uint64_t behind_count() const noexcept { return keys_.behind_count(); }
 
 private:
+  /// Assumed for a dead letter whose message nobody has looked up.
+  static constexpr std::uint64_t size_unknown = 64 << 10;
+
   /// Neighbours that went out together: [first, its key in `consumer::leases`).
   struct lease {
     message_offset first;
@@ -204,6 +232,8 @@ private:
     wall_time settled{};                    ///< it settled something then, last
     std::map<message_offset, lease> leases; ///< by end
     taking takes = taking::no;
+    std::int32_t priority = 0;
+    std::uint64_t place_in_line = 0; ///< to become the single active consumer; the lowest is next
 
     /// How many more messages the consumer may get, whatever their size.
     [[nodiscard]] std::uint64_t room() const {
@@ -228,6 +258,7 @@ private:
     std::optional<milliseconds> due;  ///< `allowed` may grow then
   };
   struct run; // what is being put together for one consumer
+  struct ranking;
 
   template <class Act>
   void take(consumer_id who, consumer& from, offset_range range, Act act);
@@ -241,7 +272,8 @@ private:
   void fail_recorded(const group& g, gathering& out, message_offset offset,
                      const attempts_state& state, const moment& now, spread& random);
   void give_up(const group& g, gathering& out, message_offset offset, const attempts_state& state,
-               const moment& now);
+               const moment& now, std::uint64_t bytes = size_unknown);
+  void bury_first(const group& g, gathering& out, const moment& now, std::uint64_t bytes);
   void make_ready(const group& g, offset_range range);
   void ready_at_first(message_offset offset);
   void begin_attempt(const group& g, gathering& out, message_offset offset, consumer_id who);
@@ -257,8 +289,6 @@ private:
   /// Keeps `open_` true for this consumer: call after every change of what it holds or may hold.
   void refresh(consumer_id who, const consumer& c);
   [[nodiscard]] static bool fits(const consumer& c, std::uint64_t size);
-  [[nodiscard]] consumer_id next_open() const;
-  [[nodiscard]] std::optional<consumer_id> next_taker(std::uint64_t size) const;
   [[nodiscard]] std::uint64_t settled_ranges_max() const {
     return limits_.settled_ranges_max + excused_gaps();
   }
@@ -287,6 +317,30 @@ private:
   void reject(offset_range range);
   void forget_verdicts(offset_range range);
   [[nodiscard]] message_offset first_open(const group& g, message_offset from) const;
+
+  [[nodiscard]] offset_set waiting_in(const group& g, offset_range range) const;
+  void withdraw(const group& g, offset_range range);
+  [[nodiscard]] bool is_about_to_deliver() const;
+
+  // Which message is next (dispatch_priorities.cpp).
+  void restart_ranking(const group& g);
+  void fall_behind(const moment& now);
+  void rank_first_deliveries(const group& g, message_offset next, ranking& with);
+  [[nodiscard]] std::optional<message_offset>
+  next_ranked(const group& g, std::optional<message_offset> unranked, message_offset limit) const;
+  [[nodiscard]] bool has_retries() const { return !to_start_.empty() || !ranked_retries_.empty(); }
+  void begin_retries(const group& g, gathering& out);
+  void begin_retries_among(const group& g, gathering& out, offset_set& retries,
+                           const offset_set& ready, std::uint64_t& room);
+  [[nodiscard]] bool would_overtake(message_offset offset) const;
+
+  // Which consumer is next (dispatch_turns.cpp).
+  [[nodiscard]] consumer_id next_open() const;
+  [[nodiscard]] std::optional<consumer_id> next_taker(std::uint64_t size) const;
+  [[nodiscard]] std::optional<consumer_id> single_active() const;
+  [[nodiscard]] bool is_passive(consumer_id who) const { return is_single_ && active_ != who; }
+  void choose_active(const group& g);
+  void end_requeuing(offset_range range);
 
   // Suspects (dispatch_suspects.cpp).
   void ready_to_start(const group& g, message_offset offset);
@@ -360,11 +414,29 @@ private:
   std::map<message_offset, std::optional<consumer_id>> starting_;
   std::map<message_offset, consumer_id> reserved_;
 
+  offset_set overflowed_;        ///< of `expired_`: beyond the length limit
+  message_offset expiry_cursor_; ///< earlier messages of expiry runs are settled or overdue
+  std::optional<milliseconds> expiry_due_; ///< of the next run, on the steady clock
+
+  std::uint32_t priorities_ = 0;                 ///< the highest level of the next two
+  priority_levels ranked_;                       ///< ready for a first attempt
+  priority_levels ranked_retries_;               ///< as `to_start_`
+  bool is_ranking_behind_ = false;               ///< the last `rank` has left ready messages unread
+  std::optional<milliseconds> ranking_deadline_; ///< deliveries wait for `rank` until then
+  bool awaits_earlier_ = false; ///< the last `deliver` stopped for a message that may come first
+
+  bool has_consumer_priorities_ = false; ///< ever, under this leader
+  bool is_single_ = false;               ///< only `active_` gets messages
+  std::optional<consumer_id> active_;
+  std::uint64_t last_in_line_ = 0;
+  offset_set requeuing_; ///< of `settling_`: failed, and due again as soon as that is committed
+  std::map<consumer_id, offset_set> awaited_; ///< by a take: what was `requeuing_` when it came
+
   std::string filter_;        ///< that the verdicts are of
   message_offset listed_end_; ///< later messages need a verdict, and are not in `unexamined_` yet
   offset_set unexamined_;     ///< unsettled, not undecided, and without a verdict
   offset_set ahead_;          ///< match, and lay beyond the cursor at the last examination
-  offset_set rejected_;       ///< filtered and in `settling_`, or in `invalid_`
+  offset_set rejected_;       ///< filtered and in `settling_`, in `invalid_`, or withdrawn
   std::map<message_offset, std::string> invalid_; ///< to be buried for this reason
   bool awaits_verdict_ = false;    ///< the last `deliver` stopped at an unexamined message
   bool is_filter_stalled_ = false; ///< the last `examine` waits for a read or for burials

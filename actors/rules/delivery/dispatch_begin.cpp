@@ -12,10 +12,15 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
   cursor_ = g.floor();
   ordered_ = g.policy().ordered;
   restart_filter(g, message_offset{});
+  restart_ranking(g);
+  if (priorities_ > 0) { // `rank` comes first in a turn, so it needs another one
+    fall_behind(now);
+    is_filter_due_ = true;
+  }
   for (const auto& [offset, state] : g.attempts()) {
     if (state.started > state.failed)
       fail_recorded(g, out, offset, state, now, random);
-    else if (state.failed >= g.policy().attempts_max)
+    else if (is_last_attempt(g.policy(), state.failed))
       give_up(g, out, offset, state, now);
     else
       place(g, offset, now);
@@ -33,7 +38,7 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
 void dispatch::fail_recorded(const group& g, gathering& out, message_offset offset,
                              const attempts_state& state, const moment& now, spread& random) {
   settling_.add(just(offset));
-  if (state.started >= g.policy().attempts_max) {
+  if (is_last_attempt(g.policy(), state.started)) {
     attempts_state last = state;
     last.failed = state.started;
     last.why = failed_because::leader_changed;
@@ -51,8 +56,7 @@ void dispatch::fail_recorded(const group& g, gathering& out, message_offset offs
 }
 
 void dispatch::give_up(const group& g, gathering& out, message_offset offset,
-                       const attempts_state& state, const moment& now) {
-  constexpr std::uint64_t size_unknown = 64 << 10; // it is not held, so nobody looked its size up
+                       const attempts_state& state, const moment& now, std::uint64_t bytes) {
   settling_.add(just(offset));
   out.bury(g.name(),
            {.offset = offset,
@@ -64,7 +68,7 @@ void dispatch::give_up(const group& g, gathering& out, message_offset offset,
             .published = {},
             .died = now.wall,
             .message = {}},
-           size_unknown);
+           bytes);
 }
 
 } // namespace waybill

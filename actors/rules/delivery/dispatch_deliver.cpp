@@ -29,13 +29,14 @@ bool dispatch::held_back(const group& g) const {
 
 void dispatch::prepare(const group& g, gathering& out, const moment& now) {
   keep_order(g, now);
+  choose_active(g);
   if (recheck_) {
     recheck_ = false;
     for (const auto& [offset, state] : g.attempts()) {
       const bool waits = delayed_.contains(offset) || to_start_.contains(offset) ||
-                         suspects_.contains(offset) ||
+                         suspects_.contains(offset) || ranked_retries_.contains(offset) ||
                          (state.started <= state.failed && is_placed_by_key(g, offset));
-      if (!waits || state.failed < g.policy().attempts_max)
+      if (!waits || !is_last_attempt(g.policy(), state.failed))
         continue;
       forget_waiting(offset);
       give_up(g, out, offset, state, now);
@@ -46,11 +47,7 @@ void dispatch::prepare(const group& g, gathering& out, const moment& now) {
   begin_suspects(g, out, now);
   if (ordered_)
     return start_in_order(g, out);
-  while (!to_start_.empty() && !open_.empty()) {
-    const auto offset = to_start_.first();
-    to_start_.remove(just(offset));
-    begin_attempt(g, out, offset, next_open());
-  }
+  begin_retries(g, out);
 }
 
 void dispatch::begin_attempt(const group& g, gathering& out, message_offset offset,
@@ -76,12 +73,6 @@ bool dispatch::has(consumer_id who, message_offset offset) const {
 
 // ---- turns --------------------------------------------------------------------------------------
 
-/// The one whose turn it is. @pre somebody can take a message
-consumer_id dispatch::next_open() const {
-  const auto next = open_.upper_bound(last_served_);
-  return next != open_.end() ? *next : *open_.begin();
-}
-
 bool dispatch::fits(const consumer& c, std::uint64_t size) {
   return c.room() > 0 && (c.takes_any_size() || c.bytes + size <= c.credit_bytes);
 }
@@ -89,6 +80,9 @@ bool dispatch::fits(const consumer& c, std::uint64_t size) {
 void dispatch::set_taking(consumer_id who, taking now) {
   auto& c = consumers_.at(who);
   c.takes = now;
+  awaited_.erase(who);
+  if (now == taking::one && !requeuing_.empty())
+    awaited_.emplace(who, requeuing_);
   if (now == taking::one)
     hear(who);
   else if (c.credit_messages == 0)
@@ -97,30 +91,21 @@ void dispatch::set_taking(consumer_id who, taking now) {
 }
 
 bool dispatch::may_get_soon(consumer_id who) const {
-  if (!begun_ || pauses_ > 0 || lacks_message_ || awaits_verdict_ ||
-      consumers_.at(who).reserved > 0)
+  if (!begun_ || pauses_ > 0 || consumers_.at(who).reserved > 0)
+    return true;
+  if (is_passive(who))
+    return false;
+  if (lacks_message_ || awaits_verdict_ || awaits_earlier_ || awaited_.contains(who))
     return true;
   if (next_suspect(who))
     return true;
   if (!ordered_)
-    return !to_start_.empty();
+    return has_retries();
   for (const auto& range : to_start_.ranges()) // some may belong to another consumer's key
     for (auto offset = range.first; offset < range.end; offset = after(offset))
       if (!keys_.turn_of(offset) || keys_.holder(offset).value_or(who) == who)
         return true;
   return false;
-}
-
-/// The first in turn that has room for a message of this size.
-std::optional<consumer_id> dispatch::next_taker(std::uint64_t size) const {
-  auto at = open_.upper_bound(last_served_);
-  for (std::size_t tried = 0; tried < open_.size(); ++tried, ++at) {
-    if (at == open_.end())
-      at = open_.begin();
-    if (fits(consumers_.at(*at), size))
-      return *at;
-  }
-  return std::nullopt;
 }
 
 // ---- leases that begin --------------------------------------------------------------------------
@@ -248,7 +233,7 @@ std::optional<message_offset> dispatch::next_ready(offset_range fresh, message_o
   return next;
 }
 
-/// What is ready, in order of offset: in turns of neighbours, an even share for each consumer.
+/// What is ready, by priority and offset: in turns of neighbours, an even share for each consumer.
 void dispatch::deliver_ready(const group& g, message_offset next, const message_lookup& look,
                              std::size_t room, run& making, std::set<message_offset>& wanted) {
   const auto limit = fresh_limit(g, next);
@@ -263,8 +248,11 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
           1, (std::min<std::uint64_t>(room, waiting) + open_.size() - 1) / open_.size());
     if (fresh.first >= fresh.end && cursor_ < limit)
       fresh = next_fresh(g, limit);
-    const auto ready = next_ready(fresh, limit);
-    if (!ready || stops_for_filter(g, *ready))
+    auto ready = next_ready(fresh, limit);
+    if (priorities_ > 0)
+      ready = next_ranked(g, ready, limit);
+    awaits_earlier_ = ranking_deadline_ || (ready && would_overtake(*ready));
+    if (!ready || awaits_earlier_ || stops_for_filter(g, *ready))
       return;
     const auto offset = *ready;
     const auto facts = look(offset, wants_key::no);
@@ -282,7 +270,7 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
     const auto one = just(offset);
     if (fresh.first < fresh.end && offset == fresh.first) {
       fresh.first = cursor_ = after(offset);
-    } else if (come_.remove(one) == 0) {
+    } else if (ranked_.remove(one) == 0 && come_.remove(one) == 0) {
       returned_.remove(one);
     }
     hand_over(making, last_served_, offset, attempt_of(g, offset), facts->bytes);
@@ -296,9 +284,10 @@ void dispatch::deliver(const group& g, message_offset next, const moment& now,
                        std::vector<delivery_order>& orders, std::set<message_offset>& wanted) {
   if (!begun_ || pauses_ > 0 || most == 0)
     return;
-  awaits_verdict_ = false;
+  awaits_verdict_ = awaits_earlier_ = false;
   list_arrivals(g, next);
   keep_order(g, now);
+  choose_active(g);
   if (is_switching(g))
     return;
   const auto before = static_cast<std::ptrdiff_t>(orders.size());
@@ -309,7 +298,7 @@ void dispatch::deliver(const group& g, message_offset next, const moment& now,
              .first = {},
              .attempt = 0,
              .sums = {}};
-  const bool any_out_of_order = ordered_ || !reserved_.empty();
+  const bool any_out_of_order = ordered_ || (!reserved_.empty() && priorities_ == 0);
   std::size_t room = most;
   std::set<message_offset> missing;
   if (deliver_reserved(look, room, making, g, missing)) {

@@ -16,6 +16,8 @@ void dispatch::policy_changed(const group& g, message_offset next) {
   recheck_ = true;
   if (begun_ && filter_ != g.policy().filter)
     restart_filter(g, next);
+  if (begun_ && priorities_ != g.policy().priorities)
+    restart_ranking(g);
 }
 
 /// Messages that are out or rejected keep their verdict.
@@ -72,7 +74,9 @@ std::size_t dispatch::examine(const group& g, gathering& out, const examination&
   list_arrivals(g, with.next);
   ahead_.remove({message_offset{}, cursor_});
   // Filtered messages move the end of the settled ones, at which a held-back group has to stop.
-  const auto ahead_max = held_back(g) ? 1 : limits_.filter_ahead_max;
+  // A length limit counts the messages that match, and so bounds them itself.
+  const bool is_limited = g.policy().max_length || g.policy().max_bytes;
+  const auto ahead_max = held_back(g) ? 1 : is_limited ? UINT64_MAX : limits_.filter_ahead_max;
   std::size_t examined = 0;
   while (examined < most) {
     auto range = expired_unexamined();
@@ -150,6 +154,8 @@ message_offset dispatch::examine_range(const group& g, gathering& out, const exa
 /// Takes the messages out of their places. Beyond the cursor only those with a time have one.
 void dispatch::reject(offset_range range) {
   rejected_.add(range);
+  expired_.remove(range);
+  overflowed_.remove(range);
   for (auto offset = range.first; offset < std::min(range.end, cursor_); offset = after(offset))
     forget_waiting(offset);
   for (auto at = timed_->lower_bound(range.first); at != timed_->end() && at->first < range.end;

@@ -200,12 +200,13 @@ dispatch::takes dispatch::choose_taker(message_offset offset, key_number key, st
     return takes::somebody;
   }
   // Who gave it back would do so again, and again, for as long as it has the fewest.
-  const auto rank = [&](consumer_id who) {
-    return std::pair{keys_.is_given_back_by(offset, who), keys_.held_by(who)};
+  const auto cost = [&](consumer_id who) {
+    return std::tuple{-std::int64_t{consumers_.at(who).priority},
+                      keys_.is_given_back_by(offset, who), keys_.held_by(who)};
   };
   std::optional<consumer_id> least;
   for (const auto who : open_) {
-    if (fits(consumers_.at(who), size) && (!least || rank(who) < rank(*least)))
+    if (fits(consumers_.at(who), size) && (!least || cost(who) < cost(*least)))
       least = who;
   }
   if (!least)

@@ -60,6 +60,8 @@ void dispatch::begin_suspects(const group& g, gathering& out, const moment& now)
   if (suspects_.empty())
     return; // the common case, at no cost
   std::vector<consumer_id> takers{open_.begin(), open_.end()};
+  std::ranges::stable_sort(takers, std::greater{},
+                           [this](consumer_id who) { return consumers_.at(who).priority; });
   for (const auto who : takers)
     review_probation(who, now);
   while (!takers.empty()) {
@@ -137,7 +139,10 @@ std::vector<message_offset> dispatch::spared_suspects(const group& g, consumer_i
   for (const auto each : found->second.held)
     if (const auto what = held(who, each)) {
       ++leased;
-      if (what->attempt >= g.policy().attempts_max && !overdue_.contains(each))
+      const auto known = g.attempts().find(each);
+      const auto failing_for =
+          known == g.attempts().end() ? milliseconds{} : known->second.failing_for;
+      if (is_last_attempt(g.policy(), what->attempt, failing_for) && !overdue_.contains(each))
         spared.push_back(each);
     }
   return leased > 1 ? spared : std::vector<message_offset>{};

@@ -19,6 +19,8 @@ void dispatch::tick(const group& g, gathering& out, const moment& now, spread ra
       ready_at_first(*offset);
   }
   end_probations(now);
+  if (ranking_deadline_ && *ranking_deadline_ <= now.steady)
+    ranking_deadline_.reset();
 }
 
 std::optional<milliseconds> dispatch::next_tick() const {
@@ -27,7 +29,8 @@ std::optional<milliseconds> dispatch::next_tick() const {
   std::optional<milliseconds> next;
   if (!deadlines_.empty())
     next = std::get<0>(*deadlines_.begin());
-  for (const auto& other : {delayed_.next(), expiring_.next(), next_probation_end()})
+  for (const auto& other :
+       {delayed_.next(), expiring_.next(), next_probation_end(), expiry_due_, ranking_deadline_})
     if (other && (!next || *other < *next))
       next = other;
   return next;
@@ -56,21 +59,25 @@ void dispatch::expire(const group& g, message_offset offset) {
 
 /// A few each time: acknowledgements of others go between.
 void dispatch::bury_waiting(const group& g, gathering& out, const moment& now) {
-  for (std::size_t buried = 0; buried < bury_most && !expired_.empty(); ++buried) {
-    const auto offset = expired_.first();
-    if (needs_verdict(offset))
-      return;
-    expired_.remove(just(offset));
-    const auto found = g.attempts().find(offset);
-    auto state = found == g.attempts().end() ? attempts_state{} : found->second;
-    if (const auto invalid = invalid_.find(offset); invalid != invalid_.end()) {
-      state.why = failed_because::filter;
-      state.reason = invalid->second;
-    } else if (!given_up_.contains(offset)) {
-      state.why = failed_because::expired;
-    }
-    give_up(g, out, offset, state, now);
+  for (std::size_t buried = 0;
+       buried < bury_most && !expired_.empty() && !needs_verdict(expired_.first()); ++buried)
+    bury_first(g, out, now, size_unknown);
+}
+
+void dispatch::bury_first(const group& g, gathering& out, const moment& now, std::uint64_t bytes) {
+  const auto offset = expired_.first();
+  expired_.remove(just(offset));
+  const auto found = g.attempts().find(offset);
+  auto state = found == g.attempts().end() ? attempts_state{} : found->second;
+  if (const auto invalid = invalid_.find(offset); invalid != invalid_.end()) {
+    state.why = failed_because::filter;
+    state.reason = invalid->second;
+  } else if (overflowed_.remove(just(offset)) > 0) {
+    state.why = failed_because::overflow;
+  } else if (!given_up_.contains(offset)) {
+    state.why = failed_because::expired;
   }
+  give_up(g, out, offset, state, now, bytes);
 }
 
 void dispatch::postpone_burials(const group& g, group_changes& proposed) {
@@ -80,6 +87,8 @@ void dispatch::postpone_burials(const group& g, group_changes& proposed) {
       continue; // something else has settled it meanwhile
     if (letter.why != failed_because::expired)
       given_up_.add(one);
+    if (letter.why == failed_because::overflow)
+      overflowed_.add(one);
     const auto known = g.attempts().find(letter.offset);
     if (letter.attempts > (known == g.attempts().end() ? 0 : known->second.failed)) {
       proposed.failed.push_back({.offset = letter.offset,
@@ -109,6 +118,7 @@ void dispatch::reopened(const group& g, offset_range range, const moment& now) {
   if (!begun_)
     return; // a leader that begins finds them
   seen_.add(range);
+  expiry_cursor_ = std::min(expiry_cursor_, range.first);
   list_unexamined(range);
   come_.add({range.first, std::min(range.end, std::max(range.first, cursor_))});
   if (!ordered_) // else they take their turn, to hold up their keys

@@ -1,8 +1,10 @@
 // From a consumer's call to an entry, and from a commit to deliveries and answers.
 #include "actors/rules/serving/consumer_desk.hpp"
 
+#include "actors/rules/delivery/expiry_runs.hpp"
 #include "actors/rules/delivery/gathering.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
+#include "actors/rules/filter/message_priority.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
@@ -11,7 +13,8 @@ namespace waybill {
 
 namespace {
 
-constexpr std::size_t deliver_most = 5'000; ///< messages of one round
+constexpr std::size_t deliver_most = 5'000;        ///< messages of one round
+constexpr std::size_t ranked_per_turn_max = 5'000; ///< messages of one group
 /// Proposals that are appended and not committed. Later changes gather in the next one.
 constexpr std::size_t proposals_max = 2;
 
@@ -45,6 +48,12 @@ void consumer_desk::subscribe(const join_request& request, answer_to<join_result
 std::optional<failure> consumer_desk::objection_to(const join_request& request) const {
   if (auto why = context_.closed())
     return why;
+  if (const auto policy =
+          request.is_sole ? context_.groups().policy_of(request.group) : std::nullopt;
+      policy && policy->single_active)
+    return failure{ec::not_allowed, "group \"" + request.group + "\" of " +
+                                        context_.lead().subject() +
+                                        " has a single active consumer, so none can be exclusive"};
   if (const auto sole = sole_.find(request.group); sole != sole_.end()) {
     if (sole->second == request.consumer || request.credit_bytes == 0)
       return std::nullopt; // a join may be repeated, and a consumer that pauses takes no turn
@@ -66,6 +75,7 @@ result<milliseconds> consumer_desk::enter(const join_request& request) {
   if (!joined)
     return joined.error();
   consumers_.insert(request.consumer);
+  context_.leases().set_priority(request.consumer, request.priority);
   if (request.is_sole)
     sole_[request.group] = request.consumer;
   context_.tell(&partition_observer::joined, request);
@@ -343,6 +353,12 @@ bool consumer_desk::fill_letters() {
 void consumer_desk::examine() {
   if (filters_.examine() && rides_.is_stream(context_.time().steady))
     rides_.wait(context_.time().steady);
+  const priority_lookup look = [this](message_offset offset) {
+    const auto* const message = messages_.view_of(offset);
+    return message ? std::optional{priority_of(*message)} : std::nullopt;
+  };
+  if (context_.leases().rank(context_.time(), look, ranked_per_turn_max))
+    context_.lead().wake_at(context_.time().steady);
 }
 
 void consumer_desk::deliver() {
@@ -362,6 +378,20 @@ void consumer_desk::deliver() {
     propose(); // an ordered group finds its retries only while it delivers
   end_fruitless_takes();
   for (const auto offset : leases.wanted())
+    read(offset);
+}
+
+void consumer_desk::enforce_limits() {
+  if (!lengths_.is_in_use() && context_.groups().expiries().size() == 0)
+    return;
+  if (const auto unmeasured = lengths_.enforce())
+    read(*unmeasured);
+  if (!context_.is_disk_full())
+    context_.leases().bury_loaded(context_.time(), [this](message_offset offset, wants_key key) {
+      return messages_.facts_of(offset, key);
+    });
+  propose();
+  for (const auto offset : context_.leases().wanted())
     read(offset);
 }
 
@@ -390,6 +420,7 @@ void consumer_desk::read(message_offset offset) {
 // ---- Committed entries --------------------------------------------------------------------------
 
 void consumer_desk::applied(const entry& e, const applied_entry& changes, const own_entry& known) {
+  lengths_.applied(e, changes);
   if (is_publish(e.kind))
     rides_.batch_committed(context_.time().steady);
   if (const auto* const group = std::get_if<group_record>(&changes.record))

@@ -6,6 +6,7 @@
 #include "actors/rules/serving/desk_context.hpp"
 #include "actors/rules/serving/group_desk.hpp"
 #include "actors/rules/serving/group_filters.hpp"
+#include "actors/rules/serving/length_limits.hpp"
 
 #include <map>
 #include <memory>
@@ -57,11 +58,15 @@ public:
 
   // ---- Steps of a turn
   void pass_time();
-  /// Applies the groups' filters to the next messages.
+  /// Applies the groups' filters to the next messages, and reads their priorities.
   void examine();
   /// Appends what the delivery rules want committed.
   void propose();
   void deliver();
+  /// Proposes the dead letters of what has expired, or exceeds a length limit.
+  void enforce_limits();
+
+  [[nodiscard]] length_limits& lengths() noexcept { return lengths_; }
 
   /// A batch of so many bytes was appended: acks that wait for one are appended too.
   void ride_with_batch(std::uint64_t bytes);
@@ -107,6 +112,7 @@ private:
   std::set<message_offset> reading_;
   ack_rides rides_;
   group_filters filters_{context_, messages_};
+  length_limits lengths_{context_, messages_};
 };
 
 } // namespace waybill

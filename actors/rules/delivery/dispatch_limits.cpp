@@ -1,0 +1,144 @@
+// Messages that leave a group without a delivery: those beyond its length limit, and those whose
+// queue's time to live has run out. Both wait in `expired_` for their burial. See dispatch.hpp.
+#include "actors/rules/delivery/body_sizes.hpp"
+#include "actors/rules/delivery/dispatch.hpp"
+#include "actors/rules/delivery/expiry_runs.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+namespace {
+
+/// `bury_loaded` stops while so many messages are in proposals.
+constexpr std::uint64_t loaded_burials_max = 2'000;
+
+std::uint64_t body_bytes_in(const offset_set& messages, const body_sizes& sizes) {
+  std::uint64_t bytes = 0;
+  for (const auto& range : messages.ranges())
+    bytes += sizes.bytes(range);
+  return bytes;
+}
+
+} // namespace
+
+/// The unsettled messages that are neither out nor about to be buried.
+offset_set dispatch::waiting_in(const group& g, offset_range range) const {
+  offset_set waiting{g.settled().outside(range)};
+  if (waiting.empty())
+    return waiting;
+  for (const auto& ranges : {out_ranges(), expired_.inside(range)})
+    for (const auto& each : ranges)
+      waiting.remove(each);
+  return waiting;
+}
+
+/// @pre the messages are `waiting_in` the group, and not undecided
+void dispatch::withdraw(const group& g, offset_range range) {
+  reject(range);
+  for (auto at = g.attempts().lower_bound(range.first);
+       at != g.attempts().end() && at->first < range.end; ++at)
+    forget_waiting(at->first);
+  expired_.add(range);
+}
+
+void dispatch::bury_loaded(const group& g, gathering& out, const moment& now,
+                           const message_lookup& look, std::set<message_offset>& wanted) {
+  while (!expired_.empty() && settling_.count() < loaded_burials_max) {
+    const auto offset = expired_.first();
+    if (needs_verdict(offset))
+      return;
+    const auto facts = look(offset, wants_key::no);
+    if (!facts)
+      return void(wanted.insert(offset));
+    bury_first(g, out, now, facts->bytes);
+  }
+}
+
+// ---- A queue's time to live ---------------------------------------------------------------------
+
+void dispatch::expire_in_order(const group& g, const expiry_runs& runs, const moment& now) {
+  expiry_due_.reset();
+  if (!begun_ || runs.size() == 0)
+    return;
+  offset_set due;
+  while (const auto next = runs.from(g.settled().first_outside(expiry_cursor_))) {
+    const offset_range rest{std::max(next->offsets.first, expiry_cursor_), next->offsets.end};
+    if (next->expires > now.wall && g.settled().first_outside(rest.first) < rest.end) {
+      expiry_due_ = now.steady + (next->expires - now.wall);
+      break;
+    }
+    for (const auto& open : g.settled().outside(rest))
+      due.add(open);
+    expiry_cursor_ = rest.end;
+  }
+  for (const auto& range : due.ranges()) {
+    overdue_.add(range);
+    for (auto at = reserved_.lower_bound(range.first);
+         at != reserved_.end() && at->first < range.end;)
+      expire(g, (at++)->first);
+    for (const auto& each : waiting_in(g, range).ranges())
+      withdraw(g, each);
+  }
+}
+
+// ---- Length limits ------------------------------------------------------------------------------
+
+group_backlog dispatch::backlog(const group& g, message_offset next,
+                                const body_sizes& sizes) const {
+  group_backlog found;
+  found.messages = g.unsettled(next) - out_count() - expired_.count();
+  if (g.policy().max_bytes && found.messages > 0)
+    found.bytes = body_bytes_in(waiting_in(g, {g.floor(), next}), sizes);
+  if (found.messages == 0 && !ordered_ && pauses_ == 0)
+    for (const auto who : open_)
+      found.credit += consumers_.at(who).room();
+  return found;
+}
+
+void dispatch::overflow(const group& g, offset_range range) {
+  if (!begun_)
+    return;
+  for (const auto& each : waiting_in(g, range).ranges()) {
+    withdraw(g, each);
+    overflowed_.add(each);
+  }
+}
+
+/// A consumer has room, and its next message waits only for a read, a verdict or a proposal.
+bool dispatch::is_about_to_deliver() const {
+  return !open_.empty() &&
+         (lacks_message_ || awaits_verdict_ || awaits_earlier_ || (!ordered_ && has_retries()));
+}
+
+std::uint64_t dispatch::drop_oldest(const group& g, message_offset next, const body_sizes& sizes) {
+  const auto length_max = g.policy().max_length.value_or(UINT64_MAX);
+  const auto bytes_max = g.policy().max_bytes.value_or(UINT64_MAX);
+  const offset_range open{std::min(g.floor(), next), next};
+  if (!begun_ || pauses_ > 0 || is_switching(g) || is_about_to_deliver() ||
+      (g.unsettled(next) - out_count() - expired_.count() <= length_max &&
+       sizes.bytes(open) <= bytes_max))
+    return 0;
+  // No message makes way for one that may yet be rolled back or filtered.
+  list_arrivals(g, next);
+  auto waiting = waiting_in(g, open);
+  for (const auto& ranges : {undecided().ranges(), unexamined_.ranges()})
+    for (const auto& each : ranges)
+      waiting.remove(each);
+  auto length = waiting.count();
+  auto bytes = g.policy().max_bytes ? body_bytes_in(waiting, sizes) : 0;
+  for (const auto& range : waiting.ranges()) {
+    offset_range oldest{range.first, range.first};
+    for (; oldest.end < range.end && (length > length_max || bytes > bytes_max); --length) {
+      bytes -= std::min(bytes, sizes.bytes(just(oldest.end)));
+      oldest.end = after(oldest.end);
+    }
+    if (oldest.first == oldest.end)
+      break;
+    withdraw(g, oldest);
+    overflowed_.add(oldest);
+  }
+  return waiting.count() - length;
+}
+
+} // namespace waybill
