@@ -46,16 +46,17 @@ task<freshness> broker::catch_up(read_mark when) {
   co_return co_await at_home(records.catch_up(when));
 }
 
-void broker::orphaned(const std::string& queue) {
-  at_home.get().post([&keeper = first_.cleanup_->keeper, queue] { keeper.orphaned(queue); });
+void broker::orphaned(const std::string& topic) {
+  at_home.get().post([&keeper = first_.cleanup_->keeper, topic] { keeper.orphaned(topic); });
 }
 
-void broker::count_unroutable(std::string_view exchange) {
-  const auto found = view()->find_exchange(exchange);
+void broker::count_unroutable(std::string_view vhost, std::string_view exchange) {
+  const auto found = view()->find_exchange(vhost, exchange);
   auto& shared = *first_.topology_;
   if (const std::lock_guard lock{shared.guard}; !found || ++shared.unroutable[found->id] > 1)
     return;
-  const auto name = exchange.empty() ? std::string{"(default)"} : escaped(exchange);
+  const auto name = (exchange.empty() ? std::string{"(default)"} : escaped(exchange)) +
+                    (vhost == default_vhost ? "" : " in " + escaped(vhost));
   sessions.alarms()(
       {"amqp-unroutable", name, alarm_level::notice,
        "the exchange " + name + " has dropped a message for which no queue is bound"});
@@ -69,13 +70,15 @@ amqp_info broker::describe() const {
     const auto bindings = static_cast<std::uint32_t>(routes->bindings_from(each->id).size());
     const std::lock_guard lock{shared.guard};
     const auto dropped = shared.unroutable.find(each->id);
-    all.exchanges.push_back(
-        {name, each->type, bindings, dropped == shared.unroutable.end() ? 0 : dropped->second});
+    all.exchanges.push_back({each->name, each->type, bindings,
+                             dropped == shared.unroutable.end() ? 0 : dropped->second,
+                             each->vhost});
   }
   for (const auto& [name, each] : routes->queues())
     all.queues.push_back(
-        {name, each->topic, static_cast<std::uint32_t>(routes->bindings_to(each->id).size()),
-         each->owner.has_value(), each->auto_delete, shown_arguments(each->arguments)});
+        {each->name, each->topic, static_cast<std::uint32_t>(routes->bindings_to(each->id).size()),
+         each->owner.has_value(), each->auto_delete, shown_arguments(each->arguments), each->vhost,
+         each->policy ? each->policy->name : std::string{}});
   return all;
 }
 
@@ -85,8 +88,10 @@ void broker::tick() {
   if (!topology_)
     return;
   records.tick();
-  if (!is_stopping)
+  if (!is_stopping) {
     cleanup_->keeper.tick();
+    queues.tick();
+  }
   const std::lock_guard lock{topology_->guard};
   std::erase_if(topology_->unroutable,
                 [this](const auto& each) { return !records.view().find_exchange(each.first); });

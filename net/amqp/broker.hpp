@@ -1,13 +1,14 @@
 // What the AMQP connections of one loop share. On that loop.
 //
 // Each loop publishes and consumes by itself, and reads the node's one view of the routes. All else
-// exists once, on the first loop: the tasks of `records`, `exchanges` and `queues` are awaited
-// through `at_home`.
+// exists once, on the first loop: the tasks of `records`, `exchanges`, `queues` and `vhosts` are
+// awaited through `at_home`.
 #pragma once
 
 #include "net/amqp/admission.hpp"
 #include "net/amqp/gateway_settings.hpp"
 #include "net/amqp/queue_keeper.hpp"
+#include "net/amqp/vhost_handler.hpp"
 
 namespace waybill::amqp {
 
@@ -30,10 +31,10 @@ public:
   [[nodiscard]] task<freshness> catch_up(read_mark when);
   [[nodiscard]] task<freshness> catch_up() { return catch_up(records.mark()); }
   /// As `queue_keeper::orphaned`.
-  void orphaned(const std::string& queue);
+  void orphaned(const std::string& topic);
 
   /// A message without `mandatory` has found no queue. The first of each exchange is announced.
-  void count_unroutable(std::string_view exchange);
+  void count_unroutable(std::string_view vhost, std::string_view exchange);
   /// Any loop.
   [[nodiscard]] amqp_info describe() const;
   /// Call a few times a second.
@@ -51,6 +52,7 @@ public:
   catalog& records;
   exchange_desk& exchanges;
   queue_desk& queues;
+  vhost_handler vhosts{first_.sessions, records, exchanges, queues};
   admission_queue admissions;
   publisher out;
   std::uint64_t last_transaction = 0;

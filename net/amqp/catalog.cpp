@@ -10,6 +10,8 @@ namespace {
 
 /// Beyond it the view counts as doubtful, and what it does know goes on working.
 constexpr milliseconds flush_patience{2'000};
+/// The version of a record that only this node's view has.
+constexpr std::uint64_t unrecorded_version = UINT64_MAX;
 
 } // namespace
 
@@ -48,7 +50,8 @@ void catalog::take(const versioned_list& records, news_kind kind) {
   const std::lock_guard lock{view_guard_};
   if (kind == news_kind::everything)
     for (const auto& key : view_.keys())
-      view_.take(key, 0, {});
+      if (!is_unrecorded(key))
+        view_.take(key, 0, {});
   for (const auto& [key, each] : records)
     apply(key, each.version, each.value);
   is_listed_ = true;
@@ -56,8 +59,17 @@ void catalog::take(const versioned_list& records, news_kind kind) {
 }
 
 void catalog::apply(const std::string& key, std::uint64_t version, std::string_view text) {
-  if (const auto queue = view_.take(key, version, text))
+  for (const auto& queue : view_.take(key, version, text))
     changed_(queue);
+}
+
+void catalog::set_unrecorded(const std::string& key, std::string_view text) {
+  const std::lock_guard lock{view_guard_};
+  apply(key, text.empty() ? 0 : unrecorded_version, text);
+}
+
+bool catalog::is_unrecorded(const std::string& key) const {
+  return view_.version_of(key) == unrecorded_version;
 }
 
 void catalog::look_at_gauges() {
@@ -123,8 +135,10 @@ task<result<bool>> catalog::write(std::string key, std::string value, write_wait
     co_return false;
   }
   const auto began_in = interruptions_;
-  const record_errand errand{
-      record_errand::kind::put, key, {view_.version_of(key), value}, request_timeout()};
+  const record_errand errand{record_errand::kind::put,
+                             key,
+                             {is_unrecorded(key) ? 0 : view_.version_of(key), value},
+                             request_timeout()};
   const auto after = co_await run(errand);
   if (!after)
     co_return after.error();

@@ -39,6 +39,11 @@ enum class freshness : std::uint8_t {
           "this node knows no " + what + ", and cannot reach the coordinator; try again"};
 }
 
+[[nodiscard]] inline failure no_vhost(std::string_view name) {
+  return {ec::not_found,
+          "vhost " + escaped(name) + " not found: create it with `waybill amqp vhost create`"};
+}
+
 /// What a write waits for.
 enum class write_wait : std::uint8_t {
   view,   ///< a step on the way: no client is told of it
@@ -51,7 +56,7 @@ enum class write_wait : std::uint8_t {
 
 class catalog {
 public:
-  /// @param changed hears of each queue whose record is new or has changed
+  /// @param changed hears of each queue whose record is new or has changed, or whose policy has
   catalog(bridge& over, std::function<void(const queue_ptr&)> changed);
   catalog(const catalog&) = delete;
   catalog& operator=(const catalog&) = delete;
@@ -107,6 +112,10 @@ public:
   /// @returns false: the record was another by then, and the view has that now
   [[nodiscard]] task<result<bool>> write(std::string key, std::string value,
                                          write_wait wait = write_wait::replica);
+  /// Puts a record into this node's view alone, until a `write` replaces it. @param text empty: it
+  /// goes
+  void set_unrecorded(const std::string& key, std::string_view text);
+  [[nodiscard]] bool is_unrecorded(const std::string& key) const;
   /// For a new exchange or queue.
   [[nodiscard]] static entity_id draw_id();
 

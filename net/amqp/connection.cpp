@@ -26,7 +26,7 @@ connection::connection(broker& all, frontend::connection& socket, std::function<
 connection::~connection() {
   client_.all.queues.leaves(client_.owner);
   for (const auto& each : client_.exclusive_queues)
-    client_.all.orphaned(each);
+    client_.all.orphaned(topic_of(client_.vhost, each));
 }
 
 // ---- Input --------------------------------------------------------------------------------------
@@ -45,8 +45,9 @@ bool connection::is_overfull() const {
 bool connection::may_read() const {
   if (state_ == state::header || state_ == state::refused)
     return true;
-  return state_ != state::login && state_ != state::closing && state_ != state::parted &&
-         !client_.failed && !is_overfull() && client_.all.on().now() >= client_.reads_from;
+  return state_ != state::login && state_ != state::entering && state_ != state::closing &&
+         state_ != state::parted && !client_.failed && !is_overfull() &&
+         client_.all.on().now() >= client_.reads_from;
 }
 
 bool connection::has_unfinished() const {
@@ -282,6 +283,7 @@ void connection::tick() {
   if (state_ == state::open) {
     tell_blocked(now);
     watch_withheld(now);
+    watch_vhost();
   }
   if (state_ == state::open || state_ == state::closing)
     watch_line(now);
@@ -336,15 +338,18 @@ void connection::vanished() {
 /// What fails here stays in the set, for the keeper.
 task<> connection::delete_exclusive_queues() {
   client_.all.queues.leaves(client_.owner);
-  const auto names = client_.all.is_stopping ? std::set<std::string>{} : client_.exclusive_queues;
-  const close_wish anyway{.if_empty = false};
-  for (const auto& name : names) {
-    const auto queue = client_.all.view()->find_queue(name);
-    result<close_verdict> removed = close_verdict::closed;
-    if (queue && queue->owner == client_.owner)
-      removed = co_await client_.all.at_home(
-          client_.all.queues.retire(queue, anyway, removal_cause::no_owner));
-    if (removed && *removed == close_verdict::closed)
+  std::vector<queue_ptr> owned;
+  if (!client_.all.is_stopping)
+    std::erase_if(client_.exclusive_queues, [this, &owned](const std::string& name) {
+      const auto queue = client_.all.view()->find_queue(client_.vhost, name);
+      const bool is_owned = queue && queue->owner == client_.owner;
+      if (is_owned)
+        owned.push_back(queue);
+      return !is_owned;
+    });
+  if (!owned.empty()) {
+    const auto gone = co_await client_.all.at_home(client_.all.queues.retire_all(owned));
+    for (const auto& name : gone)
       client_.exclusive_queues.erase(name);
   }
   client_.wake();

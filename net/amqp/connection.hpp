@@ -47,6 +47,7 @@ private:
     login,
     tune,
     vhost,
+    entering, ///< the virtual host is looked up
     open,
     closing, ///< the client has sent `close`
     refused, ///< the node has sent `close`
@@ -58,6 +59,10 @@ private:
   void start(const connection_start_ok& what);
   [[nodiscard]] task<> log_in(pending<result<void>> answer, bool hears_why);
   [[nodiscard]] verdict tune(const connection_tune_ok& what);
+  [[nodiscard]] task<> enter_vhost();
+  void finish_opening();
+  /// Closes the connection if its virtual host was deleted.
+  void watch_vhost();
   // connection.cpp
   [[nodiscard]] bool may_read() const;
   [[nodiscard]] bool is_overfull() const;
@@ -79,6 +84,7 @@ private:
   client_scope client_;
   admission admission_{client_.all.admissions, [this] { client_.wake(); }};
   state state_ = state::header;
+  entity_id vhost_id_{};
   bool hears_of_blocks_ = false;
   channel_number channel_max_ = 0;
   milliseconds heartbeat_{0}; ///< 0: none
@@ -94,7 +100,7 @@ private:
   bool is_blocked_ = false; ///< as the client was told
   bool is_ending_ = false, has_tidied_ = false;
   std::optional<milliseconds> parts_by_; ///< the end, even if the client says and reads nothing
-  task<> job_;                           ///< the login, and later the deletion of queues
+  task<> job_;                           ///< the handshake, and later the deletion of queues
 };
 
 } // namespace waybill::amqp

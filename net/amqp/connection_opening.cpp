@@ -80,18 +80,65 @@ verdict connection::take_opening(const method& what) {
   const auto* const opening = std::get_if<connection_open>(&what);
   if (!opening || state_ != state::vhost)
     return refusal{reply::command_invalid, "a method was received out of order on channel 0"};
-  if (opening->vhost != "/")
-    return refusal{reply::not_allowed,
-                   "vhost " + escaped(opening->vhost) + " not found: Waybill has only the vhost /"};
+  client_.vhost = opening->vhost;
+  if (client_.vhost == default_vhost) {
+    finish_opening();
+    return std::nullopt;
+  }
+  state_ = state::entering;
+  job_ = enter_vhost();
+  job_.start();
+  return std::nullopt;
+}
+
+/// Only a view that has caught up may say that there is no such host.
+task<> connection::enter_vhost() {
+  auto known = freshness::fresh;
+  if (client_.all.view()->find_vhost(client_.vhost) == entity_id{})
+    known = co_await client_.all.catch_up();
+  vhost_id_ = client_.all.view()->find_vhost(client_.vhost);
+  const need entering{need::kind::enter, topic_prefix_of(client_.vhost)};
+  verdict why;
+  if (vhost_id_ != entity_id{})
+    why = co_await client_.permit(entering);
+  if (why)
+    why = refusal{reply::not_allowed,
+                  "access to vhost '" + escaped(client_.vhost) + "' refused: " + why->words};
+  else if (vhost_id_ == entity_id{} && known == freshness::fresh)
+    why = refusal{reply::not_allowed, no_vhost(client_.vhost).detail};
+  else if (vhost_id_ == entity_id{})
+    why = missing("vhost " + escaped(client_.vhost), known);
+  client_.wake();
+  if (state_ != state::entering)
+    co_return;
+  if (why)
+    client_.failed = fault{*why, id::connection_open};
+  else
+    finish_opening();
+}
+
+void connection::finish_opening() {
   frame_writer{client_.out(), 0, id::connection_open_ok}.short_text({});
   state_ = state::open;
   client_.socket->set_established();
-  return std::nullopt;
+}
+
+void connection::watch_vhost() {
+  if (client_.vhost == default_vhost || client_.failed ||
+      client_.all.view()->find_vhost(client_.vhost) == vhost_id_)
+    return;
+  client_.failed =
+      fault{{reply::connection_forced, "vhost '" + escaped(client_.vhost) + "' is deleted"}};
+  client_.wake();
 }
 
 void connection::start(const connection_start_ok& what) {
   const auto& about = what.client_properties;
   client_.hears_of_cancels = is_capable(about, "consumer_cancel_notify");
+  // Celery expects this of any broker but RabbitMQ. It raises the prefetch for each task that waits
+  // for its time, and would stand still otherwise.
+  client_.prefetch_is_retroactive =
+      find_text(about, "product") == "py-amqp" && client_.all.settings.product != "RabbitMQ";
   hears_of_blocks_ = is_capable(about, "connection.blocked");
   const pending<result<void>> answer{client_.all.on()};
   if (const auto given = credentials_of(what)) {

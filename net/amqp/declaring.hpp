@@ -33,16 +33,29 @@ public:
   [[nodiscard]] task<> consumer_left(queue_ptr queue, milliseconds left_at);
 
 private:
+  /// The grant for a deed to the queue or exchange of that name.
+  [[nodiscard]] need need_of(need::kind to, std::string_view name) const {
+    return {to, topic_of(client_.vhost, name), std::string{queue_group}};
+  }
   /// Any grant on a queue that exists will do. A refusal names the grant that also makes it.
   [[nodiscard]] task<verdict> permit_declaring(std::string name);
   [[nodiscard]] task<verdict> create(exchange_record wish);
+  /// A queue in memory that needs no word of the coordinator: this connection's, or one whose name
+  /// tells its node. None: the name needs the usual way. Null: there is no such queue.
+  [[nodiscard]] task<std::optional<result<queue_ptr>>> find_in_memory(std::string name);
+  [[nodiscard]] bool belongs_in_memory(queue_record wish) const;
+  /// Decides where the queue lives, and gives it a name that says so.
+  void generate_name(queue_record& wish, std::string_view prefix, std::string_view suffix) const;
   [[nodiscard]] task<found_queue> create(queue_record wish);
   [[nodiscard]] task<found_queue> find_or_create(queue_record wish);
   [[nodiscard]] task<verdict> look_for_asker(queue_declare what);
   [[nodiscard]] task<verdict> join(queue_ptr group, std::string arguments);
+  [[nodiscard]] task<verdict> purge_topic(queue_ptr queue, std::uint64_t& purged);
   [[nodiscard]] task<verdict> remove(queue_ptr queue, queue_delete what);
   /// The id of a binding's destination; none: there is no such thing.
   [[nodiscard]] task<verdict> find_destination(binding_change what, std::optional<entity_id>& into);
+  /// For a binding to `waybill.topics`.
+  [[nodiscard]] task<verdict> check_bound_topic(binding_change what);
   [[nodiscard]] task<verdict> change(binding_change what);
 
   channel_scope& scope_;
@@ -50,10 +63,6 @@ private:
   client_scope& client_;
 };
 
-/// The grant for a deed to the queue or exchange of that name.
-[[nodiscard]] inline need need_of(need::kind to, std::string_view name) {
-  return {to, topic_of(name), std::string{queue_group}};
-}
 /// None: the change is made.
 template <class T>
 [[nodiscard]] verdict verdict_of(const result<T>& outcome) {

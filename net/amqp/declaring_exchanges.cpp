@@ -3,6 +3,8 @@
 #include "net/amqp/declaring.hpp"
 
 #include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/cluster_version.hpp"
 
 namespace waybill::amqp {
 
@@ -22,6 +24,8 @@ task<verdict> declaring::create(exchange_record wish) {
                                                  "' contains reserved prefix '" +
                                                  wish.name.substr(0, wish.name.find('.')) + ".*'"};
   auto why = co_await client_.permit(need_of(need::kind::manage, wish.name));
+  if (!why && wish.routes == exchange_type::consistent_hash && !all_.sessions.node().is_finalized())
+    why = refusal{reply::precondition_failed, needs_finalize("x-consistent-hash").detail};
   if (!why && wish.alternate && wish.alternate->empty())
     why = not_for_default();
   if (!why && wish.alternate == topics_exchange)
@@ -44,15 +48,16 @@ task<verdict> declaring::serve(exchange_declare what) {
                        std::string{what.type},     what.durable,
                        what.auto_delete,           what.internal,
                        std::string{what.arguments}};
+  wish.vhost = client_.vhost;
   auto why = what.passive ? verdict{} : read_terms(wish);
   if (why)
     co_return why;
   const auto known = co_await all_.catch_up();
-  auto found = all_.view()->find_exchange(what.name);
+  auto found = all_.view()->find_exchange(scope_.client.vhost, what.name);
   if (found && !what.passive && known == freshness::fresh && !difference(*found, wish))
     found = co_await all_.at_home(all_.exchanges.redeclare(found));
   if (what.passive && !found)
-    why = missing(named("exchange", what.name), known);
+    why = missing(named("exchange", what.name, scope_.client.vhost), known);
   else if (!found)
     why = co_await create(wish);
   else if (!what.passive)
@@ -66,15 +71,17 @@ task<verdict> declaring::serve(exchange_delete what) {
   if (what.name.empty())
     co_return not_for_default();
   if (is_reserved(what.name))
-    co_return refusal{reply::access_refused,
-                      "deletion of system " + named("exchange", what.name) + " not allowed"};
+    co_return refusal{reply::access_refused, "deletion of system " +
+                                                 named("exchange", what.name, scope_.client.vhost) +
+                                                 " not allowed"};
   auto why = co_await client_.permit(need_of(need::kind::manage, what.name));
   const auto known = co_await all_.catch_up();
-  const auto found = all_.view()->find_exchange(what.name);
+  const auto found = all_.view()->find_exchange(scope_.client.vhost, what.name);
   if (!why && !found && known != freshness::fresh)
-    why = missing(named("exchange", what.name), known);
+    why = missing(named("exchange", what.name, scope_.client.vhost), known);
   if (!why && found && what.if_unused && !all_.view()->bindings_from(found->id).empty())
-    why = refusal{reply::precondition_failed, named("exchange", what.name) + " in use"};
+    why = refusal{reply::precondition_failed,
+                  named("exchange", what.name, scope_.client.vhost) + " in use"};
   if (!why && found) {
     const auto removed = co_await all_.at_home(all_.exchanges.remove(found));
     why = verdict_of(removed);
@@ -87,13 +94,41 @@ task<verdict> declaring::serve(exchange_delete what) {
 
 // ---- Bindings -----------------------------------------------------------------------------------
 
+task<verdict> declaring::check_bound_topic(binding_change what) {
+  const auto name = find_text(what.arguments, topic_argument).value_or("");
+  const auto topic = plain_topic_of(client_.vhost, name);
+  if (name.empty() || !is_valid_name(topic))
+    co_return refusal{reply::precondition_failed,
+                      "a binding to waybill.topics needs a topic's name in the argument " +
+                          std::string{topic_argument}};
+  const need needed{need::kind::publish, topic};
+  auto why = co_await client_.permit(needed);
+  if (why || !what.binds)
+    co_return why;
+  if (!all_.sessions.node().is_finalized())
+    co_return refusal{reply::precondition_failed, needs_finalize("a binding to a topic").detail};
+  if (const auto queue = all_.view()->queue_of_topic(topic))
+    co_return refusal{reply::precondition_failed,
+                      "the topic " + topic + " holds " + named(*queue) + ": bind the queue"};
+  const auto found = co_await all_.out.look_up(topic);
+  if (!found && found.error().code == ec::unknown_topic)
+    co_return refusal{reply::not_found,
+                      "no topic " + topic + ": create it with `waybill topic create`"};
+  co_return verdict_of(found);
+}
+
 task<verdict> declaring::find_destination(binding_change what, std::optional<entity_id>& into) {
   if (!what.is_to_queue) {
-    auto why = co_await client_.permit(need_of(need::kind::publish, what.destination));
-    if (const auto found = all_.view()->find_exchange(what.destination))
+    verdict why;
+    if (what.destination == topics_exchange)
+      why = co_await check_bound_topic(what);
+    else
+      why = co_await client_.permit(need_of(need::kind::publish, what.destination));
+    if (const auto found = all_.view()->find_exchange(scope_.client.vhost, what.destination))
       into = found->id;
     else if (!why)
-      why = refusal{reply::not_found, "no " + named("exchange", what.destination)};
+      why = refusal{reply::not_found,
+                    "no " + named("exchange", what.destination, scope_.client.vhost)};
     co_return why;
   }
   const auto found = co_await find(what.destination, need::kind::manage);
@@ -101,8 +136,14 @@ task<verdict> declaring::find_destination(binding_change what, std::optional<ent
     co_return found.why;
   if (!found.queue->is_declared())
     co_return refusal{reply::access_refused,
-                      named("queue", found.queue->name) + " is a group of a topic, and cannot be " +
-                          "bound: publish through the exchange " + std::string{topics_exchange}};
+                      named(*found.queue) + " is a group of a topic, and cannot be " +
+                          "bound: bind the exchange waybill.topics with the argument " +
+                          std::string{topic_argument}};
+  result<void> recorded;
+  if (found.queue->in_memory && what.binds)
+    recorded = co_await all_.at_home(all_.queues.ensure_record(found.queue));
+  if (!recorded)
+    co_return refusal_of(recorded.error());
   into = found.queue->id;
   co_return co_await client_.permit(need_of(need::kind::publish, found.queue->name));
 }
@@ -111,9 +152,10 @@ task<verdict> declaring::change(binding_change what) {
   const auto far_end = what.is_to_queue ? what.source : what.destination;
   if (what.source.empty() || far_end.empty())
     co_return not_for_default();
-  if (what.source == topics_exchange || far_end == topics_exchange)
-    co_return refusal{reply::access_refused, "the exchange " + std::string{topics_exchange} +
-                                                 " takes no bindings: consume 'TOPIC/GROUP'"};
+  if (what.source == topics_exchange)
+    co_return refusal{reply::access_refused,
+                      "the exchange " + std::string{topics_exchange} +
+                          " cannot be the source of a binding: consume 'TOPIC/GROUP'"};
   // An old view could have a binding that is gone, or lack one that is there.
   const auto known = co_await all_.catch_up();
   if (known != freshness::fresh)
@@ -126,9 +168,9 @@ task<verdict> declaring::change(binding_change what) {
   std::optional<entity_id> destination;
   if (!why)
     why = co_await find_destination(what, destination);
-  const auto source = all_.view()->find_exchange(what.source);
+  const auto source = all_.view()->find_exchange(scope_.client.vhost, what.source);
   if (!why && !source)
-    why = refusal{reply::not_found, "no " + named("exchange", what.source)};
+    why = refusal{reply::not_found, "no " + named("exchange", what.source, scope_.client.vhost)};
   if (why) // what is not there is not bound either
     co_return !what.binds && why->code == reply::not_found ? verdict{} : why;
   const bool means_last = what.destination.empty() && what.routing_key.empty();

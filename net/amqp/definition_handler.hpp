@@ -1,4 +1,4 @@
-// Lists and declares exchanges, queues and bindings for `waybill apply`. A declaration takes the
+// Lists, declares and deletes AMQP's definitions for clients of other protocols. A change takes the
 // path of AMQP's own methods, so the same grants and rules apply. On the broker's loop.
 #pragma once
 
@@ -13,10 +13,12 @@ class definition_handler final : public frontend::amqp_definition_calls {
 public:
   explicit definition_handler(broker& all) : all_{all} {}
 
-  void list(frontend::client_context& client,
+  void list(frontend::client_context& client, model::list_amqp_definitions_request request,
             frontend::callback<result<model::amqp_definitions>> then) override;
   void declare(frontend::client_context& client, model::amqp_definitions definitions,
                frontend::callback<result<void>> then) override;
+  void remove(frontend::client_context& client, model::delete_amqp_request request,
+              frontend::callback<result<void>> then) override;
   /// Frees the calls that have ended, and cancels those whose client has gone.
   void tick();
 

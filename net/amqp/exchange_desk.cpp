@@ -21,11 +21,13 @@ failure too_many(const std::string& what, std::uint64_t most) {
 
 task<result<exchange_ptr>> exchange_desk::create(exchange_record wish) {
   const auto most = bridge_.node().bounds.amqp.exchanges_max;
-  const auto key = exchange_key(wish.name);
+  const auto key = exchange_key(wish.vhost, wish.name);
   wish.id = catalog::draw_id();
   for (;;) {
-    if (auto found = records_.view().find_exchange(wish.name))
+    if (auto found = records_.view().find_exchange(wish.vhost, wish.name))
       co_return found;
+    if (records_.view().find_vhost(wish.vhost) == entity_id{})
+      co_return no_vhost(wish.vhost);
     if (records_.view().exchange_count() >= most)
       co_return too_many("exchanges", most);
     const auto written = co_await records_.write(key, to_text(wish));
@@ -39,8 +41,8 @@ task<result<bool>> exchange_desk::note_use(entity_id which, wall_time redeclared
     auto next = *found;
     next.redeclared = redeclared;
     ++next.uses;
-    auto written =
-        co_await records_.write(exchange_key(next.name), to_text(next), write_wait::view);
+    auto written = co_await records_.write(exchange_key(next.vhost, next.name), to_text(next),
+                                           write_wait::view);
     if (!written || *written)
       co_return written;
   }
@@ -51,7 +53,7 @@ task<exchange_ptr> exchange_desk::redeclare(exchange_ptr which) {
   const auto now = wall_now();
   if (which->auto_delete && now - which->redeclared >= redeclared_again)
     (void)co_await note_use(which->id, now); // without the coordinator nothing is cleaned up either
-  co_return records_.view().find_exchange(which->name);
+  co_return records_.view().find_exchange(which->vhost, which->name);
 }
 
 /// The exchange goes before the bindings that begin at it. A message then meets all of them or no
@@ -59,7 +61,7 @@ task<exchange_ptr> exchange_desk::redeclare(exchange_ptr which) {
 task<result<void>> exchange_desk::remove(exchange_ptr which) {
   const std::string nothing;
   while (records_.view().find_exchange(which->id)) {
-    const auto written = co_await records_.write(exchange_key(which->name), nothing);
+    const auto written = co_await records_.write(exchange_key(which->vhost, which->name), nothing);
     if (!written)
       co_return written.error();
   }
@@ -82,7 +84,7 @@ task<result<void>> exchange_desk::remove_if_unused(entity_id which, unbinding by
       co_return catalog::out_of_step();
     if (view.find_exchange(which) != found || !is_unused(found))
       continue;
-    const auto written = co_await records_.write(exchange_key(found->name), nothing);
+    const auto written = co_await records_.write(exchange_key(found->vhost, found->name), nothing);
     if (!written)
       co_return written.error();
     if (!*written)

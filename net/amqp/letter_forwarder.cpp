@@ -88,7 +88,8 @@ private:
 void letter_forwarder::send(const queue_record& queue, const dead_letter& letter,
                             const std::shared_ptr<page>& of) {
   const auto stored = read_message(letter.message);
-  const auto exchange = records_.view().find_exchange(*queue.terms.dead_letter_exchange);
+  const auto exchange =
+      records_.view().find_exchange(queue.vhost, *queue.terms.dead_letter_exchange);
   const auto whose = "the exchange '" + escaped(*queue.terms.dead_letter_exchange) + "'";
   if (!stored)
     return of->stays(letter.offset, "one of them cannot be read: " + stored.error().detail);
@@ -104,8 +105,11 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
   route way;
   std::uint32_t partition = 0;
   if (exchange->name != topics_exchange) {
-    way = records_.view().route_of(*exchange, routing_keys(key, given.headers()), given.headers());
-  } else if (const auto* const topic = out_.known_topic(key)) {
+    way = records_.view().route_of(*exchange, routing_keys(key, given.headers()), given.headers(),
+                                   &given);
+    if (const auto unknown = out_.add_bound_topics(way))
+      return of->stays(letter.offset, bound_topic_missing(*unknown).detail);
+  } else if (const auto* const topic = out_.known_topic(plain_topic_of(queue.vhost, key))) {
     way.queues.push_back(topic->as_queue);
     partition = transfer_partition(content.key, 0, topic->partitions);
   }
@@ -119,32 +123,50 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
     return of->stays(letter.offset,
                      whose +
                          " routes them in a cycle, to a queue that has dead-lettered them before");
+  const auto spans = bridge_.node().is_finalized() ? spans_in_order : spans_of;
+  auto by_binding = way.topics.empty() ? message_view{} : waiter->message.stored_by_binding();
+  by_binding.headers.emplace_back(round_header, waiter->round);
   waiter->expect(way.queues.size());
   const auto delay = way.is_delayed ? delay_of(given) : milliseconds{0};
   for (const auto& each : way.queues)
     if (const auto had = of->reached->find(letter.offset);
         had != of->reached->end() && had->second.contains(each->topic))
       waiter->one_less();
+    else if (!each->is_declared() && way.topics.contains(each->topic))
+      out_.send(each, transfer_partition(by_binding.key, 0, way.topics.at(each->topic)),
+                {std::make_shared<arrival>(waiter, each->topic, out_.counts()), by_binding,
+                 spans(given, each->terms, delay)});
     else
       out_.send(each, partition,
                 {std::make_shared<arrival>(waiter, each->topic, out_.counts()), content,
-                 spans_of(given, each->terms, delay)});
+                 spans(given, each->terms, delay)});
 }
 
+/// A letter stays if its topic is not found.
 task<> letter_forwarder::look_up_topics(queue_ptr queue, letter_list letters) {
-  std::set<std::string> topics;
-  for (const auto& each : *letters)
-    if (const auto stored = read_message(each.message))
-      topics.emplace(dead_lettered(each, *stored, *queue).routing_key());
-  for (const auto& each : topics)
-    if (is_valid_name(each) && !out_.known_topic(each))
-      (void)co_await out_.look_up(each); // the letter stays if there is no such topic
+  const auto& view = records_.view();
+  const auto exchange = view.find_exchange(queue->vhost, *queue->terms.dead_letter_exchange);
+  const auto of_topics = view.find_exchange(queue->vhost, topics_exchange);
+  route all;
+  if (exchange && exchange == of_topics) {
+    for (const auto& each : *letters)
+      if (const auto stored = read_message(each.message))
+        all.topics.try_emplace(
+            plain_topic_of(queue->vhost, dead_lettered(each, *stored, *queue).routing_key()));
+  } else if (of_topics) {
+    for (const auto& each : view.bindings_to(of_topics->id))
+      all.topics.try_emplace(
+          plain_topic_of(queue->vhost, find_text(each.arguments, topic_argument).value_or("")));
+  }
+  std::erase_if(all.topics, [](const auto& each) { return !is_valid_name(each.first); });
+  co_await out_.look_up_bound_topics(all);
 }
 
 task<std::optional<letter_forwarder::held_up>>
 letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached) {
   const auto& exchange = queue->terms.dead_letter_exchange;
-  if (!exchange && expired_ == expired_letters::kept)
+  const bool removes_expired = expired_ == expired_letters::removed;
+  if (!exchange && !removes_expired && !queue->terms.max_length && !queue->terms.max_bytes)
     co_return std::nullopt;
   const auto work = std::make_shared<page>(bridge_.on(), reached);
   for (;;) {
@@ -153,20 +175,26 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     const auto told = co_await bridge_.ask(listing);
     const auto* const listed = std::get_if<letters_page>(&told);
     auto known = freshness::fresh;
-    if (listed && listed->more && exchange)
+    // A policy that this node has not heard of may give the queue a dead-letter exchange.
+    if (listed && listed->more)
       known = co_await records_.catch_up();
+    if (const auto now = records_.view().queue_of_topic(queue->topic);
+        now && now->policy != queue->policy)
+      co_return held_up{work->waiting ? work->waiting->first : from,
+                        "the queue's policy has just changed"};
     if (!listed)
       work->stays(from, "they cannot be listed: " + failure_in(told)->detail);
     if (known != freshness::fresh)
       work->stays(from, "this node cannot reach the coordinator to look up their routes");
     if (!listed || known != freshness::fresh || !listed->more)
       co_return work->waiting;
-    if (exchange == topics_exchange)
+    if (exchange)
       co_await look_up_topics(queue, listed->letters);
     for (const auto& each : *listed->letters)
       if (exchange)
         send(*queue, each, work);
-      else if (each.why == failed_because::expired)
+      else if (each.why == failed_because::overflow ||
+               (each.why == failed_because::expired && removes_expired))
         work->gone.push_back(each.offset);
     while (work->open > 0)
       co_await work->changed.next();

@@ -19,9 +19,13 @@ frontend::appender_options appender_options_of(const bridge& over) {
 
 publisher::publisher(bridge& over, const home_loop& at_home, catalog& records, queue_desk& queues)
     : bridge_{over}, at_home_{at_home}, records_{records}, queues_{queues},
-      out_{over.on(), appender_options_of(over)} {}
+      out_{over.on(), appender_options_of(over)},
+      to_memory_{over, at_home, queues, out_.counts(),
+                 std::bind_front(&publisher::handle_missing_queue, this)} {}
 
 void publisher::send(const queue_ptr& to, std::uint32_t partition, lane_message what) {
+  if (to->in_memory)
+    return to_memory_.send(to, std::move(what));
   const partition_id where{to->topic_number, partition};
   auto* writer = out_.find(where);
   if (!writer)
@@ -41,12 +45,22 @@ task<> publisher::handle_missing_topic(queue_ptr queue, publish_lane& lane) {
     lane.expire(milliseconds::max(), is_there.error());
 }
 
+/// Only a fresh view tells whether the name of a queue in memory is another queue's by now.
+task<> publisher::handle_missing_queue(queue_ptr queue, lane_message message) {
+  const auto known = co_await at_home_(records_.catch_up());
+  if (known == freshness::fresh)
+    abandon(queue, {std::move(message)});
+  else
+    message.waiter->failed(catalog::out_of_step());
+}
+
 /// This node may have routed by an old view while the queue was declared anew elsewhere. The new
 /// queue then gets the messages, since their publisher may have seen it declared.
 void publisher::abandon(const queue_ptr& queue, std::vector<lane_message> messages) {
   const auto next = records_.lock_view()->queue_of_topic(queue->topic);
   const bool has_successor =
-      next && next->stage == queue_stage::ready && next->topic_number != queue->topic_number;
+      next && next->stage == queue_stage::ready &&
+      (queue->in_memory ? next->id != queue->id : next->topic_number != queue->topic_number);
   topics_.erase(queue->topic);
   for (auto& each : messages)
     if (has_successor)
@@ -60,6 +74,23 @@ void publisher::abandon(const queue_ptr& queue, std::vector<lane_message> messag
 const plain_topic* publisher::known_topic(std::string_view name) const {
   const auto found = topics_.find(name);
   return found == topics_.end() ? nullptr : &found->second;
+}
+
+std::optional<std::string> publisher::add_bound_topics(route& to) const {
+  for (auto& [name, partitions] : to.topics) {
+    const auto* const topic = known_topic(name);
+    if (!topic)
+      return name;
+    partitions = topic->partitions;
+    to.queues.push_back(topic->as_queue);
+  }
+  return std::nullopt;
+}
+
+task<> publisher::look_up_bound_topics(route of) {
+  for (const auto& each : of.topics)
+    if (!known_topic(each.first))
+      (void)co_await look_up(each.first);
 }
 
 task<result<void>> publisher::look_up(std::string topic) {

@@ -52,8 +52,14 @@ private:
     one_less();
   }
   void failed(const failure& why) override {
-    why_ = why;
+    if (!why_ || why_->code == ec::queue_full) // a full queue must not hide a graver failure
+      why_ = why;
     one_less();
+  }
+  void overflowed() override {
+    if (!why_)
+      why_ = {ec::queue_full, "the queue is full, and the message has become a dead letter"};
+    stored();
   }
   void one_less() {
     if (--open_ == 0)
@@ -72,7 +78,7 @@ private:
       scope->client.socket->log_refusal("a message gets basic.nack: " + why_->detail);
     else if (why_ && scope->is_transactional)
       scope->incomplete = why_;
-    else if (why_) // closing is the only word that such a client hears
+    else if (why_ && why_->code != ec::queue_full) // closing is the only word that it hears
       scope->fail({refusal_of(*why_), id::basic_publish});
     if (confirms_)
       confirms_->finish(number_,
@@ -98,7 +104,7 @@ private:
       write_content(scope.client.out(), scope.number, {message.properties, message.body},
                     scope.client.frame_max);
     } else {
-      scope.all.count_unroutable(message.exchange());
+      scope.all.count_unroutable(scope.client.vhost, message.exchange());
     }
   }
 
@@ -188,12 +194,12 @@ bool publishing::is_whole() const {
 std::vector<need> publishing::needs() const {
   const auto& message = current_->message;
   if (message.exchange() == topics_exchange)
-    return {{need::kind::publish, std::string{message.routing_key()}}};
+    return {{need::kind::publish, plain_topic_of(scope_.client.vhost, message.routing_key())}};
   if (!message.exchange().empty())
-    return {{need::kind::publish, topic_of(message.exchange())}};
+    return {{need::kind::publish, topic_of(scope_.client.vhost, message.exchange())}};
   std::vector<need> all;
   for (const auto key : routing_keys(message.routing_key(), current_->given->headers()))
-    all.push_back({need::kind::publish, topic_of(key)});
+    all.push_back({need::kind::publish, topic_of(scope_.client.vhost, key)});
   return all;
 }
 
@@ -209,6 +215,18 @@ bool publishing::is_permitted() {
   return true;
 }
 
+/// A generated name tells the node that has its queue in memory, before any record does.
+void publishing::add_unrecorded(std::span<const std::string_view> names,
+                                const catalog::locked_view& view,
+                                std::vector<queue_ptr>& into) const {
+  const auto& vhost = scope_.client.vhost;
+  for (const auto name : names)
+    if (!node_tag_in(name).empty() && !view->find_queue(vhost, name) &&
+        std::ranges::none_of(into, [name](const queue_ptr& each) { return each->name == name; }))
+      if (auto queue = scope_.all.queues.memory().locate(vhost, name))
+        into.push_back(std::move(queue));
+}
+
 /// Where the default exchange finds no queue, a topic of that name takes the message. So a queue
 /// still gets its messages after the coordinator has lost its record.
 publishing::way publishing::way_from(const exchange_record& exchange,
@@ -218,11 +236,16 @@ publishing::way publishing::way_from(const exchange_record& exchange,
   const bool is_to_topic = exchange.name == topics_exchange;
   way found;
   if (!is_to_topic)
-    found = {view->route_of(exchange, routing_keys(key, headers), headers)};
-  if (!is_to_topic && (!found.queues.empty() || !exchange.name.empty() || view->find_queue(key)))
+    found = {view->route_of(exchange, routing_keys(key, headers), headers, &*current_->given)};
+  found.unknown_topic = scope_.all.out.add_bound_topics(found);
+  if (exchange.name.empty())
+    add_unrecorded(routing_keys(key, headers), view, found.queues);
+  if (!is_to_topic && (!found.queues.empty() || !exchange.name.empty() ||
+                       view->find_queue(scope_.client.vhost, key)))
     return found;
   if (const auto* const topic =
-          scope_.all.out.known_topic(is_to_topic ? std::string{key} : topic_of(key))) {
+          scope_.all.out.known_topic(is_to_topic ? plain_topic_of(scope_.client.vhost, key)
+                                                 : topic_of(scope_.client.vhost, key))) {
     found.queues.push_back(topic->as_queue);
     found.partition = transfer_partition(current_->message.key(), turns_, topic->partitions);
   }
@@ -237,7 +260,7 @@ bool publishing::may_lack_routes(const exchange_record& exchange, const way& to,
     return false;
   const auto keys = routing_keys(current_->message.routing_key(), current_->given->headers());
   return !exchange.name.empty() || keys.size() > 1 || to.queues.empty() ||
-         !to.queues.front()->is_declared();
+         !(to.queues.front()->is_declared() || to.queues.front()->in_memory);
 }
 
 bool publishing::has_no_way(const exchange_record& exchange) {
@@ -247,11 +270,11 @@ bool publishing::has_no_way(const exchange_record& exchange) {
 /// The route, and whether it can be trusted, come from one state of the view.
 std::optional<publishing::way> publishing::sure_way(read_mark read) {
   const auto view = scope_.all.view();
-  const auto exchange = view->find_exchange(current_->message.exchange());
+  const auto exchange = view->find_exchange(scope_.client.vhost, current_->message.exchange());
   if (!exchange || exchange->internal)
     return std::nullopt;
   auto to = way_from(*exchange, view);
-  if (may_lack_routes(*exchange, to, view.status()))
+  if (to.unknown_topic || may_lack_routes(*exchange, to, view.status()))
     return std::nullopt;
   const auto known = scope_.all.records.freshness_at(read);
   if (to.queues.empty() &&
@@ -275,19 +298,21 @@ bool publishing::send_at_once(frame_place place) {
 task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
   const std::string key{current_->message.routing_key()};
   if (exchange->name.empty()) {
-    const auto named_so = co_await scope_.all.at_home(scope_.all.queues.find(key));
+    const auto named_so =
+        co_await scope_.all.at_home(scope_.all.queues.find(scope_.client.vhost, key));
     if (named_so && *named_so && !(*named_so)->is_declared())
       co_return refusal{reply::precondition_failed,
-                        named("queue", key) + " is a group of a topic: publish through the " +
-                            "exchange " + std::string{topics_exchange} +
-                            ", or choose another name"};
-    const admin_call call = find_leaders_call{topic_of(key)};
+                        named("queue", key, scope_.client.vhost) +
+                            " is a group of a topic: publish through the " + "exchange " +
+                            std::string{topics_exchange} + ", or choose another name"};
+    const admin_call call = find_leaders_call{topic_of(scope_.client.vhost, key)};
     const auto told = co_await scope_.all.sessions.ask(call);
     result<void> is_known;
     if (!failure_in(told))
-      is_known = co_await scope_.all.out.look_up(topic_of(key));
+      is_known = co_await scope_.all.out.look_up(topic_of(scope_.client.vhost, key));
     else if (failure_in(told)->code == ec::unknown_topic)
-      is_known = co_await scope_.all.at_home(scope_.all.queues.check_not_lost(topic_of(key)));
+      is_known = co_await scope_.all.at_home(
+          scope_.all.queues.check_not_lost(topic_of(scope_.client.vhost, key)));
     else
       is_known = *failure_in(told);
     if (!is_known && retry_can_help(is_known.error().code) && has_no_way(*exchange))
@@ -295,15 +320,16 @@ task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
     co_return std::nullopt;
   }
   result<void> found = failure{ec::unknown_topic, {}};
-  if (is_valid_name(key))
-    found = co_await scope_.all.out.look_up(key);
+  const auto topic = plain_topic_of(scope_.client.vhost, key);
+  if (is_valid_name(topic))
+    found = co_await scope_.all.out.look_up(topic);
   if (found)
     co_return std::nullopt;
   if (found.error().code != ec::unknown_topic)
     co_return refusal_of(found.error());
   co_return refusal{
       reply::not_found,
-      "no " + named("topic", key) +
+      "no " + named("topic", topic, scope_.client.vhost) +
           ": create it with `waybill topic create`, or publish through another exchange"};
 }
 
@@ -317,11 +343,15 @@ task<verdict> publishing::send(frame_place place) {
   }
   const auto known = co_await scope_.all.catch_up(place.read);
   const auto name = current_->message.exchange();
-  const auto exchange = scope_.all.view()->find_exchange(name);
+  const auto exchange = scope_.all.view()->find_exchange(scope_.client.vhost, name);
   if (exchange && (name.empty() || name == topics_exchange) && has_no_way(*exchange)) {
     auto why = co_await look_up_topic(exchange);
     if (why)
       co_return why;
+  }
+  if (exchange) {
+    const route to = way_from(*exchange, scope_.all.view());
+    co_await scope_.all.out.look_up_bound_topics(to);
   }
   co_return route_and_ship(known);
 }
@@ -332,17 +362,21 @@ verdict publishing::route_and_ship(freshness known) {
   way to;
   {
     const auto view = scope_.all.view();
-    const auto exchange = view->find_exchange(name);
+    const auto exchange = view->find_exchange(scope_.client.vhost, name);
     if (!exchange)
-      return missing(named("exchange", name), known);
+      return missing(named("exchange", name, scope_.client.vhost), known);
     if (exchange->internal)
       return refusal{reply::access_refused,
-                     "cannot publish to internal " + named("exchange", name)};
+                     "cannot publish to internal " + named("exchange", name, scope_.client.vhost)};
     to = way_from(*exchange, view);
     if (to.queues.empty() && name == topics_exchange)
-      return refusal{reply::not_found, "no " + named("topic", current_->message.routing_key())};
+      return refusal{reply::not_found,
+                     "no " + named("topic", current_->message.routing_key(), scope_.client.vhost)};
     if (may_lack_routes(*exchange, to, view.status())) {
       current_->refuse(catalog::out_of_step());
+      to.queues.clear();
+    } else if (to.unknown_topic) {
+      current_->refuse(bound_topic_missing(*to.unknown_topic));
       to.queues.clear();
     }
     to.is_doubtful = known == freshness::doubtful || view.status().is_alone;
@@ -383,10 +417,17 @@ void publishing::start(const std::shared_ptr<publication>& what, const way& to,
   if (to.queues.empty())
     flush(); // its confirm follows its return, before that of the next message
   const auto delay = to.is_delayed ? delay_of(*what->given) : milliseconds{0};
-  for (const auto& each : to.queues)
+  const auto spans = scope_.all.sessions.node().is_finalized() ? spans_in_order : spans_of;
+  for (const auto& each : to.queues) {
+    const bool is_bound = !each->is_declared() && to.topics.contains(each->topic);
+    auto content = is_bound ? what->message.stored_by_binding() : what->message.stored();
+    const auto partition = is_bound
+                               ? transfer_partition(content.key, turns_, to.topics.at(each->topic))
+                               : to.partition;
     scope_.all.out.send(
-        each, to.partition,
-        {what, what->message.stored(), spans_of(*what->given, each->terms, delay), transaction});
+        each, partition,
+        {what, std::move(content), spans(*what->given, each->terms, delay), transaction});
+  }
 }
 
 // ---- The channel --------------------------------------------------------------------------------

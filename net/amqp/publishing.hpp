@@ -47,12 +47,15 @@ private:
   class publication;
   struct way : route {
     std::uint32_t partition = 0;
-    bool is_doubtful = false; ///< this node may not know all bindings
+    bool is_doubtful = false;                   ///< this node may not know all bindings
+    std::optional<std::string> unknown_topic{}; ///< it is bound, but missing from the queues
   };
   [[nodiscard]] verdict take_header(std::string_view payload);
   [[nodiscard]] std::vector<need> needs() const;
   [[nodiscard]] bool is_permitted();
   [[nodiscard]] way way_from(const exchange_record& exchange, const catalog::locked_view& view);
+  void add_unrecorded(std::span<const std::string_view> names, const catalog::locked_view& view,
+                      std::vector<queue_ptr>& into) const;
   [[nodiscard]] bool has_no_way(const exchange_record& exchange);
   /// None: `send` has to find it.
   [[nodiscard]] std::optional<way> sure_way(read_mark read);

@@ -2,18 +2,22 @@
 #include "net/amqp/queue_desk.hpp"
 
 #include "actors/coordination/cluster_records.hpp"
+#include "net/amqp/queue_settings.hpp"
 
 namespace waybill::amqp {
 
 namespace {
 
-/// Short, so that a node that hangs loses its messages soon. The gateway extends the leases.
-constexpr milliseconds queue_lease{60'000};
 constexpr milliseconds topic_awaited{10};
 
 bool is_refused_with(const client_answer& what, ec code) {
   const auto* const why = failure_in(what);
   return why && why->code == code;
+}
+
+/// A group that was set up before the cluster was finalized still lacks `fail_for`.
+std::string applied_mark(const queue_record& queue, const node_context& node) {
+  return policy_digest(queue) + (node.is_finalized() ? "+" : "");
 }
 
 /// Only `policy_call` makes such a policy without being asked.
@@ -55,22 +59,22 @@ task<queue_desk::life> queue_desk::life_of(queue_owner who) {
 // ---- Finding ------------------------------------------------------------------------------------
 
 queue_ptr queue_desk::current(const queue_record& queue) const {
-  auto found = records_.view().find_queue(queue.name);
+  auto found = records_.view().find_queue(queue.vhost, queue.name);
   return found && found->id == queue.id ? found : nullptr;
 }
 
-task<result<queue_ptr>> queue_desk::find(std::string name) {
+task<result<queue_ptr>> queue_desk::find(std::string vhost, std::string name) {
   for (;;) {
-    const auto queue = records_.view().find_queue(name);
+    const auto queue = records_.view().find_queue(vhost, name);
     if (!queue)
-      co_return co_await find_group(name);
+      co_return co_await find_group(vhost, name);
     result<void> went_on;
     if (queue->stage != queue_stage::ready) {
       went_on = co_await finish(queue);
     } else {
       auto owner = life::alive;
       if (queue->owner)
-        owner = co_await life_of(*queue->owner);
+        owner = co_await life_of_queue(queue);
       if (owner == life::alive)
         co_return queue;
       const close_wish anyway{.if_empty = false};
@@ -86,9 +90,11 @@ task<result<queue_ptr>> queue_desk::find(std::string name) {
 }
 
 /// Programs for RabbitMQ have queues such as `orders` and `orders/retry`. The second is no group.
-task<result<queue_ptr>> queue_desk::find_group(std::string name) {
-  const auto parts = split_group(name);
-  if (!parts || records_.view().queue_of_topic(parts->topic))
+task<result<queue_ptr>> queue_desk::find_group(std::string vhost, std::string name) {
+  auto parts = split_group(name);
+  if (parts)
+    parts->topic = plain_topic_of(vhost, parts->topic);
+  if (!parts || !is_valid_name(parts->topic) || records_.view().queue_of_topic(parts->topic))
     co_return queue_ptr{};
   const auto record = co_await records_.get(topic_key(parts->topic));
   if (record && record->version == 0)
@@ -99,8 +105,11 @@ task<result<queue_ptr>> queue_desk::find_group(std::string name) {
     if (failure_in(known))
       co_return record.error();
   }
-  co_return std::make_shared<const queue_record>(queue_record{
-      .name = name, .topic = parts->topic, .group = parts->group, .stage = queue_stage::ready});
+  co_return std::make_shared<const queue_record>(queue_record{.name = name,
+                                                              .topic = parts->topic,
+                                                              .group = parts->group,
+                                                              .stage = queue_stage::ready,
+                                                              .vhost = vhost});
 }
 
 // ---- Making -------------------------------------------------------------------------------------
@@ -108,15 +117,49 @@ task<result<queue_ptr>> queue_desk::find_group(std::string name) {
 admin_call queue_desk::policy_call(const queue_record& queue) const {
   if (!queue.is_declared())
     return set_group_call{queue.topic, queue.group, {}};
-  return set_group_call{queue.topic,
-                        queue.group,
-                        {.lease = std::min(queue_lease, bridge_.node().bounds.delivery.lease_max),
-                         .delay = queue.terms.retry_delay,
-                         .delay_max = std::max(queue.terms.retry_delay, queue_lease),
-                         .attempts_max = queue.terms.attempts,
-                         .factor = 1.0,
-                         .jitter = 0.0,
-                         .ordered = false}};
+  if (queue.terms.is_stream)
+    return set_topic_call{queue.topic, {stream_retention_of(queue.terms)}};
+  auto change = group_update_of(queue.terms, bridge_.node().bounds);
+  if (!bridge_.node().is_finalized() && !queue.terms.fail_for)
+    change.fail_for.reset(); // `apply_policy` adds it later
+  return set_group_call{queue.topic, queue.group, change};
+}
+
+/// The record says first that it knows nothing, in case the policy is changed back after a crash.
+task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
+  const failure changed{ec::timed_out, named(*queue) + " has changed meanwhile; try again"};
+  const auto wanted = applied_mark(*queue, bridge_.node());
+  if (queue->applied == wanted || queue->in_memory)
+    co_return result<void>{};
+  const auto known = co_await records_.catch_up();
+  if (known != freshness::fresh || current(*queue) != queue)
+    co_return changed;
+  const auto key = queue_key(queue->vhost, queue->name);
+  auto next = *queue;
+  next.applied = "changing";
+  result<bool> begun = true;
+  if (queue->applied != next.applied)
+    begun = co_await records_.write(key, to_text(next), write_wait::view);
+  if (!begun || !*begun)
+    co_return changed;
+  auto call = policy_call(*queue);
+  if (auto* const set = std::get_if<set_group_call>(&call);
+      set && queue->applied == policy_digest(*queue))
+    *set = {
+        set->topic, set->group,
+        fail_for_update_of(queue->terms, bridge_.node().bounds)}; // what an operator has set stays
+  const auto told = co_await bridge_.persist(call);
+  if (const auto* const why = failure_in(told))
+    co_return *why;
+  const auto now = current(*queue);
+  if (!now)
+    co_return changed;
+  next = *now;
+  next.applied = wanted;
+  const auto written = co_await records_.write(key, to_text(next), write_wait::view);
+  if (!written || !*written)
+    co_return changed;
+  co_return result<void>{};
 }
 
 /// A queue's topic outlives its record if the coordinator forgets. Such a topic is taken over with
@@ -133,7 +176,7 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& first = found.partitions.front();
   if (first.state != "leading")
     co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; try again"};
-  if (found.partitions.size() == 1 && first.groups.size() == 1 &&
+  if (!wish.terms.is_stream && found.partitions.size() == 1 && first.groups.size() == 1 &&
       first.groups.front().group == queue_group &&
       (was_queue(first.groups.front().policy) ||
        !(wish.owner || wish.auto_delete || wish.terms.expires)))
@@ -146,9 +189,11 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
 
 task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker) {
   wish.id = catalog::draw_id();
-  wish.topic = topic_of(wish.name);
+  wish.topic = topic_of(wish.vhost, wish.name);
+  if (wish.in_memory && !node_tag_in(wish.name).empty())
+    co_return co_await create_generated(wish);
   for (const auto until = bridge_.deadline();;) {
-    auto queue = records_.view().find_queue(wish.name);
+    auto queue = records_.view().find_queue(wish.vhost, wish.name);
     if (queue && queue->stage == queue_stage::ready)
       co_return queue;
     if (bridge_.on().now() >= until)
@@ -162,7 +207,7 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
     const auto there = co_await fitting_topic(wish);
     if (!there && there.error().code != ec::unknown_topic)
       co_await records_.catch_up(); // another client may be making this very queue
-    if (records_.view().find_queue(wish.name))
+    if (records_.view().find_queue(wish.vhost, wish.name))
       continue;
     if (!there && retry_can_help(there.error().code)) {
       co_await bridge_.sleep(topic_awaited);
@@ -170,20 +215,24 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
     }
     if (!there && there.error().code != ec::unknown_topic)
       co_return there.error();
+    wish.in_memory = wish.in_memory && !there; // a topic is taken over with its messages
     result<void> is_free;
     if (!there)
       is_free = co_await check_not_lost(wish.topic);
     if (!is_free)
       co_return is_free.error();
-    if (records_.view().find_queue(wish.name))
+    if (records_.view().find_queue(wish.vhost, wish.name))
       continue;
-    const auto written =
-        co_await records_.write(queue_key(wish.name), to_text(wish), write_wait::view);
+    if (records_.view().find_vhost(wish.vhost) == entity_id{})
+      co_return no_vhost(wish.vhost);
+    auto writing = wish.in_memory ? write_in_memory(wish)
+                                  : records_.write(queue_key(wish.vhost, wish.name), to_text(wish),
+                                                   write_wait::view);
+    const auto written = co_await writing;
     if (!written)
       co_return written.error();
   }
-  co_return failure{ec::timed_out,
-                    named("queue", wish.name) + " could not be created in time; try again"};
+  co_return failure{ec::timed_out, named(wish) + " could not be created in time; try again"};
 }
 
 task<result<void>> queue_desk::finish(queue_ptr queue, topic_maker maker) {
@@ -234,6 +283,7 @@ task<result<void>> queue_desk::finish_creating(queue_ptr queue, topic_maker make
     (void)co_await forget(queue); // a refusal leaves nothing behind
   if (!made)
     co_return made.error();
+  const auto mark = applied_mark(*queue, bridge_.node());
   const auto grouped = co_await bridge_.persist(policy_call(*queue));
   if (!is_still_creating())
     co_return result<void>{};
@@ -242,7 +292,8 @@ task<result<void>> queue_desk::finish_creating(queue_ptr queue, topic_maker make
   auto ready = *queue;
   ready.stage = queue_stage::ready;
   ready.topic_number = *made;
-  const auto written = co_await records_.write(queue_key(ready.name), to_text(ready));
+  ready.applied = mark;
+  const auto written = co_await records_.write(queue_key(ready.vhost, ready.name), to_text(ready));
   co_return written ? result<void>{} : written.error();
 }
 
@@ -252,7 +303,7 @@ task<result<void>> queue_desk::note_consumer(queue_ptr queue) {
     auto next = *now;
     next.was_consumed = true;
     const auto written =
-        co_await records_.write(queue_key(next.name), to_text(next), write_wait::view);
+        co_await records_.write(queue_key(next.vhost, next.name), to_text(next), write_wait::view);
     if (!written)
       co_return written.error();
   }
@@ -262,22 +313,24 @@ task<result<void>> queue_desk::note_consumer(queue_ptr queue) {
 // ---- Calls to the leader ------------------------------------------------------------------------
 
 task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
+  if (queue->in_memory)
+    co_return failure{ec::bad_argument, named(*queue) + " is exclusive, and has no topic"};
   for (const auto until = bridge_.deadline();;) {
     auto told = co_await bridge_.persist(what);
-    const bool lacks_group = is_refused_with(told, ec::unknown_group) && queue->is_declared();
+    const bool lacks_group =
+        is_refused_with(told, ec::unknown_group) && queue->is_declared() && !queue->terms.is_stream;
     if (!lacks_group && !is_refused_with(told, ec::unknown_topic))
       co_return told;
     const bool has_gone = co_await is_gone(queue);
     if (has_gone)
-      co_return failure{ec::unknown_topic, "no " + named("queue", queue->name)};
+      co_return failure{ec::unknown_topic, "no " + named(*queue)};
     result<void> is_there;
     if (!lacks_group)
       is_there = co_await check_not_lost(queue);
     if (!is_there && is_there.error().code == ec::partition_offline)
       co_return is_there.error();
     if (bridge_.on().now() >= until)
-      co_return failure{ec::timed_out,
-                        named("queue", queue->name) + " cannot be reached; try again"};
+      co_return failure{ec::timed_out, named(*queue) + " cannot be reached; try again"};
     if (lacks_group) // somebody has deleted the group alone
       co_await bridge_.persist(policy_call(*queue));
     co_await bridge_.sleep(topic_awaited);
@@ -285,6 +338,12 @@ task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
 }
 
 task<result<group_count>> queue_desk::count(queue_ptr queue, count_wish wish) {
+  if (const auto held = queue->in_memory ? memory_.find(*queue) : nullptr)
+    co_return held->count(wish);
+  if (queue->in_memory && queue->owner->process == bridge_.node().process)
+    co_return failure{ec::unknown_topic, "no " + named(*queue)};
+  if (queue->in_memory)
+    co_return group_count{}; // only its own node knows
   wish.group = queue->group;
   const admin_call call = count_group_call{queue->topic, wish};
   const auto told = co_await ask(queue, call);
@@ -298,7 +357,7 @@ task<result<group_count>> queue_desk::count(queue_ptr queue, count_wish wish) {
   const auto destroyed = co_await destroy(queue); // whoever closed it has not come to its end
   if (!destroyed)
     co_return destroyed.error();
-  co_return failure{ec::unknown_topic, "no " + named("queue", queue->name)};
+  co_return failure{ec::unknown_topic, "no " + named(*queue)};
 }
 
 } // namespace waybill::amqp

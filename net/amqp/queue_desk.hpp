@@ -3,7 +3,9 @@
 #pragma once
 
 #include "net/amqp/exchange_desk.hpp"
+#include "net/amqp/memory_queues.hpp"
 
+#include <list>
 #include <set>
 
 namespace waybill::amqp {
@@ -33,12 +35,15 @@ public:
   /// A ready queue, or `TOPIC/GROUP` of a topic that is no queue's; null: there is none. A record
   /// in the middle of its steps is finished first, and a queue without its owner is retired.
   /// @pre the view has caught up
-  [[nodiscard]] task<result<queue_ptr>> find(std::string name);
+  [[nodiscard]] task<result<queue_ptr>> find(std::string vhost, std::string name);
   /// @returns the ready queue of that name, which another client may have made meanwhile
   /// @errors `topic_exists`: a topic that is no queue has the name; those of making a topic
   [[nodiscard]] task<result<queue_ptr>> create(queue_record wish, topic_maker maker);
   /// Carries on with a record that is not ready.
   [[nodiscard]] task<result<void>> finish(queue_ptr queue, topic_maker maker = {});
+  /// Sets the queue's group, or a stream's topic, to its terms, if its policy has changed. For the
+  /// node of its leader, so that two nodes do not race.
+  [[nodiscard]] task<result<void>> apply_policy(queue_ptr queue);
   /// Records that an auto-delete queue has had a consumer.
   [[nodiscard]] task<result<void>> note_consumer(queue_ptr queue);
 
@@ -48,6 +53,9 @@ public:
   [[nodiscard]] task<result<group_count>> count(queue_ptr queue, count_wish wish);
   /// Deletes a declared queue if the wish holds. Its leader decides that.
   [[nodiscard]] task<result<close_verdict>> remove(queue_ptr queue, close_wish wish);
+  /// Likewise, but what `wish.own_consumers` hold does not count. Nor does what they have rejected,
+  /// unless it is owed to a dead-letter exchange.
+  [[nodiscard]] task<result<close_verdict>> remove_if_empty(queue_ptr queue, close_wish wish);
   /// As `remove`, by the node's own decision, and with a line in its log.
   /// @returns `not_empty`: the queue stays, for it still owes messages to its dead-letter exchange
   [[nodiscard]] task<result<close_verdict>> retire(queue_ptr queue, close_wish wish,
@@ -69,11 +77,34 @@ public:
   /// The same for any topic of that name of which this node has a replica.
   [[nodiscard]] task<result<void>> check_not_lost(std::string topic);
 
+  // ---- Queues in memory. `create`, `count`, `remove`, `retire` and `is_gone` take them too.
+  /// Any loop.
+  [[nodiscard]] memory_queues& memory() { return memory_; }
+  /// A binding must not outlive a crash without the record that leads to its removal.
+  [[nodiscard]] task<result<void>> ensure_record(queue_ptr queue);
+  /// Retires the exclusive queues of a connection that ends, in memory or not, many at a time.
+  /// @returns the names of those that are gone
+  [[nodiscard]] task<std::vector<std::string>> retire_all(std::vector<queue_ptr> queues);
+  /// Brings the queues in memory in line with the view and the time. Call a few times a second.
+  void tick();
+
 private:
+  // queue_in_memory.cpp
+  [[nodiscard]] task<result<queue_ptr>> create_generated(queue_record wish);
+  /// @returns as `catalog::write`
+  [[nodiscard]] task<result<bool>> write_in_memory(queue_record wish);
+  [[nodiscard]] std::optional<failure> refusal_in_memory() const;
+  /// @pre it has an owner
+  [[nodiscard]] task<life> life_of_queue(queue_ptr queue);
+  [[nodiscard]] task<result<close_verdict>> remove_from_memory(queue_ptr queue, close_wish wish);
+  [[nodiscard]] task<> retire_each(std::vector<queue_ptr>& left, std::vector<std::string>& gone,
+                                   signal& ended);
+  [[nodiscard]] task<> look_after(queue_ptr queue, std::optional<milliseconds> expired);
+
   [[nodiscard]] bool is_connected(std::uint64_t connection);
   /// Null: the name is free, or another queue's by now.
   [[nodiscard]] queue_ptr current(const queue_record& queue) const;
-  [[nodiscard]] task<result<queue_ptr>> find_group(std::string name);
+  [[nodiscard]] task<result<queue_ptr>> find_group(std::string vhost, std::string name);
   [[nodiscard]] task<result<topic_id>> fitting_topic(queue_record wish);
   [[nodiscard]] task<result<topic_id>> make_topic(queue_ptr queue, topic_maker maker);
   [[nodiscard]] task<result<void>> finish_creating(queue_ptr queue, topic_maker maker);
@@ -83,7 +114,8 @@ private:
   [[nodiscard]] task<result<void>> check_deleted(std::string topic, topic_id id);
   /// Topics of that name of which the node had a replica at its start, and still has.
   [[nodiscard]] std::vector<topic_id> stored_topics(const std::string& name);
-  [[nodiscard]] task<> await_letters(queue_ptr queue);
+  [[nodiscard]] task<> await_letters(queue_ptr queue, std::uint64_t staying);
+  [[nodiscard]] task<std::uint64_t> count_rejected(queue_ptr queue, std::string consumers);
   [[nodiscard]] admin_call policy_call(const queue_record& queue) const;
 
   bridge& bridge_;
@@ -96,6 +128,12 @@ private:
   milliseconds pruned_at_{};
   std::multiset<entity_id> retiring_;                              ///< by `retire_if_abandoned`
   std::optional<std::multimap<std::string, partition_id>> stored_; ///< read when first needed
+  memory_queues memory_{bridge_.on().node()};
+  limit_gauge memory_gauge_{bridge_.alarms(), "amqp.exclusive-bytes-max", "",
+                            near_limit{bridge_.node().bounds.amqp.exclusive_bytes_max}};
+  std::set<entity_id> changing_; ///< queues in memory whose record is being written
+  signal changed_{bridge_.on()}; ///< one of these writes has ended
+  std::list<task<>> chores_;     ///< of `tick`
 };
 
 } // namespace waybill::amqp

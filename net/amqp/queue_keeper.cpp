@@ -32,34 +32,34 @@ queue_keeper::~queue_keeper() { bridge_.node().bell.listen({}); }
 
 // ---- When ---------------------------------------------------------------------------------------
 
-void queue_keeper::look_at(const std::string& name, milliseconds when) {
-  auto& of = charges_[name];
+void queue_keeper::look_at(const std::string& topic, milliseconds when) {
+  auto& of = charges_[topic];
   of.due = earlier<milliseconds>(of.due, when);
 }
 
 void queue_keeper::changed(const queue_ptr& queue) {
-  auto& of = charges_[queue->name];
+  auto& of = charges_[queue->topic];
   const bool is_ready = queue->stage == queue_stage::ready;
   of.due = bridge_.on().now() + (is_ready ? milliseconds{0} : unfinished_for);
   of.new_letters = message_offset{}; // the bell may have rung before the record came
 }
 
-void queue_keeper::orphaned(const std::string& name) { look_at(name, bridge_.on().now()); }
+void queue_keeper::orphaned(const std::string& topic) { look_at(topic, bridge_.on().now()); }
 
 void queue_keeper::rung(const std::string& topic, message_offset from) {
   const auto queue = records_.view().queue_of_topic(topic);
   if (!queue || queue->stage != queue_stage::ready)
     return;
-  auto& of = charges_[queue->name];
+  auto& of = charges_[queue->topic];
   of.due = bridge_.on().now();
   of.new_letters = earlier<message_offset>(of.new_letters, from);
-  begin(queue->name, of);
+  begin(queue->topic, of);
 }
 
-void queue_keeper::begin(const std::string& name, charge& of) {
+void queue_keeper::begin(const std::string& topic, charge& of) {
   if (of.looking.is_running())
     return;
-  of.looking = look_while_due(name, of);
+  of.looking = look_while_due(topic, of);
   of.looking.start();
 }
 
@@ -68,29 +68,33 @@ void queue_keeper::tick() {
   std::erase_if(charges_, [](const auto& each) {
     return !each.second.due && !each.second.looking.is_running();
   });
-  for (auto& [name, each] : charges_)
+  for (auto& [topic, each] : charges_)
     if (each.due && *each.due <= now)
-      begin(name, each);
+      begin(topic, each);
 }
 
-task<> queue_keeper::look_while_due(std::string name, charge& of) {
+task<> queue_keeper::look_while_due(std::string topic, charge& of) {
   while (of.due && *of.due <= bridge_.on().now()) {
     of.due.reset();
-    const auto queue = records_.view().find_queue(name);
+    const auto queue = records_.view().queue_of_topic(topic);
     if (!queue)
       co_return;
     const auto again = co_await look(queue, of);
     if (again)
-      look_at(name, bridge_.on().now() + std::max(*again, milliseconds{1}));
+      look_at(topic, bridge_.on().now() + std::max(*again, milliseconds{1}));
   }
 }
 
 // ---- What ---------------------------------------------------------------------------------------
 
 task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of) {
+  if (queue->in_memory) { // it has no leader, so any node removes its record once it has gone
+    const auto found = co_await queues_.find(queue->vhost, queue->name);
+    co_return found ? return_awaited : again_soon;
+  }
   const bool is_owned_here = queue->owner && queue->owner->node == bridge_.node().node;
   if (queue->stage != queue_stage::ready || is_owned_here) {
-    const auto found = co_await queues_.find(queue->name);
+    const auto found = co_await queues_.find(queue->vhost, queue->name);
     if (!found)
       co_return again_soon;
     if (!*found)
@@ -118,11 +122,15 @@ task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, 
     co_return again_soon; // the bell rings before the supervisor knows the leader
   if (!bridge_.on().node().leads(place))
     co_return std::nullopt;
+  const auto applied = co_await queues_.apply_policy(queue);
+  const auto for_policy = applied ? std::nullopt : std::optional{again_soon};
+  if (queue->terms.is_stream)
+    co_return for_policy;
   const auto for_letters = co_await look_at_letters(queue, of);
   if (for_letters && queue->terms.dead_letter_exchange)
-    co_return for_letters; // the queue stays while they wait
+    co_return earlier(for_policy, for_letters); // the queue stays while they wait
   const auto for_use = co_await look_at_use(queue);
-  co_return earlier(for_letters, for_use);
+  co_return earlier(for_policy, earlier(for_letters, for_use));
 }
 
 task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue, charge& of) {
@@ -180,6 +188,8 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
     wish.if_unused_for = span;
     wish.if_one_group = true;
   }
+  if (records_.view().queue_of_topic(queue->topic) != queue) // its policy may ask for more now
+    co_return again_soon;
   const auto cause =
       owner == queue_desk::life::dead ? removal_cause::no_owner : removal_cause::unused;
   const auto removed = co_await queues_.retire(queue, wish, cause);

@@ -1,7 +1,7 @@
-// Looks after the queues whose partition this node leads: their dead letters, and their end by
-// `x-expires`, by auto-delete, or with their owner. The job moves with the leader, so it needs no
-// election. It also finishes records that were left in the middle of their steps. On the first
-// loop.
+// Looks after the queues whose partition this node leads: their policies, their dead letters, and
+// their end by `x-expires`, by auto-delete, or with their owner. The job moves with the leader, so
+// it needs no election. It also finishes records that were left in the middle of their steps. On
+// the first loop.
 #pragma once
 
 #include "net/amqp/letter_forwarder.hpp"
@@ -18,7 +18,7 @@ public:
   /// The queue's record is new, or has changed.
   void changed(const queue_ptr& queue);
   /// Deletes an exclusive queue whose connection has ended, however long that takes.
-  void orphaned(const std::string& name);
+  void orphaned(const std::string& topic);
   void tick();
 
 private:
@@ -34,9 +34,9 @@ private:
     task<> looking;
   };
   void rung(const std::string& topic, message_offset from);
-  void look_at(const std::string& name, milliseconds when);
-  void begin(const std::string& name, charge& of);
-  [[nodiscard]] task<> look_while_due(std::string name, charge& of);
+  void look_at(const std::string& topic, milliseconds when);
+  void begin(const std::string& topic, charge& of);
+  [[nodiscard]] task<> look_while_due(std::string topic, charge& of);
   /// Each answers the time until the next look; none: no look is needed.
   [[nodiscard]] task<std::optional<milliseconds>> look(queue_ptr queue, charge& of);
   [[nodiscard]] task<std::optional<milliseconds>> look_as_leader(queue_ptr queue, charge& of);
@@ -47,7 +47,7 @@ private:
   catalog& records_;
   queue_desk& queues_;
   letter_forwarder& letters_;
-  std::map<std::string, charge> charges_; ///< by queue
+  std::map<std::string, charge> charges_; ///< by the topic of their queue
 };
 
 } // namespace waybill::amqp

@@ -10,6 +10,7 @@ namespace waybill::amqp {
 namespace {
 
 constexpr milliseconds removal_pause{5};
+constexpr milliseconds settlement_timeout{250};
 /// Dead letters that do not become fewer for so long have no way on.
 constexpr milliseconds letters_patience{1'000};
 
@@ -114,6 +115,9 @@ task<result<bool>> queue_desk::has_topic(queue_ptr queue) {
 }
 
 task<bool> queue_desk::is_gone(queue_ptr queue) {
+  if (queue->in_memory)
+    co_return !memory_.find(*queue) &&
+        (queue->owner->node == bridge_.node().node || !current(*queue));
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh)
     co_return false;
@@ -141,7 +145,7 @@ task<bool> queue_desk::is_gone(queue_ptr queue) {
 
 /// A client that rejects a message and deletes the queue expects the message at its dead-letter
 /// exchange. The leader's node is sending it there, or is removing what has expired.
-task<> queue_desk::await_letters(queue_ptr queue) {
+task<> queue_desk::await_letters(queue_ptr queue, std::uint64_t staying) {
   const admin_call call = count_group_call{queue->topic, {queue->group}};
   const auto until = bridge_.deadline();
   auto fewer_at = bridge_.on().now();
@@ -151,15 +155,17 @@ task<> queue_desk::await_letters(queue_ptr queue) {
     const auto now = bridge_.on().now();
     if (counted && counted->dead_held < std::exchange(held, counted->dead_held))
       fewer_at = now;
-    if (!counted || held == 0 || now - fewer_at >= letters_patience || now >= until)
+    if (!counted || held <= staying || now - fewer_at >= letters_patience || now >= until)
       co_return;
     co_await bridge_.sleep(removal_pause);
   }
 }
 
 task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish) {
+  if (queue->in_memory)
+    co_return co_await remove_from_memory(queue, wish);
   if (queue->terms.dead_letter_exchange || wish.if_no_letters)
-    co_await await_letters(queue);
+    co_await await_letters(queue, wish.own_letters);
   if (wish.if_empty || wish.if_unused_for || wish.if_no_letters) {
     const admin_call call = close_partition_call{queue->topic, 0, wish, queue->topic_number};
     const auto told = co_await ask(queue, call);
@@ -173,6 +179,47 @@ task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish)
   if (!destroyed)
     co_return destroyed.error();
   co_return close_verdict::closed;
+}
+
+/// The dead letters that these consumers have rejected, up to the first one of another consumer.
+task<std::uint64_t> queue_desk::count_rejected(queue_ptr queue, std::string consumers) {
+  constexpr std::uint32_t page_size = 1'000;
+  std::uint64_t own = 0;
+  list_letters_call listing{queue->topic, queue->group, 0, {}, page_size, false};
+  for (const auto until = bridge_.deadline(); bridge_.on().now() < until;) {
+    const admin_call call = listing;
+    const auto told = co_await bridge_.ask(call);
+    const auto* const listed = std::get_if<letters_page>(&told);
+    if (!listed || !listed->more)
+      break;
+    for (const auto& each : *listed->letters) {
+      if (each.why != failed_because::nack)
+        continue;
+      if (!each.consumer.starts_with(consumers))
+        co_return own;
+      ++own;
+    }
+    listing.from = listed->next;
+  }
+  co_return own;
+}
+
+/// A settlement on another channel of the connection may not be committed yet.
+task<result<close_verdict>> queue_desk::remove_if_empty(queue_ptr queue, close_wish wish) {
+  if (queue->in_memory)
+    co_return co_await remove_from_memory(queue, wish);
+  const count_wish looking;
+  for (const auto until = bridge_.on().now() + settlement_timeout;;) {
+    if (!queue->terms.dead_letter_exchange)
+      wish.own_letters = co_await count_rejected(queue, wish.own_consumers);
+    auto removed = co_await remove(queue, wish);
+    if (!removed || *removed != close_verdict::not_empty || bridge_.on().now() >= until)
+      co_return removed;
+    const auto counted = co_await count(queue, looking);
+    if (!counted || counted->ready > 0)
+      co_return removed;
+    co_await bridge_.sleep(settlement_timeout / 10);
+  }
 }
 
 /// A rejection or an expiry that is not committed yet delays the closing for a moment.
@@ -189,8 +236,9 @@ task<result<close_verdict>> queue_desk::retire(queue_ptr queue, close_wish wish,
   if (!removed)
     co_return removed;
   if (*removed == close_verdict::closed && before && before->stage == queue_stage::ready)
-    bridge_.log("the queue '" + escaped(queue->name) +
-                "' is deleted: " + std::string{cause_text(cause)});
+    bridge_.log("the queue '" + escaped(queue->name) + "'" +
+                (queue->vhost == default_vhost ? "" : " in " + escaped(queue->vhost)) +
+                " is deleted: " + std::string{cause_text(cause)});
   // Nobody can read the queue any more, so it gets no further messages.
   if (*removed == close_verdict::not_empty && cause == removal_cause::no_owner)
     (void)co_await exchanges_.unbind_all(queue->id, unbinding::cleanup);
@@ -229,7 +277,7 @@ task<result<void>> queue_desk::destroy(queue_ptr queue) {
     auto next = *now;
     next.stage = queue_stage::deleting;
     const auto written =
-        co_await records_.write(queue_key(next.name), to_text(next), write_wait::view);
+        co_await records_.write(queue_key(next.vhost, next.name), to_text(next), write_wait::view);
     if (!written)
       co_return written.error();
   }
@@ -251,8 +299,7 @@ task<result<void>> queue_desk::destroy(queue_ptr queue) {
       break;
     }
     if (bridge_.on().now() >= until)
-      co_return failure{ec::timed_out,
-                        named("queue", now->name) + " is not deleted yet; try again"};
+      co_return failure{ec::timed_out, named(*now) + " is not deleted yet; try again"};
     co_await bridge_.sleep(removal_pause);
   }
   co_return co_await forget(now);
@@ -264,8 +311,11 @@ task<result<void>> queue_desk::forget(queue_ptr queue) {
   if (!unbound)
     co_return unbound;
   const std::string nothing;
+  // A record without its queue in memory is void, and is removed again if it ever comes back.
+  const auto wait = queue->in_memory ? write_wait::view : write_wait::replica;
   while (current(*queue)) {
-    const auto written = co_await records_.write(queue_key(queue->name), nothing);
+    const auto written =
+        co_await records_.write(queue_key(queue->vhost, queue->name), nothing, wait);
     if (!written)
       co_return written.error();
   }

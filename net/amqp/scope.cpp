@@ -18,7 +18,9 @@ void client_scope::note(const std::string& what, const verdict& outcome) const {
   if (!user().has_name())
     return;
   const failure why{ec::not_allowed, outcome ? outcome->words : std::string{}};
-  user().begin_line("amqp " + what)->answered(outcome ? &why : nullptr);
+  user()
+      .begin_line("amqp " + what + (vhost == default_vhost ? "" : " in " + escaped(vhost)))
+      ->answered(outcome ? &why : nullptr);
 }
 
 /// If the client has gone, no answer comes; the step that waits for it is cancelled then.

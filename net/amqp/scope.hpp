@@ -56,10 +56,12 @@ public:
   broker& all;
   frontend::connection* const socket = nullptr;
   const queue_owner owner;
-  std::string user_name; ///< as the client has named it
+  std::string vhost{default_vhost}; ///< it does not change once a channel is open
+  std::string user_name;            ///< as the client has named it
   std::size_t frame_max = 2 * frame_max_least;
   bool hears_of_cancels = false;
-  std::set<std::string> exclusive_queues;
+  bool prefetch_is_retroactive = false;   ///< `basic.qos` also changes the present consumers
+  std::set<std::string> exclusive_queues; ///< in `vhost`
   std::uint64_t last_subscription = 0;
   /// Methods that may give messages a way, in any channel. Later publishes of the connection wait
   /// for them: programs bind on one channel and publish on another without waiting for the answer.
@@ -116,7 +118,8 @@ public:
   const channel_number number;
   /// For what outlives the channel; null from then on.
   const std::shared_ptr<channel_scope*> alive = std::make_shared<channel_scope*>(this);
-  open_calls unanswered{all.on()}; ///< publishes, and calls to subscriptions
+  open_calls unanswered{all.on()}; ///< publishes, and calls to subscriptions but for acks
+  open_calls acks{all.on()};
   /// Why something of the transaction that is being committed did not take effect.
   std::optional<failure> incomplete;
   bool is_transactional = false;

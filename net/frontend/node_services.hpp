@@ -19,12 +19,15 @@ using callback = std::function<void(T)>;
 
 class client_context;
 
-/// AMQP's definitions, for the clients of any protocol. Both calls check the client's grants.
+/// AMQP's definitions, for the clients of any protocol. All calls check the client's grants.
 class amqp_definition_calls {
 public:
-  virtual void list(client_context& client, callback<result<model::amqp_definitions>> then) = 0;
+  virtual void list(client_context& client, model::list_amqp_definitions_request request,
+                    callback<result<model::amqp_definitions>> then) = 0;
   virtual void declare(client_context& client, model::amqp_definitions definitions,
                        callback<result<void>> then) = 0;
+  virtual void remove(client_context& client, model::delete_amqp_request request,
+                      callback<result<void>> then) = 0;
 
 protected:
   ~amqp_definition_calls() = default;

@@ -128,6 +128,7 @@ WAYBILL_TABLE(amqp_exchange_info, "AmqpExchange", "",
                   WAYBILL_FIELD(bindings, "bindings", "bindings"),
                   WAYBILL_FIELD(unroutable, "unroutable", "unroutable",
                                 "Messages that this node has dropped since it started"),
+                  WAYBILL_FIELD(vhost, "vhost", "vhost"),
               });
 
 WAYBILL_TABLE(amqp_queue_info, "AmqpQueue", "",
@@ -138,6 +139,8 @@ WAYBILL_TABLE(amqp_queue_info, "AmqpQueue", "",
                   WAYBILL_FIELD(exclusive, "exclusive", "exclusive"),
                   WAYBILL_FIELD(auto_delete, "autoDelete", "auto_delete"),
                   WAYBILL_FIELD(arguments, "arguments", "arguments"),
+                  WAYBILL_FIELD(vhost, "vhost", "vhost"),
+                  WAYBILL_FIELD(policy, "policy", "policy", "The policy that applies; empty: none"),
               });
 
 WAYBILL_TABLE(amqp_info, "", "",

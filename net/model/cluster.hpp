@@ -98,6 +98,7 @@ struct amqp_exchange_info {
   /// Messages that the answering node has dropped since it started: they had no queue, and were not
   /// mandatory.
   std::uint64_t unroutable = 0;
+  std::string vhost{"/"};
 };
 struct amqp_queue_info {
   std::string name;
@@ -106,6 +107,8 @@ struct amqp_queue_info {
   bool exclusive = false;
   bool auto_delete = false;
   std::string arguments; ///< for people
+  std::string vhost{"/"};
+  std::string policy{}; ///< the name of the one that applies; empty: none
 };
 struct amqp_info {
   std::vector<amqp_exchange_info> exchanges;

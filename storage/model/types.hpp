@@ -3,6 +3,7 @@
 // docs/internals/architecture.md.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -38,8 +39,11 @@ using consumer_id = tagged<struct consumer_id_tag>;   ///< one subscription of o
 enum class overflow_mode : std::uint8_t {
   refuse = 0,                ///< the producer gets `queue_full`
   dead_letter = 1,           ///< the oldest ready messages become dead letters
-  refuse_and_dead_letter = 2 ///< as `refuse`; what AMQP publishes also becomes a dead letter
+  refuse_and_dead_letter = 2 ///< the new messages become dead letters; AMQP nacks them
 };
+/// By number.
+inline constexpr std::array<std::string_view, 3> overflow_mode_names{"refuse", "dead-letter",
+                                                                     "refuse-and-dead-letter"};
 /// Given as a group's `max_length` or `max_bytes`, it removes that limit.
 inline constexpr std::uint64_t no_length_limit = INT64_MAX;
 /// The header that holds a message's priority, as a decimal number up to `priority_max`.

@@ -91,7 +91,9 @@ TEST_CASE(
     for (const auto field : method.getParamType().getFields())
       if (field.getType().isText())
         request.set(field, field.getProto().getName() == "group" ? "billing" : "orders");
-    if (method.getProto().getName() == "declareAmqp") { // each item is checked, so it needs one
+    if (method.getProto().getName() == "declareAmqp" ||
+        method.getProto().getName() == "deleteAmqp") {
+      // Each item is checked, so the call needs one.
       auto definitions = request.init("definitions").as<wire::AmqpDefinitions>();
       auto exchange = definitions.initExchanges(1)[0];
       exchange.setName(kj::StringPtr{"orders"}.asBytes());

@@ -33,6 +33,12 @@ bool covers(const grant& given, const need& what) {
   const bool looks = given.what == verb::look || given.what == verb::manage;
   if (what.what == oversee)
     return looks && given.topic == "*";
+  if (what.what == enter && what.topic.empty())
+    return !given.topic.starts_with(vhost_topics);
+  if (what.what == enter)
+    return given.topic.starts_with(what.topic) || is_over(given, what.topic + "*");
+  if (looks && given.topic == "*" && what.topic.starts_with(vhost_topics))
+    return what.what == know || what.what == see_group || what.what == look;
   if (!is_over(given, what.topic))
     return false;
   const bool is_in_group = given.what == verb::consume && matches(given.group, what.group);
@@ -54,6 +60,7 @@ bool covers(const grant& given, const need& what) {
   case oversee:
   case administer:
   case backup:
+  case enter:
     break;
   }
   return false;
@@ -85,6 +92,8 @@ std::string deed_of(const need& what) {
     return "monitor nodes and alarms";
   case backup:
     return "back up the cluster";
+  case enter:
+    return "use this virtual host";
   case administer:
     break;
   }
@@ -154,6 +163,8 @@ grant least_grant(const need& what) {
     return {verb::look, "'*'"};
   case backup:
     return {verb::backup};
+  case enter:
+    return {verb::manage, "'" + what.topic + "*'"};
   case administer:
     break;
   }
@@ -161,7 +172,9 @@ grant least_grant(const need& what) {
 }
 
 failure not_granted(const std::string& user, const need& what) {
-  const auto least = least_grant(what);
+  auto least = least_grant(what);
+  if (what.what != need::kind::enter && what.topic.ends_with('*') && is_name_pattern(what.topic))
+    least.topic = "'" + what.topic + "'";
   const auto option = least.what == verb::look ? "monitor " + least.topic : to_string(least);
   return {ec::not_allowed, user + " may not " + deed_of(what) +
                                "; an administrator can change that: waybill user set " + user +

@@ -13,7 +13,8 @@ namespace waybill {
 enum class verb : std::uint8_t { publish, consume, look, manage, administer, backup };
 
 /// In a pattern `*` stands for any letters. A topic that begins with `waybill.` is the broker's
-/// own, and matches only a pattern with the same beginning.
+/// own, and matches only a pattern with the same beginning. But `look *` also covers the topics of
+/// virtual hosts, so that monitoring sees every queue.
 struct grant {
   verb what = verb::administer;
   std::string topic{}; ///< a pattern; empty for `administer` and `backup`
@@ -40,7 +41,8 @@ struct need {
     manage,    ///< the topic and its groups
     oversee,   ///< nodes and alarms: `look *` or `manage *`
     administer,
-    backup ///< every log and the catalog, with password hashes
+    backup, ///< every log and the catalog, with password hashes
+    enter   ///< a virtual host, whose prefix is `topic`: any grant on a topic that begins so
   };
   kind what = kind::administer;
   std::string topic{}, group{};

@@ -83,8 +83,10 @@ std::string_view envelope::routing_key() const {
 }
 
 std::string_view envelope::key() const {
-  if (exchange() != topics_exchange)
-    return {};
+  return exchange() == topics_exchange ? key_of_header() : std::string_view{};
+}
+
+std::string_view envelope::key_of_header() const {
   const auto found = find_field(amqp::properties::read(properties)->headers(), key_header);
   if (!found || found->text())
     return found ? found->value : std::string_view{};
@@ -95,8 +97,21 @@ std::string_view envelope::key() const {
 
 message_view envelope::stored() const {
   message_view view{key(), {{properties_header, properties}, {address_header, address_}}, body};
-  if (exchange() != topics_exchange)
-    return view;
+  if (exchange() == topics_exchange)
+    add_text_headers(view);
+  return view;
+}
+
+message_view envelope::stored_by_binding() const {
+  auto view = stored();
+  view.key = key_of_header();
+  if (view.key.empty())
+    view.key = routing_key();
+  add_text_headers(view);
+  return view;
+}
+
+void envelope::add_text_headers(message_view& view) const {
   for (const auto& each : fields_of(amqp::properties::read(properties)->headers())) {
     if (is_own_header(each.name))
       continue;
@@ -105,7 +120,6 @@ message_view envelope::stored() const {
     else if (auto text = number_or_boolean_text(each))
       view.headers.emplace_back(each.name, *header_texts_.insert(*std::move(text)).first);
   }
-  return view;
 }
 
 std::vector<std::string_view> routing_keys(std::string_view key, std::string_view headers) {
@@ -171,9 +185,16 @@ message_spans spans_of(const properties& given, const queue_terms& in, milliseco
   if (const auto& text = given[property::expiration])
     if (const auto own = expiration_of(*text))
       life = std::min(*own, life.value_or(*own));
-  if (!life)
+  if (!life || in.is_stream)
     return {0, delay, {}};
   return {0, delay, std::min(delay + (*life == milliseconds{0} ? at_once : *life), span_longest)};
+}
+
+message_spans spans_in_order(const properties& given, const queue_terms& in, milliseconds delay) {
+  auto spans = spans_of(given, in, delay);
+  spans.is_in_order = delay == milliseconds{0} && in.message_ttl &&
+                      spans.time_to_live == spans_of({}, in, delay).time_to_live;
+  return spans;
 }
 
 opened_message::opened_message(const message_view& stored, std::string_view topic,

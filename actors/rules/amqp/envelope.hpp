@@ -28,11 +28,17 @@ public:
   /// As the topic stores it. A message to `waybill.topics` also gets its key, and its headers that
   /// are strings, whole numbers or booleans, as text.
   [[nodiscard]] message_view stored() const;
+  /// Likewise, for a topic that is bound to an exchange. Without `waybill-key`, the routing key is
+  /// its key.
+  [[nodiscard]] message_view stored_by_binding() const;
 
   std::string properties; ///< well-formed
   std::string body;
 
 private:
+  [[nodiscard]] std::string_view key_of_header() const;
+  void add_text_headers(message_view& view) const;
+
   std::string address_; ///< the exchange behind its length, and the routing key
   mutable std::string key_digits_;
   mutable std::set<std::string> header_texts_; ///< that `stored` has made, and points into
@@ -51,6 +57,9 @@ private:
 /// @param delay of an exchange that delays
 [[nodiscard]] message_spans spans_of(const properties& given, const queue_terms& in,
                                      milliseconds delay);
+/// Likewise, for a finalized cluster: a message with its queue's time to live is marked so.
+[[nodiscard]] message_spans spans_in_order(const properties& given, const queue_terms& in,
+                                           milliseconds delay);
 /// The header `x-delay`, a number of any type or its text; 0: there is none.
 [[nodiscard]] milliseconds delay_of(const properties& given);
 

@@ -1,7 +1,12 @@
-// The four types of exchanges.
+// The types of exchanges.
 #include "actors/rules/amqp/matching.hpp"
 
 #include "actors/rules/amqp/field_table.hpp"
+#include "storage/model/entry.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
 
 namespace waybill::amqp {
 
@@ -17,7 +22,8 @@ bool matches_headers(std::string_view arguments, std::string_view headers) {
   const auto how = find_text(arguments, "x-match").value_or("all");
   const bool wants_all = how.starts_with("all");
   for (const auto& each : fields_of(arguments)) {
-    if (each.name == "x-match" || (each.name.starts_with("x-") && !how.ends_with("with-x")))
+    if (each.name == "x-match" || each.name == topic_argument ||
+        (each.name.starts_with("x-") && !how.ends_with("with-x")))
       continue;
     const auto found = find_field(headers, each.name);
     const bool is_met = found && (each.type == 'V' || found->canonical() == each.canonical());
@@ -27,7 +33,30 @@ bool matches_headers(std::string_view arguments, std::string_view headers) {
   return wants_all;
 }
 
+/// Weighted rendezvous hashing (Schindelhauer and Schomaker, 2005): each destination draws a number
+/// for the key, and the best wins. So a new destination takes keys, and no others move.
+void rank_by_hash(binding_index::bindings& all, std::string_view key) {
+  const auto of_key = hash_of(key).low;
+  std::vector<std::pair<double, const binding_record*>> drawn;
+  drawn.reserve(all.size());
+  for (const auto* const each : all) {
+    std::string seed;
+    wire_writer{seed}.u64(of_key).u64(each->destination.value);
+    seed += find_text(each->arguments, topic_argument).value_or("");
+    const auto share = (static_cast<double>(hash_of(seed).low >> 12) + 0.5) * 0x1p-52;
+    drawn.emplace_back(-std::log(share) / std::max(weight_of(each->routing_key), 1u), each);
+  }
+  std::ranges::sort(drawn);
+  std::ranges::transform(drawn, all.begin(), [](const auto& each) { return each.second; });
+}
+
 } // namespace
+
+std::uint32_t weight_of(std::string_view key) {
+  std::uint32_t weight = 0;
+  const auto [end, error] = std::from_chars(key.begin(), key.end(), weight);
+  return error == std::errc{} && end == key.end() ? weight : 0;
+}
 
 void binding_index::add(const binding_record& what) {
   by_pattern_[pattern_of(what.routing_key)].insert(&what);
@@ -39,10 +68,10 @@ void binding_index::remove(const binding_record& what) {
     by_pattern_.erase(found);
 }
 
-void binding_index::match_exactly(const std::string& pattern, std::vector<entity_id>& into) const {
+void binding_index::match_exactly(const std::string& pattern, bindings& into) const {
   if (const auto found = by_pattern_.find(pattern); found != by_pattern_.end())
     for (const auto* const each : found->second)
-      into.push_back(each->destination);
+      into.push_back(each);
 }
 
 /// Adds the pattern if a binding begins so, and what follows it without a word: `#` may be none.
@@ -57,7 +86,7 @@ void binding_index::reach(std::string pattern, patterns& into) const {
 
 /// All patterns advance together, word by word. Trying each way in turn would take exponential time
 /// for `#.#.#…`.
-void binding_index::match_words(std::string_view key, std::vector<entity_id>& into) const {
+void binding_index::match_words(std::string_view key, bindings& into) const {
   patterns reached;
   reach({}, reached);
   const auto words = pattern_of(key);
@@ -77,15 +106,17 @@ void binding_index::match_words(std::string_view key, std::vector<entity_id>& in
     match_exactly(each, into);
 }
 
-std::vector<entity_id> binding_index::match(exchange_type how,
-                                            std::span<const std::string_view> keys,
-                                            std::string_view headers) const {
-  std::vector<entity_id> found;
-  if (how == exchange_type::fanout || how == exchange_type::headers) {
+binding_index::bindings binding_index::match(exchange_type how,
+                                             std::span<const std::string_view> keys,
+                                             std::string_view headers) const {
+  bindings found;
+  if (how != exchange_type::direct && how != exchange_type::topic) {
     for (const auto& [pattern, some] : by_pattern_)
       for (const auto* const each : some)
-        if (how == exchange_type::fanout || matches_headers(each->arguments, headers))
-          found.push_back(each->destination);
+        if (how != exchange_type::headers || matches_headers(each->arguments, headers))
+          found.push_back(each);
+    if (how == exchange_type::consistent_hash)
+      rank_by_hash(found, keys.front());
     return found;
   }
   for (const auto key : keys)

@@ -10,6 +10,9 @@
 
 namespace waybill::amqp {
 
+/// The binding key of `x-consistent-hash`. 0: it is no weight.
+[[nodiscard]] std::uint32_t weight_of(std::string_view key);
+
 class binding_index {
 public:
   /// A binding stays where it is until it is removed.
@@ -17,15 +20,17 @@ public:
   void remove(const binding_record& what);
   [[nodiscard]] bool empty() const { return by_pattern_.empty(); }
 
-  /// The destination of each binding that matches, perhaps more than once.
+  using bindings = std::vector<const binding_record*>;
+  /// Each binding that matches, perhaps more than once. For `consistent_hash` it is all of them,
+  /// the best for the first key at the front.
   /// @param keys the routing key, and those of `CC` and `BCC` @param headers a table
-  [[nodiscard]] std::vector<entity_id>
-  match(exchange_type how, std::span<const std::string_view> keys, std::string_view headers) const;
+  [[nodiscard]] bindings match(exchange_type how, std::span<const std::string_view> keys,
+                               std::string_view headers) const;
 
 private:
   using patterns = std::set<std::string>;
-  void match_exactly(const std::string& pattern, std::vector<entity_id>& into) const;
-  void match_words(std::string_view key, std::vector<entity_id>& into) const;
+  void match_exactly(const std::string& pattern, bindings& into) const;
+  void match_words(std::string_view key, bindings& into) const;
   void reach(std::string pattern, patterns& into) const;
 
   /// Each word of a pattern ends in a dot. So the order of the map is that of a trie of words.

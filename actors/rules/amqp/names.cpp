@@ -3,6 +3,7 @@
 
 #include "storage/model/encodings.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/types.hpp"
 
 #include <algorithm>
 
@@ -15,6 +16,14 @@ constexpr std::string_view own_prefix = "waybill.";
 constexpr std::string_view hex_digits = "0123456789abcdef";
 constexpr std::size_t readable_bytes_max = 80;
 constexpr std::size_t hash_digits = 24;
+constexpr std::size_t vhost_bytes_shown = 32, vhost_hash_digits = 12;
+
+std::string readable_part(std::string_view name) {
+  std::string part;
+  for (const char each : name)
+    part += each == '.' || is_valid_name({&each, 1}) ? each : '_';
+  return part;
+}
 
 } // namespace
 
@@ -27,15 +36,31 @@ std::string digest_text(std::string_view bytes) {
   return text;
 }
 
-std::string topic_of(std::string_view name) {
+/// The host's part has no dot, so that the pattern for `shop` does not cover `shop.test`.
+std::string topic_prefix_of(std::string_view vhost) {
+  if (vhost == default_vhost)
+    return {};
+  auto part = readable_part(vhost.substr(0, vhost_bytes_shown));
+  std::ranges::replace(part, '.', '_');
+  if (part != vhost || part.find("--") != std::string::npos)
+    part += "--" + digest_text(vhost).substr(0, vhost_hash_digits);
+  return std::string{vhost_topics} + part + ".";
+}
+
+std::string topic_of(std::string_view vhost, std::string_view name) {
   if (name.starts_with(reply_queue) && name.ends_with("==")) // so that one grant names them all
     name.remove_suffix(2);
+  const auto prefix = topic_prefix_of(vhost);
   if (is_valid_name(name) && !name.starts_with(hashed_prefix) && !name.starts_with(own_prefix))
-    return std::string{name};
-  std::string topic{hashed_prefix};
-  for (const char each : name.substr(0, readable_bytes_max))
-    topic += each == '.' || is_valid_name({&each, 1}) ? each : '_';
-  return topic + "." + digest_text(name).substr(0, hash_digits);
+    if (auto topic = prefix + std::string{name}; is_valid_name(topic))
+      return topic;
+  return prefix + std::string{hashed_prefix} +
+         readable_part(name.substr(0, readable_bytes_max - prefix.size())) + "." +
+         digest_text(name).substr(0, hash_digits);
+}
+
+std::string plain_topic_of(std::string_view vhost, std::string_view topic) {
+  return topic_prefix_of(vhost).append(topic);
 }
 
 std::string producer_of(std::string_view node) {
@@ -69,11 +94,11 @@ std::string escaped(std::string_view bytes) {
 
 std::optional<std::string> unescaped(std::string_view text) { return percent_decoded(text); }
 
-std::string named(std::string_view kind, std::string_view name) {
-  std::string shown{name};
+std::string named(std::string_view kind, std::string_view name, std::string_view vhost) {
+  auto shown = std::string{name} + "' in vhost '" + std::string{vhost};
   std::ranges::replace_if(
       shown, [](unsigned char each) { return each < 0x20 || each == 0x7F; }, '?');
-  return std::string{kind} + " '" + shown + "' in vhost '/'";
+  return std::string{kind} + " '" + shown + "'";
 }
 
 } // namespace waybill::amqp

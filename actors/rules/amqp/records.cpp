@@ -32,6 +32,10 @@ public:
   line_writer& number(std::string_view name, std::uint64_t value) {
     return text(name, std::to_string(value));
   }
+  /// The records of `/` name no host.
+  line_writer& vhost(std::string_view name) {
+    return name == default_vhost ? *this : text("vhost", name);
+  }
   [[nodiscard]] const std::string& line() const { return line_; }
 
 private:
@@ -60,6 +64,9 @@ public:
     return value;
   }
   [[nodiscard]] bool flag(std::string_view name) const { return number(name) != 0; }
+  [[nodiscard]] std::string vhost() const {
+    return values_.contains("vhost") ? text("vhost") : std::string{default_vhost};
+  }
 
 private:
   std::map<std::string_view, std::string> values_;
@@ -73,6 +80,7 @@ any_record parse_exchange(const line_reader& in) {
     return {};
   found.redeclared = wall_time{milliseconds{in.number("redeclared")}};
   found.uses = in.number("uses");
+  found.vhost = in.vhost();
   return found;
 }
 
@@ -86,22 +94,55 @@ any_record parse_queue(const line_reader& in) {
                      .durable = in.flag("durable"),
                      .auto_delete = in.flag("auto-delete"),
                      .was_consumed = in.flag("consumed"),
-                     .arguments = in.text("arguments")};
+                     .arguments = in.text("arguments"),
+                     .vhost = in.vhost(),
+                     .applied = in.text("applied")};
   if (!in.text("node").empty())
     found.owner = {in.text("node"), process_id{in.number("process")}, in.number("connection")};
-  if (stage == stage_names.end() || !found.is_declared() || read_terms(found))
+  found.in_memory = found.owner && in.flag("memory");
+  if (stage == stage_names.end() || !found.is_declared())
+    return {};
+  (void)read_terms(found); // an earlier release may have ignored an argument that is refused today
+  return found;
+}
+
+any_record parse_policy(const line_reader& in) {
+  const auto* const target = std::ranges::find(policy_target_names, in.text("apply-to"));
+  policy_record found{.name = in.text("name"),
+                      .id = entity_id{in.number("id")},
+                      .vhost = in.vhost(),
+                      .pattern = in.text("pattern"),
+                      .target = static_cast<policy_target>(target - policy_target_names.begin()),
+                      .definition = in.text("arguments")};
+  const auto digits = in.text("priority");
+  std::from_chars(digits.data(), digits.data() + digits.size(), found.priority);
+  if (target == policy_target_names.end() || found.id == entity_id{})
     return {};
   return found;
 }
 
-} // namespace
-
-std::string exchange_key(std::string_view name) {
-  return std::string{record_prefix} + "exchanges/" + digest_text(name);
+/// No digest has a dash, so no name in `/` has the key of a name in another host.
+std::string scoped_key(std::string_view folder, scoped_name which) {
+  const auto host = which.first == default_vhost ? std::string{} : digest_text(which.first) + "-";
+  return std::string{record_prefix}.append(folder) + host + digest_text(which.second);
 }
 
-std::string queue_key(std::string_view name) {
-  return std::string{record_prefix} + "queues/" + digest_text(name);
+} // namespace
+
+std::string vhost_key(std::string_view name) {
+  return std::string{record_prefix} + "vhosts/" + digest_text(name);
+}
+
+std::string policy_key(std::string_view vhost, std::string_view name) {
+  return scoped_key("policies/", {vhost, name});
+}
+
+std::string exchange_key(std::string_view vhost, std::string_view name) {
+  return scoped_key("exchanges/", {vhost, name});
+}
+
+std::string queue_key(std::string_view vhost, std::string_view name) {
+  return scoped_key("queues/", {vhost, name});
 }
 
 std::string key_of(const binding_record& what) {
@@ -135,15 +176,36 @@ entity_id identity_of(const any_record& what) {
     return exchange->id;
   if (const auto* const queue = std::get_if<queue_record>(&what))
     return queue->id;
+  if (const auto* const host = std::get_if<vhost_record>(&what))
+    return host->id;
+  if (const auto* const policy = std::get_if<policy_record>(&what))
+    return policy->id;
   const auto* const binding = std::get_if<binding_record>(&what);
   if (!binding || binding->id != entity_id{})
     return binding ? binding->id : entity_id{};
   return entity_id{hash_of(key_of(*binding)).low >> below_ids | 1u};
 }
 
+std::string to_text(const vhost_record& what) {
+  return line_writer{"vhost"}.text("name", what.name).number("id", what.id.value).line();
+}
+
+std::string to_text(const policy_record& what) {
+  return line_writer{"policy"}
+      .vhost(what.vhost)
+      .text("name", what.name)
+      .number("id", what.id.value)
+      .text("pattern", what.pattern)
+      .text("apply-to", policy_target_names[static_cast<std::size_t>(what.target)])
+      .text("priority", std::to_string(what.priority))
+      .text("arguments", what.definition)
+      .line();
+}
+
 std::string to_text(const exchange_record& what) {
   line_writer to{"exchange"};
-  to.text("name", what.name)
+  to.vhost(what.vhost)
+      .text("name", what.name)
       .number("id", what.id.value)
       .text("type", what.type)
       .number("durable", what.durable)
@@ -157,7 +219,8 @@ std::string to_text(const exchange_record& what) {
 
 std::string to_text(const queue_record& what) {
   line_writer to{"queue"};
-  to.text("name", what.name)
+  to.vhost(what.vhost)
+      .text("name", what.name)
       .number("id", what.id.value)
       .text("topic", what.topic)
       .number("topic-id", what.topic_number.value)
@@ -165,6 +228,10 @@ std::string to_text(const queue_record& what) {
       .number("durable", what.durable)
       .number("auto-delete", what.auto_delete)
       .number("consumed", what.was_consumed);
+  if (!what.applied.empty())
+    to.text("applied", what.applied);
+  if (what.in_memory)
+    to.number("memory", 1);
   if (what.owner)
     to.text("node", what.owner->node)
         .number("process", what.owner->process.value)
@@ -221,6 +288,10 @@ any_record parse_record(std::string_view text) {
     return parse_exchange(in);
   if (kind == "queue")
     return parse_queue(in);
+  if (kind == "policy")
+    return parse_policy(in);
+  if (kind == "vhost")
+    return vhost_record{in.text("name"), entity_id{in.number("id")}};
   if (kind != "binding")
     return {};
   return binding_record{entity_id{in.number("source")}, entity_id{in.number("destination")},

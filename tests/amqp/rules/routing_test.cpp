@@ -15,13 +15,13 @@ public:
   entity_id exchange(const std::string& name, const std::string& type, std::string arguments = {}) {
     const exchange_record made{name,  entity_id{++last_},  type, true, false,
                                false, std::move(arguments)};
-    all.take(exchange_key(name), 1, to_text(made));
+    all.take(exchange_key("/", name), 1, to_text(made));
     return made.id;
   }
   entity_id queue(const std::string& name, queue_stage stage = queue_stage::ready) {
     const queue_record made{
-        .name = name, .id = entity_id{++last_}, .topic = topic_of(name), .stage = stage};
-    all.take(queue_key(name), 1, to_text(made));
+        .name = name, .id = entity_id{++last_}, .topic = topic_of("/", name), .stage = stage};
+    all.take(queue_key("/", name), 1, to_text(made));
     return made.id;
   }
   void bind(const binding_record& what) { all.take(key_of(what), 1, to_text(what)); }
@@ -29,7 +29,7 @@ public:
   [[nodiscard]] std::string to(const std::string& from, std::vector<std::string_view> keys,
                                const std::string& headers = {}) const {
     std::string names;
-    for (const auto& each : all.route_of(*all.find_exchange(from), keys, headers).queues)
+    for (const auto& each : all.route_of(*all.find_exchange("/", from), keys, headers).queues)
       names += each->name;
     return names;
   }
@@ -148,11 +148,11 @@ TEST_CASE("a binding holds only for the ready queue that it was made for") {
 
 TEST_CASE("any name has a topic of its own, and comes back from its record") {
   using namespace std::string_literals;
-  CHECK(topic_of("orders.eu") == "orders.eu");
+  CHECK(topic_of("/", "orders.eu") == "orders.eu");
   std::set<std::string> topics;
-  for (const auto& name : {"a@b"s, "a:b"s, ".a"s, "waybill.access"s, topic_of("a@b"), "ä;=%\n\0"s,
-                           std::string(255, 'x')}) {
-    const auto topic = topic_of(name);
+  for (const auto& name : {"a@b"s, "a:b"s, ".a"s, "waybill.access"s, topic_of("/", "a@b"),
+                           "ä;=%\n\0"s, std::string(255, 'x')}) {
+    const auto topic = topic_of("/", name);
     CHECK((is_valid_name(topic) && topic.starts_with("amqp.") && topics.insert(topic).second));
     const queue_record made{.name = name,
                             .id = entity_id{9},
@@ -169,7 +169,7 @@ TEST_CASE("any name has a topic of its own, and comes back from its record") {
 
 TEST_CASE("an argument that would not be kept is refused by its name") {
   for (const auto& arguments :
-       {table_builder{}.integer("x-max-length", 5), table_builder{}.integer("x-max-priority", 5),
+       {table_builder{}.integer("x-max-length", -1), table_builder{}.integer("x-max-priority", 5),
         table_builder{}.yes("x-single-active-consumer"), table_builder{}.integer("x-expires", 0),
         table_builder{}.text("x-message-ttl", "5"), table_builder{}.text("x-queue-type", "other"),
         table_builder{}.text("x-dead-letter-routing-key", "k")}) {

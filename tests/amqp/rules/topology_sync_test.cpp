@@ -22,7 +22,7 @@ public:
     for (std::size_t node = 0; node < size; ++node)
       start(node);
     add_exchange(events_id);
-    put(queue_key("jobs"),
+    put(queue_key("/", "jobs"),
         to_text(queue_record{.name = "jobs", .id = jobs_id, .stage = queue_stage::ready}));
     run();
   }
@@ -58,7 +58,7 @@ public:
         each->take(key, now);
   }
   void add_exchange(entity_id id) {
-    put(exchange_key("events"), to_text(exchange_record{"events", id, "direct"}));
+    put(exchange_key("/", "events"), to_text(exchange_record{"events", id, "direct"}));
   }
   /// @param has_id false: as the previous release binds
   void bind(const std::string& key, bool has_id = true) {
@@ -230,7 +230,7 @@ TEST_CASE("records that are removed one by one, with the markers, are a loss and
   for (const auto& [key, each] : coordinator_records{all.backup()})
     all.put(key, {});
   all.run();
-  CHECK((all.is_bound("k") && all.backup().contains(exchange_key("events"))));
+  CHECK((all.is_bound("k") && all.backup().contains(exchange_key("/", "events"))));
 }
 
 TEST_CASE("after any history and any backup the bindings are those that clients have left") {

@@ -1,0 +1,175 @@
+// Each host and each policy is one record. A write that meets another's looks at the view again.
+#include "net/amqp/vhost_handler.hpp"
+
+#include "actors/rules/amqp/wire.hpp"
+#include "actors/rules/cluster_version.hpp"
+
+#include <algorithm>
+
+namespace waybill::amqp {
+
+namespace {
+
+/// A queue without a leader gets its policy when it has one again.
+constexpr milliseconds policy_awaited{5'000}, policy_checked_every{20};
+
+template <class T>
+std::vector<T> values_in_vhost(const topology::by_name<T>& all, const std::string& vhost) {
+  std::vector<T> found;
+  for (auto each = all.lower_bound(scoped_name{vhost, {}});
+       each != all.end() && each->first.first == vhost; ++each)
+    found.push_back(each->second);
+  return found;
+}
+
+failure too_many_in_cluster(const std::string& what, std::size_t most) {
+  return {ec::limit_reached,
+          "a cluster can have at most " + std::to_string(most) + " " + what + ": delete some"};
+}
+
+bool is_vhost_name(std::string_view name) {
+  return !name.empty() && name.size() <= short_text_max &&
+         std::ranges::none_of(name, [](unsigned char each) { return each < 0x20 || each == 0x7F; });
+}
+
+} // namespace
+
+// ---- Virtual hosts ------------------------------------------------------------------------------
+
+task<result<void>> vhost_handler::create(std::string name) {
+  if (!is_vhost_name(name))
+    co_return failure{ec::bad_name,
+                      "a virtual host's name must have 1 to 255 bytes, and no control characters"};
+  const auto known = co_await records_.catch_up();
+  if (known != freshness::fresh)
+    co_return catalog::out_of_step();
+  const auto text = to_text(vhost_record{name, catalog::draw_id()});
+  while (records_.view().find_vhost(name) == entity_id{}) {
+    if (!bridge_.node().is_finalized())
+      co_return needs_finalize("a virtual host");
+    if (records_.view().vhosts().size() >= amqp_vhosts_max)
+      co_return too_many_in_cluster("virtual hosts", amqp_vhosts_max);
+    const auto written = co_await records_.write(vhost_key(name), text);
+    if (!written)
+      co_return written.error();
+  }
+  co_return result<void>{};
+}
+
+task<result<void>> vhost_handler::remove_record(std::string key) {
+  const std::string nothing;
+  while (records_.view().version_of(key) != 0) {
+    const auto written = co_await records_.write(key, nothing);
+    if (!written)
+      co_return written.error();
+  }
+  co_return result<void>{};
+}
+
+/// Exchanges go first, so that publishers get an error and no confirm. Policies go last: until then
+/// they may name the dead-letter exchange of a queue.
+task<result<void>> vhost_handler::remove_contents(std::string vhost) {
+  const auto& view = records_.view();
+  const auto exchanges = values_in_vhost(view.exchanges(), vhost);
+  for (const auto& each : exchanges) {
+    result<void> removed;
+    if (!each->name.empty() && !is_reserved(each->name))
+      removed = co_await exchanges_.remove(each);
+    if (!removed)
+      co_return removed;
+  }
+  const close_wish anyway{.if_empty = false};
+  const auto queues = values_in_vhost(view.queues(), vhost);
+  for (const auto& each : queues) {
+    const auto removed = co_await queues_.remove(each, anyway);
+    if (!removed)
+      co_return removed.error();
+  }
+  for (const auto& each :
+       exchanges) { // what is left leads from one predeclared exchange to another
+    auto unbound = co_await exchanges_.unbind_all(each->id, unbinding::requested);
+    if (!unbound)
+      co_return unbound;
+  }
+  const auto policies = values_in_vhost(view.policies(), vhost);
+  for (const auto& each : policies) {
+    auto removed = co_await remove_record(policy_key(vhost, each.policy()->name));
+    if (!removed)
+      co_return removed;
+  }
+  co_return result<void>{};
+}
+
+task<result<void>> vhost_handler::remove(std::string name, vhost_removal how) {
+  if (name == default_vhost)
+    co_return failure{ec::bad_argument, "the virtual host / cannot be deleted"};
+  const auto known = co_await records_.catch_up();
+  if (known != freshness::fresh)
+    co_return catalog::out_of_step();
+  if (const auto queues = values_in_vhost(records_.view().queues(), name);
+      how == vhost_removal::if_empty && !queues.empty())
+    co_return failure{ec::bad_argument, "the virtual host is not empty: delete " +
+                                            named(*queues.front()) + " and any others first"};
+  auto removed = co_await remove_contents(name);
+  if (removed)
+    removed = co_await remove_record(vhost_key(name));
+  if (removed) // its clients may have declared more meanwhile
+    removed = co_await remove_contents(name);
+  co_return removed;
+}
+
+// ---- Policies -----------------------------------------------------------------------------------
+
+task<> vhost_handler::await_applied(std::string vhost) {
+  const auto is_behind = [](const queue_ptr& each) {
+    return each->stage == queue_stage::ready && !each->in_memory &&
+           each->applied != policy_digest(*each);
+  };
+  const auto until = bridge_.on().now() + policy_awaited;
+  while (bridge_.on().now() < until &&
+         std::ranges::any_of(values_in_vhost(records_.view().queues(), vhost), is_behind))
+    co_await bridge_.sleep(policy_checked_every);
+}
+
+task<result<void>> vhost_handler::set_policy(policy_record what) {
+  if (const auto why = check_policy(what))
+    co_return failure{ec::bad_argument, why->words};
+  if (!bridge_.node().is_finalized())
+    co_return needs_finalize("a policy");
+  const auto known = co_await records_.catch_up();
+  if (known != freshness::fresh)
+    co_return catalog::out_of_step();
+  const auto& view = records_.view();
+  for (;;) {
+    if (view.find_vhost(what.vhost) == entity_id{})
+      co_return no_vhost(what.vhost);
+    const auto there = view.policies().find(scoped_name{what.vhost, what.name});
+    if (there != view.policies().end()) {
+      what.id = there->second.policy()->id;
+      if (to_text(what) == to_text(*there->second.policy()))
+        break;
+    } else if (view.policies().size() >= amqp_policies_max) {
+      co_return too_many_in_cluster("policies", amqp_policies_max);
+    }
+    what.id = catalog::draw_id();
+    const auto written = co_await records_.write(policy_key(what.vhost, what.name), to_text(what));
+    if (!written)
+      co_return written.error();
+    if (*written)
+      break;
+  }
+  co_await await_applied(what.vhost);
+  co_return result<void>{};
+}
+
+task<result<void>> vhost_handler::remove_policy(std::string vhost, std::string name) {
+  const auto known = co_await records_.catch_up();
+  if (known != freshness::fresh)
+    co_return catalog::out_of_step();
+  auto removed = co_await remove_record(policy_key(vhost, name));
+  if (removed)
+    co_await await_applied(vhost);
+  co_return removed;
+}
+
+} // namespace waybill::amqp

@@ -1,0 +1,39 @@
+// Creates and deletes virtual hosts and policies. Grants are the caller's matter. On the first
+// loop. Source: docs/amqp.md.
+#pragma once
+
+#include "net/amqp/queue_desk.hpp"
+
+namespace waybill::amqp {
+
+enum class vhost_removal : std::uint8_t { with_queues, if_empty };
+
+/// Each call may be repeated, and answers once the coordinator and this node's view have the
+/// change.
+class vhost_handler {
+public:
+  vhost_handler(bridge& over, catalog& records, exchange_desk& exchanges, queue_desk& queues)
+      : bridge_{over}, records_{records}, exchanges_{exchanges}, queues_{queues} {}
+
+  /// @errors `bad_name`, `limit_reached`, `version_unsupported`
+  [[nodiscard]] task<result<void>> create(std::string name);
+  /// The host's record goes after its contents, so that nothing is left for a later host of that
+  /// name. @errors `bad_argument`: it is `/`, or not empty
+  [[nodiscard]] task<result<void>> remove(std::string name, vhost_removal how);
+  /// These two also wait a few seconds for the leaders of the queues to apply the change.
+  /// @errors `bad_argument`, `not_found`, `limit_reached`, `version_unsupported`
+  [[nodiscard]] task<result<void>> set_policy(policy_record what);
+  [[nodiscard]] task<result<void>> remove_policy(std::string vhost, std::string name);
+
+private:
+  [[nodiscard]] task<result<void>> remove_record(std::string key);
+  [[nodiscard]] task<result<void>> remove_contents(std::string vhost);
+  [[nodiscard]] task<> await_applied(std::string vhost);
+
+  bridge& bridge_;
+  catalog& records_;
+  exchange_desk& exchanges_;
+  queue_desk& queues_;
+};
+
+} // namespace waybill::amqp
