@@ -9,7 +9,7 @@ namespace waybill {
 
 template <std::size_t Count, class Struct>
 auto tie_members(Struct& x) {
-  static_assert(Count >= 1 && Count <= 18, "it has to be written down here first");
+  static_assert(Count >= 1 && Count <= 19, "it has to be written down here first");
   if constexpr (Count == 1) {
     auto& [a] = x;
     return std::tie(a);
@@ -61,9 +61,12 @@ auto tie_members(Struct& x) {
   } else if constexpr (Count == 17) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q] = x;
     return std::tie(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q);
-  } else {
+  } else if constexpr (Count == 18) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r] = x;
     return std::tie(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r);
+  } else {
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s] = x;
+    return std::tie(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s);
   }
 }
 

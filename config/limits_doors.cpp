@@ -84,6 +84,11 @@ void add_amqp(keys& to) {
   to.push_back(count<g, &m::bindings_max>("amqp.bindings-max", "bindings", {1, 1'000'000},
                                           "Maximum number of bindings.",
                                           "Further bindings are refused with 406.", near));
+  to.push_back(count<g, &m::exclusive_bytes_max>(
+      "amqp.exclusive-bytes-max", "bytes", {64 * kib, 1'024 * gib},
+      "Memory for the messages of this node's exclusive queues; a queue may hold as much as stays "
+      "free.",
+      "A publish gets basic.nack, or closes its channel with 406.", near));
   to.push_back(span<g, &m::confirm_timeout>(
       "amqp.confirm-timeout", milliseconds{100}, hour,
       "How long the node retries a publish or another operation while a queue is unavailable.",
@@ -93,6 +98,11 @@ void add_amqp(keys& to) {
       "How long a client may hold a message without acknowledging it.",
       "The channel is closed with 406, and a failed attempt is counted for its unacked messages.",
       answered));
+  to.push_back(span<g, &m::fail_for>(
+      "amqp.fail-for", milliseconds{0}, 365 * day,
+      "How long a message of a new queue without x-delivery-limit may keep failing; after 20 "
+      "attempts it is retried once a second, and 0 disables that.",
+      "The message becomes a dead letter.", none));
 }
 
 } // namespace waybill::limit_table

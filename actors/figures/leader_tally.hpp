@@ -53,6 +53,9 @@ public:
   void failed(const std::string& group, failed_because why) {
     ++groups_[group].failed[place_of(why)];
   }
+  void refused(const std::string& group, std::uint64_t messages) {
+    groups_[group].refused += messages;
+  }
   void buried(const std::string& group, failed_because why) {
     ++groups_[group].dead[place_of(why)];
   }

@@ -154,6 +154,9 @@ private:
     each(rows, "waybill_messages_filtered", counter,
          "Messages that the group's filter did not match.",
          [](const auto& g) { return g.counted.filtered; });
+    each(rows, "waybill_messages_refused", counter,
+         "Messages that the group's length limit refused; each retry counts again.",
+         [](const auto& g) { return g.counted.refused; });
     to_.begin("waybill_attempts_failed", counter, "Failed deliveries, by reason.");
     add_reasons(&group_counters::failed,
                 place_of(failed_because::expired)); // the rest fail no attempt

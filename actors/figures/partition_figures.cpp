@@ -43,6 +43,7 @@ group_counters& group_counters::operator+=(const group_counters& other) noexcept
   redriven += other.redriven;
   purged += other.purged;
   filtered += other.filtered;
+  refused += other.refused;
   add(failed, other.failed);
   add(dead, other.dead);
   return *this;

@@ -296,6 +296,7 @@ struct producer_session_state {
                             checked->timed,
                             {}};
     request.is_prepared = kind == batch_kind::prepared;
+    request.is_divisible = args.producer.name.starts_with(amqp::producer_prefix);
     if (interceptor)
       return offer(partition, std::move(request), batch);
     request.body = body_of(request, std::move(batch), std::nullopt);

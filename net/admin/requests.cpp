@@ -1,7 +1,10 @@
 // The tables of the requests: names, types, bounds, and one sentence for each argument.
 #include "net/admin/requests.hpp"
 
+#include "config/amounts.hpp"
 #include "net/admin/users.hpp"
+
+#include <algorithm>
 
 namespace waybill::admin {
 
@@ -10,6 +13,49 @@ namespace {
 constexpr number_range replica_counts{1, 100};
 /// In one HTTP request.
 constexpr std::size_t letter_ids_max = 1'000, letter_patterns_max = 1'000, receipts_max = 1'000;
+
+/// A number or a size, as `parse` reads it, or `none`.
+value_parser length_limit_parser(std::optional<std::uint64_t>& limit,
+                                 written_size (*parse)(std::string_view)) {
+  return [&limit, parse](const std::string& text) {
+    const auto read = parse(text);
+    if (text != "none" && (read.how != amount_is::fine || read.value >= no_length_limit))
+      return false;
+    limit = text == "none" ? no_length_limit : read.value;
+    return true;
+  };
+}
+
+argument_list queue_arguments(policy_change& r) {
+  using enum value_type;
+  const auto set_overflow = [&r](const std::string& name) {
+    const auto* const found = std::ranges::find(overflow_mode_names, name);
+    if (found != overflow_mode_names.end())
+      r.overflow = static_cast<overflow_mode>(found - overflow_mode_names.begin());
+    return found != overflow_mode_names.end();
+  };
+  return {{"fail_for", duration,
+           "After its attempts, retry a message until it has failed for this long; 0 is off",
+           &r.fail_for},
+          argument{"max_length", position, "Most messages that may wait in each partition, or none"}
+              .parsed_by(length_limit_parser(r.max_length, parse_count), "a whole number, or none")
+              .as_option("--max-length", "N"),
+          argument{"max_bytes", position,
+                   "Most bytes of bodies that may wait in each partition, or none"}
+              .parsed_by(length_limit_parser(r.max_bytes, parse_size),
+                         "a size such as 500000 or 2GiB, or none")
+              .as_option("--max-bytes", "SIZE"),
+          argument{"overflow", text,
+                   "At a limit: refuse new messages, dead-letter the oldest, or "
+                   "refuse-and-dead-letter the new ones"}
+              .parsed_by(set_overflow, "refuse, dead-letter or refuse-and-dead-letter")
+              .as_option("--overflow", "MODE"),
+          argument{"priorities", count, "Deliver higher priorities first, up to this one; 0 is off",
+                   &r.priorities}
+              .within({0, priority_max}),
+          {"single_active", flag, "Deliver each partition's messages to one consumer at a time",
+           &r.single_active}};
+}
 
 argument replicas_argument(std::uint32_t& replicas, std::string_view description) {
   return argument{"replicas", value_type::count, description, &replicas}.within(replica_counts);
@@ -109,7 +155,7 @@ argument from_argument(std::string& from) {
 argument_list set_group_arguments(group_request& request) {
   using enum value_type;
   auto& r = request.policy;
-  return {
+  const argument_list delivery{
       {"lease", duration, "Time within which a consumer must acknowledge a message", &r.lease},
       argument{"attempts", count, "Delivery attempts before a message becomes a dead letter",
                &r.attempts_max}
@@ -131,6 +177,7 @@ argument_list set_group_arguments(group_request& request) {
        "Delete the group, with its unread messages and dead letters, after this long without a "
        "consumer; 0 is never",
        &r.expires}};
+  return delivery + queue_arguments(r);
 }
 
 policy_change policy_of(const group_request& request) {

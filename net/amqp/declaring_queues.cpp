@@ -88,6 +88,8 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
 bool declaring::belongs_in_memory(queue_record wish) const {
   if (!wish.owner || !all_.settings.exclusive_in_memory || !all_.sessions.node().is_finalized())
     return false;
+  if (wish.name.starts_with(reply_prefix)) // no policy applies to it
+    return true;
   wish.policy = all_.view()->policy_for(wish);
   if (wish.policy && read_terms(wish))
     return false;
@@ -100,9 +102,7 @@ void declaring::generate_name(queue_record& wish, std::string_view prefix,
                               std::string_view suffix) const {
   const auto letters = tls::random_text(drawn_letters);
   wish.name = std::string{prefix}.append(letters).append(suffix);
-  // A policy for all queues does not make replies durable.
-  wish.in_memory = belongs_in_memory(
-      prefix == reply_prefix ? queue_record{.owner = wish.owner, .vhost = {}} : wish);
+  wish.in_memory = belongs_in_memory(wish);
   if (const auto tag = node_tag(client_.owner.node); wish.in_memory)
     wish.name.replace(prefix.size(), tag.size(), tag);
 }

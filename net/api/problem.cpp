@@ -48,7 +48,8 @@ const std::map<ec, meaning>& meanings() {
       {ec::extension_failed, {503, "An interceptor has not responded"}},
       {ec::under_way, {409, "The dead letter is being redriven"}},
       {ec::in_doubt, {409, "It is unknown whether the dead letter has arrived"}},
-      {ec::already_decided, {409, "The transaction has the opposite outcome"}}};
+      {ec::already_decided, {409, "The transaction has the opposite outcome"}},
+      {ec::queue_full, {429, "The group is full"}}};
   return all;
 }
 

@@ -385,8 +385,9 @@ void producer::impl::turned_down(const batch_handle& b, const failure& why, bool
       leave_node(l, l.over, why);
     else
       look_for_leader(l);
-  } else if (why.code == ec::overloaded &&
-             why.detail.find(" memory.bytes-max allows") != std::string::npos) {
+  } else if (why.code == ec::queue_full ||
+             (why.code == ec::overloaded &&
+              why.detail.find(" memory.bytes-max allows") != std::string::npos)) {
     rewind(l, *place, now + options_.retry.interval); // held back, until the delivery timeout
   } else if (retry || retry_can_help(why.code)) {
     retry_or_give_up(l, b, now + options_.retry.interval);

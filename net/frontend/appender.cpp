@@ -88,7 +88,8 @@ void partition_writer::note_error(const failure& why) {
   last_error_ = why.detail;
   lacks_topic_ = why.code == ec::unknown_topic;
   // A batch that the partition has refused is halved, and its halves need not wait.
-  if ((retry_can_help(why.code) && !is_timed_limit(why)) || lacks_topic_ || is_opening_)
+  const bool is_limit = is_timed_limit(why) || why.code == ec::queue_full;
+  if ((retry_can_help(why.code) && !is_limit) || lacks_topic_ || is_opening_)
     retry_delay_ = std::clamp(retry_delay_ * 2, retry_delay_first, owner_.options_.retry_delay_max);
 }
 
@@ -103,7 +104,8 @@ void partition_writer::answered(batch_number number, const client_answer& answer
   const auto& why = outcome ? outcome->why : std::get<failure>(answer);
   if (outcome && why.code == ec::none)
     owner_.counts_.stored += outcome->messages;
-  lane_.answered(number, why);
+  lane_.answered(number, why,
+                 outcome ? std::span{outcome->excess} : std::span<const std::uint32_t>{});
   memory_.resize(lane_.serialised_bytes());
   if (why.code != ec::none)
     return ended(why);

@@ -176,6 +176,7 @@ partition_books to_model(const audited_partition& from) {
     auto& group = books.groups.emplace_back();
     group.group = each.group;
     group.expired = each.expired;
+    group.overflowed = each.overflowed;
     group.balances = each.balances;
     copy_terms(group, each, &tally::count);
     copy_terms(group.sums, each, &tally::sum);

@@ -29,6 +29,7 @@ struct group_books {
   bool balances = false;
   group_sums sums;
   std::uint64_t filtered = 0, undecided = 0, rolled_back = 0;
+  std::uint64_t overflowed = 0; ///< of all dead letters ever made here
 };
 struct partition_books {
   std::uint32_t partition = 0;

@@ -99,6 +99,7 @@ void fill(format::MessageTimes::Builder out, const message_spans& from) {
   out.setTtlMs(static_cast<std::uint64_t>(from.time_to_live.count()));
   out.setDeliverAt(from.deliver_at.time_since_epoch().count());
   out.setExpires(from.expires.time_since_epoch().count());
+  out.setInOrder(from.is_in_order);
 }
 
 template <class Times = kept_times>
@@ -197,6 +198,10 @@ wall_time time_of(std::int64_t absolute, std::uint64_t span, wall_time stamped) 
   return moment_of(absolute);
 }
 
+std::chrono::milliseconds queue_ttl_of(format::MessageTimes::Reader t) {
+  return span_of(t.getInOrder() && t.getDeliverAt() == 0 && t.getDelayMs() == 0 ? t.getTtlMs() : 0);
+}
+
 } // namespace
 
 std::optional<std::string> objection_to(const asked_times& times) {
@@ -238,7 +243,8 @@ result<timed_messages> times_of(std::string_view batch, message_offset first, wa
     for (const auto each : in.root<format::Batch>().getTimes())
       found.emplace_hint(found.end(), message_offset{first.value + each.getPosition()},
                          message_times{time_of(each.getDeliverAt(), each.getDelayMs(), stamped),
-                                       time_of(each.getExpires(), each.getTtlMs(), stamped)});
+                                       time_of(each.getExpires(), each.getTtlMs(), stamped),
+                                       queue_ttl_of(each)});
     return found;
   };
   return read_flat<timed_messages>(batch, ec::damaged, batch_name, read);

@@ -49,13 +49,14 @@ enum class drop_reason : std::uint8_t {
   group_deleted,       ///< unsettled or a dead letter, when its group was deleted
   queue_deleted,       ///< likewise, an AMQP queue
   topic_deleted,       ///< likewise, any other topic
-  group_expired        ///< likewise, a group that had no consumer for its policy's `expires`
+  group_expired,       ///< likewise, a group that had no consumer for its policy's `expires`
+  overflow             ///< it exceeded a length limit, and became a dead letter
 };
-inline constexpr std::array<std::string_view, 11> drop_reason_names{
+inline constexpr std::array<std::string_view, 12> drop_reason_names{
     "unroutable",          "returned",      "expired",
     "retention",           "skipped",       "purged",
     "dead-letters-purged", "group-deleted", "queue-deleted",
-    "topic-deleted",       "group-expired"};
+    "topic-deleted",       "group-expired", "overflow"};
 
 struct edge_counts {
   wall_time since{};                                                 ///< the node's start

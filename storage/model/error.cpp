@@ -42,8 +42,9 @@ std::string_view to_string(ec code) noexcept {
                                                                  "extension_failed",
                                                                  "under_way",
                                                                  "in_doubt",
-                                                                 "already_decided"});
-  static_assert(names.size() == static_cast<std::size_t>(ec::already_decided) + 1);
+                                                                 "already_decided",
+                                                                 "queue_full"});
+  static_assert(names.size() == static_cast<std::size_t>(ec::queue_full) + 1);
   const auto number = static_cast<std::size_t>(code);
   return number < names.size() ? names[number] : "unknown_code"; // from a newer peer
 }
@@ -61,6 +62,7 @@ bool retry_can_help(ec code) noexcept {
   case ec::partition_offline:
   case ec::unreachable:
   case ec::extension_failed:
+  case ec::queue_full:
     return true;
   // Waiting does not cure these two codes. After `out_of_order` the producer first sends the
   // missing batch; after `unknown_producer` it opens itself again. A blind repeat would fail again,
@@ -89,6 +91,7 @@ bool is_surely_not_taken(ec code) noexcept {
   case ec::unknown_producer:
   case ec::rejected:
   case ec::extension_failed:
+  case ec::queue_full:
     return true;
   default:
     return false;

@@ -51,6 +51,7 @@ enum class ec : std::uint8_t {
   under_way = 33,        ///< the dead letter is on its way to another partition
   in_doubt = 34,         ///< likewise, and nobody knows whether it arrived: a person decides
   already_decided = 35,  ///< the transaction has the opposite outcome
+  queue_full = 36,       ///< a group has reached its length limit; repeat later
 };
 
 /// `not_leader`, `disk_full`, …: as in the schema and in `--json`.

@@ -94,6 +94,14 @@ inline retention_mark take(format::Mark::Reader in) {
   return {message_offset{in.getOffset()}, in.getBytesBefore(), time_of(in.getStampedBefore())};
 }
 
+inline void put(format::ExpiryRun::Builder out, const expiry_run& r) {
+  put(out.initOffsets(), r.offsets);
+  out.setExpires(stamp_of(r.expires));
+}
+inline expiry_run take(format::ExpiryRun::Reader in) {
+  return {take(in.getOffsets()), time_of(in.getExpires())};
+}
+
 inline void put(format::EpochBegin::Builder out, const epoch_begin& e) {
   out.setEpoch(e.written.value);
   out.setIndex(e.first.value);
@@ -119,6 +127,7 @@ inline void put(format::GroupCounts::Builder out, const group_counts& c) {
   out.setDroppedSeen(c.dropped_seen);
   out.setFiltered(c.filtered.count);
   out.setRolledBack(c.rolled_back.count);
+  out.setOverflowed(c.overflowed);
   auto sums = out.initSums();
   sums.setArrived(c.arrived.sum);
   sums.setAcked(c.acked.sum);
@@ -146,7 +155,8 @@ inline group_counts take(format::GroupCounts::Reader in) {
           .dropped_unread = {in.getDroppedUnread(), sums.getDroppedUnread()},
           .dropped_seen = in.getDroppedSeen(),
           .filtered = {in.getFiltered(), sums.getFiltered()},
-          .rolled_back = {in.getRolledBack(), sums.getRolledBack()}};
+          .rolled_back = {in.getRolledBack(), sums.getRolledBack()},
+          .overflowed = in.getOverflowed()};
 }
 
 } // namespace waybill::detail

@@ -25,12 +25,15 @@ void drop_counter::applied(const entry& /*e*/, const applied_entry& changes,
     return counters_.count_dropped(is_purge ? drop_reason::purged : drop_reason::retention,
                                    changes.unread);
   }
-  const auto expired = std::ranges::count_if(changes.letters, [](const auto& each) {
-    const auto* const put = std::get_if<dead_letter_put>(&each);
-    return put && put->letter.why == failed_because::expired;
-  });
-  if (expired > 0)
-    counters_.count_dropped(drop_reason::expired, static_cast<std::uint64_t>(expired));
+  for (const auto& cause : {std::pair{failed_because::expired, drop_reason::expired},
+                            std::pair{failed_because::overflow, drop_reason::overflow}}) {
+    const auto letters = std::ranges::count_if(changes.letters, [&cause](const auto& each) {
+      const auto* const put = std::get_if<dead_letter_put>(&each);
+      return put && put->letter.why == cause.first;
+    });
+    if (letters > 0)
+      counters_.count_dropped(cause.second, static_cast<std::uint64_t>(letters));
+  }
 }
 
 void drop_counter::count(const group_record& record, const applied_entry& changes) {

@@ -28,6 +28,9 @@ private:
   void joined(const join_request& who) override { tally_->joined(who.consumer, who.group); }
   void left(consumer_id who) override { tally_->left(who); }
   void commit_lost(message_offset) override { tally_->commit_lost(); }
+  void refused(const std::string& group, std::uint64_t messages) override {
+    tally_->refused(group, messages);
+  }
   void turned() override;
 
   void count_settled(const delivery_record& record);

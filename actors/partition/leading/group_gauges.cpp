@@ -16,7 +16,10 @@ group_gauges::group_gauges(const alarm_way& to, const delivery_limits& limits,
       in_doubt(to, "redrive-in-doubt", whose, alarm_level::warning),
       stuck(to, "group-stuck", whose, alarm_level::warning),
       growing(to, "dead-letters-growing", whose, alarm_level::warning),
-      silent(to, "consumer-silent", whose, alarm_level::warning), settling(limits.stuck_after),
+      silent(to, "consumer-silent", whose, alarm_level::warning),
+      nearly_full(to, "limit-near", "the length of " + whose, alarm_level::warning),
+      full(to, "queue-full", whose, alarm_level::warning),
+      dropping(to, "queue-overflowing", whose, alarm_level::notice), settling(limits.stuck_after),
       letters(limits.dead_letters_alarm) {}
 
 void group_gauges::rose(const group_fill& now) {
@@ -62,6 +65,22 @@ void group_gauges::look(const group_fill& now, milliseconds at) {
 void group_gauges::looked(const group_fill& now) {
   if (letters.looked(now.dead_held))
     tell_growing(now);
+}
+
+/// A group that drops its oldest messages is meant to be full, so it gets only a notice.
+void group_gauges::length_changed(length_state now, const group_policy& policy) {
+  const bool drops = policy.overflow == overflow_mode::dead_letter;
+  const auto set = [](standing_alarm& alarm, bool stands, const char* why) {
+    if (stands && !alarm.is_raised())
+      alarm.raise(alarm.subject() + why);
+    else if (!stands && alarm.is_raised())
+      alarm.take_back(alarm.subject() + " is below four fifths of its limit again");
+  };
+  set(nearly_full, !drops && now != length_state::below, " has reached four fifths of its limit");
+  set(full, !drops && now == length_state::full,
+      " has reached its length limit, and refuses new messages");
+  set(dropping, drops && now == length_state::full,
+      " has reached its length limit, and its oldest messages become dead letters");
 }
 
 void group_gauges::tell_stuck(const group_fill& now, milliseconds at) {

@@ -17,10 +17,12 @@ struct group_gauges {
   void look(const group_fill& now, milliseconds at);
   /// A person has looked at the dead letters.
   void looked(const group_fill& now);
+  void length_changed(length_state now, const group_policy& policy);
   /// When the next look is due; none: only a change makes one due.
   [[nodiscard]] std::optional<milliseconds> next() const;
   limit_gauge ranges, waiting, behind, consumers;
   standing_alarm held_back, unread, in_doubt, stuck, growing, silent;
+  standing_alarm nearly_full, full, dropping;
   stuck_watch settling;
   growth_watch letters;
   dropped_watch dropped;

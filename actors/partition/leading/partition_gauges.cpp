@@ -108,6 +108,11 @@ void partition_gauges::missing(message_offset offset) {
                "an unsettled message is missing from the store: audit " + leader_.subject(), true});
 }
 
+void partition_gauges::length_changed(const std::string& group, length_state now) {
+  if (const auto policy = groups().policy_of(group))
+    of(group).length_changed(now, *policy);
+}
+
 void partition_gauges::turned() {
   if (due_ && *due_ <= leader_.time().steady())
     look();

@@ -32,6 +32,7 @@ private:
   void lapsed(const lapsed_leases& leases) override;
   void missing(message_offset offset) override;
   void endangered(message_offset below) override;
+  void length_changed(const std::string& group, length_state now) override;
   void turned() override;
 
   void applied_group(const group_record& record);

@@ -144,6 +144,12 @@ constexpr std::array kinds{
     alarm_kind{"unread-dropped", "Retention will soon remove unread messages, or has removed some.",
                "Let the consumers catch up, or raise the limits with `waybill topic set`. After a "
                "removal, `waybill group seen TOPIC GROUP` clears the alarm."},
+    alarm_kind{"queue-full", "A group or queue has reached its length limit, and refuses messages.",
+               "Add consumers, or raise the limit with `waybill group set` or the queue's policy."},
+    alarm_kind{"queue-overflowing",
+               "A group or queue has reached its length limit, and drops its oldest messages.",
+               "If that is not intended, add consumers or raise the limit. `waybill audit` counts "
+               "the dropped messages."},
     alarm_kind{"group-held-back",
                "A group gets no new messages, because too many of its messages are stuck.",
                "Run `waybill group why`. Fix the consumers, or skip the messages with `waybill "

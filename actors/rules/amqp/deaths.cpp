@@ -87,6 +87,8 @@ std::string_view reason_of(const dead_letter& letter, const queue_terms& in) {
     return "expired";
   if (letter.why == failed_because::filter)
     return "filter";
+  if (letter.why == failed_because::overflow)
+    return "maxlen";
   return letter.reason == rejected_reason || letter.attempts < in.attempts ? "rejected"
                                                                            : "delivery_limit";
 }

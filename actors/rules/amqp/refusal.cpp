@@ -57,7 +57,7 @@ std::string refusal::text() const {
 }
 
 refusal refusal_of(const failure& why) {
-  if (retry_can_help(why.code))
+  if (retry_can_help(why.code) && why.code != ec::queue_full) // another node would not help
     return {reply::connection_forced, why.detail};
   switch (why.code) {
   case ec::not_allowed:

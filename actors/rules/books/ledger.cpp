@@ -176,6 +176,7 @@ audited_group auditor::impl::draw_up(const group_snapshot& group) {
   books.purged = counted(group.counts.purged);
   books.for_others = counted(group.counts.for_others);
   books.expired = group.counts.expired;
+  books.overflowed = group.counts.overflowed;
   books.skipped = counted(group.counts.skipped);
   books.reopened = counted(group.counts.reopened);
   books.dropped_unread = counted(group.counts.dropped_unread);
@@ -282,7 +283,8 @@ std::vector<std::string> differences(const partition_snapshot& leader,
              !same(c.for_others, theirs->for_others) || !same(c.skipped, theirs->skipped) ||
              !same(c.reopened, theirs->reopened) || !same(c.filtered, theirs->filtered) ||
              !same(c.rolled_back, theirs->rolled_back) ||
-             !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired)
+             !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired ||
+             c.overflowed != theirs->overflowed)
       found.push_back("group '" + ours.group + "': its books differ from its leader's");
   }
   for (const auto& theirs : replica.groups)

@@ -23,9 +23,10 @@ struct audited_group {
   tally skipped, reopened;   ///< by seeks
   tally dropped_unread;      ///< by the topic's retention
   bool balances = false;
-  tally filtered{};    ///< by the group's filter
-  tally undecided{};   ///< prepared, and not among `ready` or `delayed`
-  tally rolled_back{}; ///< while the group had not settled them
+  tally filtered{};             ///< by the group's filter
+  tally undecided{};            ///< prepared, and not among `ready` or `delayed`
+  tally rolled_back{};          ///< while the group had not settled them
+  std::uint64_t overflowed = 0; ///< of all that became dead letters
 };
 struct audited_partition {
   partition_id partition;

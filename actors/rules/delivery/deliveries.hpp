@@ -133,7 +133,7 @@ public:
   [[nodiscard]] std::vector<message_offset> wanted();
 
   // ---- Length limits. A group that does not exist is empty.
-  [[nodiscard]] group_backlog backlog_of(std::string_view group, const body_sizes& sizes) const;
+  [[nodiscard]] group_length backlog_of(std::string_view group, const body_sizes& sizes) const;
   /// After `deliver`, for `overflow_mode::dead_letter`: the oldest messages beyond the limit are to
   /// become dead letters. @returns how many
   std::uint64_t drop_oldest(std::string_view group, const body_sizes& sizes);

@@ -38,8 +38,8 @@ std::optional<group_count> deliveries::count_of(std::string_view group) const {
     return std::nullopt;
   const auto& [state, leading] = *member;
   const auto unsettled = state.unsettled(impl_->state.next);
-  return group_count{.ready = unsettled - leading.out_count() - leading.delayed_count() -
-                              impl_->state.undecided_in(state).count(),
+  return group_count{.ready = unsettled - leading.out_count() - leading.overflowed_count() -
+                              leading.delayed_count() - impl_->state.undecided_in(state).count(),
                      .unsettled = unsettled,
                      .dead_held = state.dead_held(),
                      .receiving = leading.receiving_count(),
@@ -113,7 +113,7 @@ std::vector<group_view> deliveries::views() const {
     view.policy = state.policy();
     view.start = state.start_offset();
     view.floor = state.floor();
-    view.leased = leading.out_count();
+    view.leased = leading.out_count() + leading.overflowed_count();
     view.delayed = leading.delayed_count();
     const auto unsettled = state.unsettled(impl_->state.next);
     view.undecided = impl_->state.undecided_in(state).count();

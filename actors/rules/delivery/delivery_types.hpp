@@ -174,7 +174,7 @@ struct group_count {
 };
 
 /// What counts against a group's length limit: unsettled messages that no consumer holds.
-struct group_backlog {
+struct group_length {
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;  ///< of their bodies; 0 without a limit in bytes
   std::uint64_t credit = 0; ///< further messages that consumers would take at once

@@ -165,8 +165,8 @@ public:
   /// have come.
   void expire_in_order(const group& g, const expiry_runs& runs, const moment& now);
   /// These four are as in `deliveries`.
-  [[nodiscard]] group_backlog backlog(const group& g, message_offset next,
-                                      const body_sizes& sizes) const;
+  [[nodiscard]] group_length backlog(const group& g, message_offset next,
+                                     const body_sizes& sizes) const;
   std::uint64_t drop_oldest(const group& g, message_offset next, const body_sizes& sizes);
   void overflow(const group& g, offset_range range);
   void bury_loaded(const group& g, gathering& out, const moment& now, const message_lookup& look,

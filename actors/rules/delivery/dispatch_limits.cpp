@@ -84,9 +84,8 @@ void dispatch::expire_in_order(const group& g, const expiry_runs& runs, const mo
 
 // ---- Length limits ------------------------------------------------------------------------------
 
-group_backlog dispatch::backlog(const group& g, message_offset next,
-                                const body_sizes& sizes) const {
-  group_backlog found;
+group_length dispatch::backlog(const group& g, message_offset next, const body_sizes& sizes) const {
+  group_length found;
   found.messages = g.unsettled(next) - out_count() - expired_.count();
   if (g.policy().max_bytes && found.messages > 0)
     found.bytes = body_bytes_in(waiting_in(g, {g.floor(), next}), sizes);

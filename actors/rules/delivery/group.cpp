@@ -109,13 +109,18 @@ effect group::fail(const attempt_failed& what) {
   if (what.attempt <= state.failed)
     return effect::none;
   const auto first_delivered = state.failed > 0 ? state.first_delivered : what.first_delivered;
+  // A long pause between two failures is no outage: nobody has tried the message meanwhile.
+  constexpr milliseconds pause_counted_max{60'000};
+  const auto pause = std::clamp(what.not_before - state.not_before, {}, pause_counted_max);
+  const bool counts = policy_.fail_for > milliseconds{0} && state.failed > 0;
   state = {.failed = what.attempt,
            .started = state.started,
            .why = what.why,
            .reason = what.reason,
            .consumer = what.consumer,
            .first_delivered = first_delivered,
-           .not_before = what.not_before};
+           .not_before = what.not_before,
+           .failing_for = counts ? state.failing_for + pause : milliseconds{0}};
   return effect::changed;
 }
 
@@ -126,6 +131,7 @@ effect group::bury(const dead_letter& what) {
   dead_letters_.emplace(what.offset, what.died);
   counts_.dead += tally_of(what.offset);
   counts_.expired += what.why == failed_because::expired ? 1 : 0;
+  counts_.overflowed += what.why == failed_because::overflow ? 1 : 0;
   return effect::changed;
 }
 
@@ -248,6 +254,8 @@ std::uint64_t group::digest(bool has_sums) const {
   if (counts_.filtered.count + counts_.rolled_back.count > 0)
     numbers.insert(numbers.end(), {counts_.filtered.count, counts_.filtered.sum,
                                    counts_.rolled_back.count, counts_.rolled_back.sum});
+  if (counts_.overflowed > 0)
+    numbers.push_back(counts_.overflowed);
   for (const auto& [until, some] : skipped_) {
     numbers.push_back(static_cast<std::uint64_t>(until.time_since_epoch().count()));
     numbers.push_back(some.count());
@@ -309,15 +317,21 @@ offset_set group::unsettled_of(const offset_set& some, message_offset end) const
   return open;
 }
 
+bool is_last_attempt(const group_policy& policy, std::uint32_t attempt, milliseconds failing_for) {
+  return attempt >= policy.attempts_max && failing_for >= policy.fail_for;
+}
+
 milliseconds delay_after(const group_policy& policy, std::uint32_t attempt, double random) {
+  const bool is_extra = policy.fail_for > milliseconds{0} && attempt >= policy.attempts_max;
+  const milliseconds least{is_extra ? 1'000 : 0};
   if (policy.delay <= milliseconds{0})
-    return milliseconds{0};
+    return least;
   const double longest = 10.0 * 365 * 24 * 3'600'000; // beyond it a double no longer fits the type
   double wait = static_cast<double>(policy.delay.count()) *
                 std::pow(std::max(policy.factor, 1.0), static_cast<double>(attempt) - 1.0);
   wait = std::min({wait, static_cast<double>(policy.delay_max.count()), longest});
   wait *= 1.0 + policy.jitter * (2.0 * random - 1.0);
-  return milliseconds{std::llround(std::max(wait, 0.0))};
+  return std::max(milliseconds{std::llround(wait)}, least);
 }
 
 wall_time skipped_until(wall_time now, milliseconds least) {

@@ -133,8 +133,14 @@ private:
   group_counts counts_;
 };
 
+/// Whether a message becomes a dead letter when this delivery has failed. Only a consumer's failure
+/// ends the time of `fail_for`, so other callers leave `failing_for` out.
+[[nodiscard]] bool is_last_attempt(const group_policy& policy, std::uint32_t attempt,
+                                   milliseconds failing_for = {});
+
 /// How long a message waits after its failed delivery number `attempt`: the policy's delay, grown,
 /// bounded, and then varied both ways by the jitter. `random`: 0 .. 1; 0.5 means no jitter.
+/// Beyond the policy's attempts it is at least a second.
 [[nodiscard]] milliseconds delay_after(const group_policy& policy, std::uint32_t attempt,
                                        double random);
 

@@ -1,6 +1,7 @@
 // What `groups_state` holds. For the two halves of the delivery state alone.
 #pragma once
 
+#include "actors/rules/delivery/expiry_runs.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
@@ -19,6 +20,7 @@ struct groups_state::content {
   std::vector<addressed_range> addressed;           ///< ascending
   offset_set settled_by_all;
   timed_messages timed;
+  expiry_runs expiries;
   std::optional<message_offset> kept_from; ///< retention keeps settled messages from here on
   bool is_closed = false;
   transaction_table transactions;
@@ -34,6 +36,7 @@ struct groups_state::content {
   /// Messages that no group gets again, whatever it does. They may be gone from the log.
   [[nodiscard]] offset_set settled_for_good() const;
   [[nodiscard]] bool is_settled_for_good(message_offset offset) const;
+  [[nodiscard]] bool is_settled_for_good(offset_range range) const;
   /// Comes before a group gets what others have settled.
   void settle_for_good() { settled_by_all = settled_for_good(); }
   /// The group's prepared messages that wait for a decision.

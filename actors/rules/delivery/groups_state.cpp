@@ -15,6 +15,7 @@ groups_state::groups_state(const delivery_limits& limits, const partition_snapsh
   content_->addressed = from.addressed;
   content_->settled_by_all = offset_set{from.settled_by_all};
   content_->timed = from.timed;
+  content_->expiries = expiry_runs{from.expiries};
   content_->kept_from = from.kept_from;
   content_->is_closed = from.is_closed;
   content_->transactions = transaction_table{from.transactions};
@@ -101,10 +102,25 @@ bool groups_state::content::is_settled_for_good(message_offset offset) const {
                           });
 }
 
+bool groups_state::content::is_settled_for_good(offset_range range) const {
+  if (kept_from && range.end > *kept_from)
+    return false;
+  if (groups.empty())
+    return settled_by_all.first_outside(range.first) >= range.end;
+  const auto keeps_some = [range](const auto& skipped) {
+    return skipped.second.first_inside(range.first).value_or(range.end) < range.end;
+  };
+  return std::ranges::all_of(groups, [&](const auto& each) {
+    return each.second.settled().first_outside(range.first) >= range.end &&
+           std::ranges::none_of(each.second.skipped(), keeps_some);
+  });
+}
+
 /// Of what no group gets any more.
 void groups_state::content::forget_times(offset_range settled) {
   for (auto at = timed.lower_bound(settled.first); at != timed.end() && at->first < settled.end;)
     at = is_settled_for_good(at->first) ? timed.erase(at) : std::next(at);
+  expiries.forget(settled, [this](offset_range run) { return is_settled_for_good(run); });
 }
 
 void groups_state::apply_messages(offset_range messages, const std::optional<std::string>& only) {
@@ -127,14 +143,22 @@ void groups_state::apply_messages(offset_range messages, const std::optional<std
 }
 
 void groups_state::apply_times(const timed_messages& times, groups_listener* listener) {
+  bool has_expiries = false;
   for (const auto& [offset, each] : times) {
     WAYBILL_ASSERT(offset < content_->next);
     if (content_->is_settled_for_good(offset)) // a start that lies ahead of the log
       continue;
+    if (each.queue_ttl != milliseconds{0}) {
+      content_->expiries.add(offset, each);
+      has_expiries = true;
+      continue;
+    }
     content_->timed.emplace(offset, each);
     if (listener)
       listener->timed_arrived(offset);
   }
+  if (listener && has_expiries)
+    listener->expiries_arrived();
 }
 
 void groups_state::apply_prepared(message_offset first, std::vector<transaction_name> names,
@@ -337,6 +361,7 @@ void groups_state::snapshot(partition_snapshot& into) const {
   into.addressed = content_->addressed;
   into.settled_by_all = content_->settled_by_all.ranges();
   into.timed = content_->timed;
+  into.expiries = content_->expiries.all();
   into.kept_from = content_->kept_from;
   into.is_closed = content_->is_closed;
   into.transactions = content_->transactions.snapshot();

@@ -17,6 +17,7 @@
 
 namespace waybill {
 
+class expiry_runs;
 class group;
 class transaction_table;
 
@@ -29,6 +30,8 @@ public:
   virtual void policy_changed(const group& g) = 0;
   /// A message has come with times of its own.
   virtual void timed_arrived(message_offset offset) = 0;
+  /// Messages have come with their queue's time to live.
+  virtual void expiries_arrived() {}
   /// Prepared messages are committed. A rollback is told as `settled`, for each group.
   virtual void committed(offset_range messages) = 0;
   virtual void settled(const group& g, offset_range messages) = 0;
@@ -77,7 +80,8 @@ public:
   std::vector<message_offset> apply(const transfer_record& r, log_index at);
 
   // ---- The partition
-  /// Fills groups, addressed, settled_by_all, timed, kept_from, is_closed and transactions.
+  /// Fills groups, addressed, settled_by_all, timed, expiries, kept_from, is_closed and
+  /// transactions.
   void snapshot(partition_snapshot& into) const;
   /// Of each group, by name: see `group::digest`.
   [[nodiscard]] std::vector<books_mark::part> digests(bool has_sums) const;
@@ -89,7 +93,9 @@ public:
   [[nodiscard]] const transaction_table& transactions() const;
   /// Messages that came with a time, and that some group may still get.
   [[nodiscard]] const timed_messages& timed() const;
-  [[nodiscard]] std::size_t timed_count() const { return timed().size(); }
+  /// What counts against `delivery.timed-max`: those, and `expiry_runs::excess`.
+  [[nodiscard]] std::size_t timed_count() const;
+  [[nodiscard]] const expiry_runs& expiries() const;
   /// Messages before this offset were dropped or may go. None: messages stay until every group has
   /// settled them, and no longer.
   [[nodiscard]] std::optional<message_offset> kept_from() const;
@@ -121,6 +127,8 @@ public:
   /// messages before it wait.
   [[nodiscard]] std::optional<message_offset> first_due(std::string_view group,
                                                         wall_time now) const;
+  /// The first offset from `from` on that the group has not settled; it may lie beyond the log.
+  [[nodiscard]] message_offset first_unsettled(std::string_view group, message_offset from) const;
   /// How many messages before `end` the group has not settled.
   [[nodiscard]] std::uint64_t unread_below(std::string_view group, message_offset end) const;
   /// By the index of the entry that began each transfer.

@@ -26,6 +26,15 @@ const transaction_table& groups_state::transactions() const { return content_->t
 
 const timed_messages& groups_state::timed() const { return content_->timed; }
 
+const expiry_runs& groups_state::expiries() const { return content_->expiries; }
+
+std::size_t groups_state::timed_count() const { return timed().size() + expiries().excess(); }
+
+message_offset groups_state::first_unsettled(std::string_view group, message_offset from) const {
+  const auto* const found = content_->find(group);
+  return found ? found->settled().first_outside(from) : message_offset{};
+}
+
 std::uint64_t groups_state::unread_below(std::string_view group, message_offset end) const {
   const auto* const found = content_->find(group);
   std::uint64_t unread = 0;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace waybill {
 
@@ -204,7 +205,29 @@ void publish_lane::refuse_timed(std::deque<batch>::iterator which, const failure
   }
 }
 
-void publish_lane::answered(batch_number number, const failure& why) {
+/// The other messages stay a batch of their own, so that later ones cannot keep them out for ever.
+void publish_lane::refuse_excess(std::deque<batch>::iterator which, const failure& why,
+                                 std::span<const std::uint32_t> excess) {
+  auto& all = which->messages;
+  batch rest;
+  for (auto unit = all.begin(); unit != all.end();) {
+    const auto end = end_of_unit(unit, all.end());
+    const auto next =
+        std::ranges::lower_bound(excess, static_cast<std::uint32_t>(unit - all.begin()));
+    if (excess.empty() || (next != excess.end() && std::cmp_less(*next, end - all.begin())))
+      std::for_each(unit, end, [&why](const lane_message& each) { each.waiter->failed(why); });
+    else
+      std::move(unit, end, std::back_inserter(rest.messages));
+    unit = end;
+  }
+  if (rest.messages.empty())
+    batches_.erase(which);
+  else
+    *which = std::move(rest);
+}
+
+void publish_lane::answered(batch_number number, const failure& why,
+                            std::span<const std::uint32_t> excess) {
   const auto found = std::ranges::find(batches_, number, &batch::number);
   if (!is_open_ || found == batches_.end())
     return;
@@ -212,17 +235,22 @@ void publish_lane::answered(batch_number number, const failure& why) {
     close();
     if (is_timed_limit(why))
       return refuse_timed(found, why);
+    if (why.code == ec::queue_full)
+      return refuse_excess(found, why, excess);
     if (is_refused_for_good(why.code) ? halve(found) : !is_unknowable(why.code))
       return;
   } else if (timed_most_ < bounds_.batch_messages_max &&
              std::ranges::any_of(found->messages, is_timed)) {
     timed_most_ *= 2;
   }
-  for (const auto& each : found->messages)
-    if (why.code == ec::none)
-      each.waiter->stored();
-    else
+  for (std::uint32_t position = 0; const auto& each : found->messages) {
+    if (why.code != ec::none)
       each.waiter->failed(why);
+    else if (std::ranges::binary_search(excess, position++))
+      each.waiter->overflowed();
+    else
+      each.waiter->stored();
+  }
   batches_.erase(found);
 }
 

@@ -16,6 +16,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <span>
 
 namespace waybill {
 
@@ -29,6 +30,8 @@ public:
   virtual void queue_gone() = 0;
   /// The message may or may not be in the queue.
   virtual void failed(const failure& why) = 0;
+  /// The queue was full, and has stored the message as a dead letter.
+  virtual void overflowed() { stored(); }
 };
 
 struct lane_message {
@@ -72,7 +75,9 @@ public:
   /// Any failure closes the lane. A batch that is refused for good is halved until the messages at
   /// fault stand alone, so that they fail no others. Messages beyond `delivery.timed-max` fail at
   /// once, and the others go on.
-  void answered(batch_number number, const failure& why);
+  /// @param excess as in `publish_outcome`: with `queue_full`, only these messages fail
+  void answered(batch_number number, const failure& why,
+                std::span<const std::uint32_t> excess = {});
 
   /// Fails what is past its deadline. Giving up a batch that was sent closes the lane.
   void expire(milliseconds now, const failure& why);
@@ -92,6 +97,8 @@ private:
   /// @returns false: the batch is one message, or one transaction
   bool halve(std::deque<batch>::iterator which);
   void refuse_timed(std::deque<batch>::iterator which, const failure& why);
+  void refuse_excess(std::deque<batch>::iterator which, const failure& why,
+                     std::span<const std::uint32_t> excess);
   [[nodiscard]] bool may_send(std::deque<batch>::const_iterator next) const;
 
   const net_limits& bounds_;

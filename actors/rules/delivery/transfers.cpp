@@ -53,6 +53,8 @@ transfer_verdict judge_transfer(ec answer, arrival known) {
     return {transfer_step::repeat, arrival::possible};
   case ec::unknown_topic:
     return {transfer_step::abandon, known};
+  case ec::queue_full: // the letters stay, unless an earlier send may still arrive
+    return {known == arrival::impossible ? transfer_step::abandon : transfer_step::repeat, known};
   default:
     return {known == arrival::impossible ? transfer_step::abandon : transfer_step::doubt, known};
   }

@@ -29,6 +29,7 @@ struct own_entry {
   proposal_number proposal{};          ///< that its record was; 0: none of this leader's
   std::optional<hash128> batch_hash{}; ///< by which a repeat is known; none: the batch is read
   std::uint32_t timed = 0;             ///< messages in that batch that came with a time
+  std::uint32_t timed_counted = 0;     ///< of those, how many count against `delivery.timed-max`
 };
 
 /// What an entry was, and has changed.

@@ -22,6 +22,16 @@ void close_desk::count(const count_wish& wish, const answer_to<group_count>& ans
   answer(found);
 }
 
+bool close_desk::holds_only_own(const close_wish& wish, const std::string& group) const {
+  const auto& lead = context_.lead();
+  std::uint64_t own = 0;
+  for (const auto& each : context_.leases().holders_of(group))
+    own += each.name.starts_with(wish.own_consumers) ? each.held : 0;
+  const auto counted = *context_.leases().count_of(group);
+  return lead.log().next_offset() == lead.state().next_offset() && counted.unsettled == own &&
+         counted.dead_held <= wish.own_letters;
+}
+
 /// Messages that are appended count: they are confirmed before the closing is committed.
 close_verdict close_desk::judge(const close_wish& wish) const {
   const auto& lead = context_.lead();
@@ -30,6 +40,8 @@ close_verdict close_desk::judge(const close_wish& wish) const {
   const auto groups = context_.groups().group_names();
   if (wish.if_one_group && groups.size() > 1)
     return close_verdict::in_use;
+  if (wish.if_empty && !wish.own_consumers.empty() && groups.size() == 1)
+    return holds_only_own(wish, groups.front()) ? close_verdict::closed : close_verdict::not_empty;
   for (const auto& each : groups)
     if (wish.if_no_letters && context_.leases().has_letters(each))
       return close_verdict::not_empty;

@@ -26,6 +26,7 @@ private:
 
   /// None: a consumer has credit.
   [[nodiscard]] std::optional<milliseconds> unused_for() const;
+  [[nodiscard]] bool holds_only_own(const close_wish& wish, const std::string& group) const;
   [[nodiscard]] close_verdict judge(const close_wish& wish) const;
 
   const desk_context& context_;

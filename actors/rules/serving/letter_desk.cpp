@@ -102,6 +102,12 @@ void letter_desk::append_redrive(const std::string& group, const std::vector<dea
                               lead.terms().partition.topic);
   if (!batch)
     return give_up(batch.error());
+  if (const auto verdict = lengths_.admit({.messages = static_cast<std::uint32_t>(letters.size()),
+                                           .batch = shared_bytes{std::string{*batch}},
+                                           .group = group,
+                                           .may_be_buried = false});
+      verdict.refusal)
+    return give_up(*verdict.refusal);
   for (std::uint64_t i = 0; i < letters.size(); ++i)
     told.offsets.push_back(message_offset{lead.log().next_offset().value + i});
   lead.append(entry_kind::redrive, static_cast<std::uint32_t>(letters.size()),

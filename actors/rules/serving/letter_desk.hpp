@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/rules/serving/desk_context.hpp"
+#include "actors/rules/serving/length_limits.hpp"
 
 #include <set>
 #include <string>
@@ -15,8 +16,8 @@ class letter_desk {
 public:
   using offsets = std::vector<message_offset>;
 
-  letter_desk(const desk_context& context, message_host& messages)
-      : context_{context}, messages_{messages} {}
+  letter_desk(const desk_context& context, message_host& messages, length_limits& lengths)
+      : context_{context}, messages_{messages}, lengths_{lengths} {}
 
   /// Both answer once committed. Letters that are in another call's hand are `left`.
   void redrive(const std::string& group, const offsets& letters, answer_to<redrive_result> answer);
@@ -35,6 +36,7 @@ private:
 
   const desk_context& context_;
   message_host& messages_;
+  length_limits& lengths_;
   std::set<std::pair<std::string, message_offset>> in_hand_;
 };
 

@@ -1,6 +1,7 @@
 // What is taken from a producer, and when it has its receipt.
 #include "actors/rules/serving/publish_desk.hpp"
 
+#include "actors/rules/delivery/expiry_runs.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
@@ -85,7 +86,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   auto& lead = context_.lead();
   publisher from{request.question, std::move(answer)};
   const auto refuse = [&](const failure& why) {
-    from.answer({from.question, why, {}, {}});
+    from.answer({from.question, why, {}, {}, false, false, 0, from.excess});
     clients_.send_receipts();
   };
   if (const auto why = lead.refusal())
@@ -104,14 +105,19 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
     confirm_again(from, e.first_offset, position_of(e));
     return clients_.send_receipts();
   }
-  if (const auto why = objection_to(request))
-    return refuse(*why);
-  timed_appended_ += request.timed;
+  const auto timed = check(request);
+  if (!timed)
+    return refuse(timed.error());
+  auto admitted = admit(request);
+  from.excess = std::move(admitted.excess);
+  if (admitted.refusal)
+    return refuse(*admitted.refusal);
+  timed_appended_ += *timed;
   prepared_appended_ += request.is_prepared ? request.messages : 0;
   const auto kind = request.is_prepared ? entry_kind::prepared : entry_kind::messages;
   lead.append_together([&] {
-    const auto index =
-        lead.append(kind, request.messages, request.body, {}, {{}, request.hash, request.timed});
+    const auto index = lead.append(kind, request.messages, request.body, {},
+                                   {{}, request.hash, request.timed, *timed});
     waiting_.emplace_hint(waiting_.end(), index, std::move(from));
     note_appended(request, index);
     consumers_.ride_with_batch(request.body.size());
@@ -119,24 +125,40 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
 }
 
 /// Only a new batch is asked this: a repeat keeps its first answer.
-std::optional<failure> publish_desk::objection_to(const publish_request& request) const {
+result<std::uint32_t> publish_desk::check(const publish_request& request) const {
   if (request.refused.code != ec::none)
     return request.refused;
   if (auto why = context_.closed())
-    return why;
+    return *why;
   if (auto why = request.is_prepared ? objection_to_prepare(request.messages) : std::nullopt)
-    return why;
-  if (auto why = never_delivered(request))
-    return why;
+    return *why;
+  auto timed = check_times(request);
+  if (!timed)
+    return timed;
   if (auto why = context_.no_room())
-    return why;
-  return no_room_for_timed(request.timed);
+    return *why;
+  if (auto why = no_room_for_timed(*timed))
+    return *why;
+  return timed;
+}
+
+length_verdict publish_desk::admit(const publish_request& request) {
+  if (!consumers_.lengths().is_in_use())
+    return {};
+  const auto body = decode_publish_body(request.body.view());
+  if (!body)
+    return {body.error()};
+  return consumers_.lengths().admit(
+      {.messages = request.messages,
+       .batch = request.body.slice(body->batch),
+       .is_divisible = request.is_divisible,
+       .may_be_buried = !request.is_prepared && !is_transfer_producer(request.producer)});
 }
 
 /// The messages are judged by the times that they would have in the log.
-std::optional<failure> publish_desk::never_delivered(const publish_request& request) const {
+result<std::uint32_t> publish_desk::check_times(const publish_request& request) const {
   if (request.timed == 0)
-    return std::nullopt;
+    return std::uint32_t{0};
   const auto body = decode_publish_body(request.body.view());
   if (!body)
     return body.error();
@@ -147,7 +169,10 @@ std::optional<failure> publish_desk::never_delivered(const publish_request& requ
   const auto times = times_of(plain->view(), message_offset{}, stamp);
   if (!times)
     return times.error();
+  const bool has_room_for_runs = context_.groups().expiries().size() < expiry_runs::usual_max;
+  std::uint32_t counted = 0;
   for (const auto& [place, each] : *times) {
+    counted += each.queue_ttl != milliseconds{0} && has_room_for_runs ? 0 : 1;
     auto why = waybill::objection_to(each);
     if (!why)
       why = waybill::objection_to(each, retention_.settings(), stamp);
@@ -156,7 +181,7 @@ std::optional<failure> publish_desk::never_delivered(const publish_request& requ
                                            " of the batch's " + std::to_string(request.messages) +
                                            " has " + *why};
   }
-  return std::nullopt;
+  return counted;
 }
 
 /// Each message with a time takes memory, and room in every checkpoint. Gateways of all releases
@@ -220,7 +245,7 @@ void publish_desk::stored(log_index up_to) {
 }
 
 void publish_desk::applied(const entry& e, const applied_entry&, const own_entry& known) {
-  timed_appended_ -= known.timed;
+  timed_appended_ -= known.timed_counted;
   if (e.kind == entry_kind::prepared && e.written == context_.lead().leading())
     prepared_appended_ -= e.message_count;
   confirm(e);
@@ -233,7 +258,14 @@ void publish_desk::confirm(const entry& e) {
        is_first = false) {
     const auto to = waiting_.extract(waiting_.begin());
     if (is_first)
-      to.mapped().answer({to.mapped().question, {ec::none, {}}, e.first_offset, position_of(e)});
+      to.mapped().answer({to.mapped().question,
+                          {ec::none, {}},
+                          e.first_offset,
+                          position_of(e),
+                          false,
+                          false,
+                          0,
+                          to.mapped().excess});
     else
       confirm_again(to.mapped(), e.first_offset, position_of(e));
   }

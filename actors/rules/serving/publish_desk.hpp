@@ -38,6 +38,7 @@ private:
   struct publisher {
     std::uint64_t question = 0;
     receipt_to answer;
+    std::vector<std::uint32_t> excess{}; ///< as in `publish_outcome`
   };
 
   void stored(log_index up_to) override;
@@ -47,8 +48,10 @@ private:
   void open_request(const opening_request& request, answer_to<opened_here> answer);
   [[nodiscard]] batch_verdict judge(const publish_request& request) const;
   void note_appended(const publish_request& request, log_index entry);
-  [[nodiscard]] std::optional<failure> objection_to(const publish_request& request) const;
-  [[nodiscard]] std::optional<failure> never_delivered(const publish_request& request) const;
+  /// @returns how many of the messages count against `delivery.timed-max`, here and below
+  [[nodiscard]] result<std::uint32_t> check(const publish_request& request) const;
+  [[nodiscard]] result<std::uint32_t> check_times(const publish_request& request) const;
+  [[nodiscard]] length_verdict admit(const publish_request& request);
   [[nodiscard]] std::optional<failure> no_room_for_timed(std::uint32_t more) const;
   [[nodiscard]] std::optional<failure> objection_to_prepare(std::uint32_t more) const;
   void confirm(const entry& e);

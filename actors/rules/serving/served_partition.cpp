@@ -12,7 +12,8 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
       context_{leader_, bounds, with.node, [this] { turn(); }},
       retention_{context_, retention}, history_{context_}, groups_{context_, with.messages},
       consumers_{context_, groups_, {with.clients, with.messages}},
-      producers_{context_, retention_, consumers_, with.clients}, letters_{context_, with.messages},
+      producers_{context_, retention_, consumers_, with.clients}, letters_{context_, with.messages,
+                                                                           consumers_.lengths()},
       transfers_{context_, letters_, with.transfers} {
   observe(history_);
   observe(producers_);
@@ -28,6 +29,7 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
 /// - Filters come before proposals, which settle what they reject.
 /// - Proposals go to the disk before deliveries are packed, so that both happen at once.
 /// - Settlements come before deliveries: a message that was given back may go out again at once.
+/// - Limits come after deliveries: what a consumer can take at once is not dropped.
 void served_partition::turn() {
   if (!leader_.is_serving())
     return;
@@ -40,6 +42,8 @@ void served_partition::turn() {
   clients_.send_settlements();
   if (leader_.is_leading())
     consumers_.deliver();
+  if (leader_.is_leading())
+    consumers_.enforce_limits();
   expiry_.look();
   retention_.look();
   history_.write_if_due();

@@ -127,6 +127,9 @@ public:
   virtual void endangered(message_offset) {}
   /// A commit was refused, because the message was rolled back.
   virtual void commit_lost(message_offset) {}
+  /// A group's length limit has refused so many messages.
+  virtual void refused(const std::string& /*group*/, std::uint64_t /*messages*/) {}
+  virtual void length_changed(const std::string& /*group*/, length_state) {}
   /// A turn is over, but for its checkpoint.
   virtual void turned() {}
 

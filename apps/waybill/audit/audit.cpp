@@ -94,6 +94,8 @@ std::string rest_of(const group_books& g) {
   add(g.reopened, "reopened");
   if (g.expired > 0)
     text += " (" + grouped(g.expired) + " had expired)";
+  if (g.overflowed > 0)
+    text += " (" + grouped(g.overflowed) + " had exceeded the length limit)";
   return text.empty() ? "-" : text;
 }
 

@@ -42,6 +42,22 @@ sums sum_of(const group_info& group) {
   return all;
 }
 
+std::string queue_text(const policy_change& p) {
+  std::string text;
+  if (p.fail_for > milliseconds{0})
+    text += ", retried until it has failed for " + to_string(*p.fail_for);
+  if (p.max_length)
+    text += ", at most " + counted(*p.max_length, "message");
+  if (p.max_bytes)
+    text += ", at most " + counted(*p.max_bytes, "byte");
+  if ((p.max_length || p.max_bytes) && p.overflow)
+    text += " (overflow: " +
+            std::string{overflow_mode_names.at(static_cast<std::size_t>(*p.overflow))} + ")";
+  if (p.priorities > 0u)
+    text += ", priorities up to " + std::to_string(*p.priorities);
+  return text + (p.single_active.value_or(false) ? ", single active consumer" : "");
+}
+
 std::string policy_text(const policy_change& p) {
   return "lease " + to_string(p.lease.value_or(milliseconds{0})) + " to acknowledge, " +
          counted(p.attempts_max.value_or(0), "attempt") + ", retry delay " +
@@ -49,7 +65,7 @@ std::string policy_text(const policy_change& p) {
          fixed(p.factor.value_or(0), 2) + " up to " +
          to_string(p.delay_max.value_or(milliseconds{0})) + ", " +
          fixed(100 * p.jitter.value_or(0), 0) + "% random jitter" +
-         (p.ordered.value_or(false) ? ", ordered by key" : "") +
+         (p.ordered.value_or(false) ? ", ordered by key" : "") + queue_text(p) +
          (p.expires > milliseconds{0}
               ? ", deleted after " + to_string(*p.expires) + " without a consumer"
               : "");

@@ -2,6 +2,7 @@
 #include "net/admin/definitions/export.hpp"
 
 #include "actors/rules/access/users.hpp"
+#include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/amqp/names.hpp"
 #include "config/amounts.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
@@ -76,6 +77,19 @@ json definition_json(const group_definition& group) {
     object["filter"] = *policy.filter;
   if (policy.expires > milliseconds{0})
     object["expires"] = duration_json(policy.expires);
+  if (policy.fail_for > milliseconds{0})
+    object["fail_for"] = duration_json(policy.fail_for);
+  if (policy.max_length.value_or(no_length_limit) != no_length_limit)
+    object["max_length"] = *policy.max_length;
+  if (policy.max_bytes.value_or(no_length_limit) != no_length_limit)
+    object["max_bytes"] = *policy.max_bytes;
+  if (policy.overflow > overflow_mode::refuse)
+    object["overflow"] =
+        std::string{overflow_mode_names.at(static_cast<std::size_t>(*policy.overflow))};
+  if (policy.priorities > 0u)
+    object["priorities"] = *policy.priorities;
+  if (policy.single_active.value_or(false))
+    object["single_active"] = true;
   return object;
 }
 
@@ -90,25 +104,45 @@ json definition_json(const user_definition& user) {
           {"limits", std::move(limits)}};
 }
 
+json in_vhost(const std::string& vhost, json object) {
+  if (vhost != amqp::default_vhost)
+    object["vhost"] = amqp_name_json(vhost);
+  return object;
+}
+
+json definition_json(const model::vhost_definition& vhost) {
+  return {{"name", amqp_name_json(vhost.name)}};
+}
+
+json definition_json(const model::amqp_policy_definition& policy) {
+  return in_vhost(policy.vhost, {{"name", amqp_name_json(policy.name)},
+                                 {"pattern", amqp_name_json(policy.pattern)},
+                                 {"apply_to", policy.apply_to},
+                                 {"priority", policy.priority},
+                                 {"definition", arguments_json(policy.definition)}});
+}
+
 json definition_json(const model::exchange_definition& exchange) {
-  return {
-      {"name", amqp_name_json(exchange.name)}, {"type", exchange.type},
-      {"durable", exchange.durable},           {"auto_delete", exchange.auto_delete},
-      {"internal", exchange.internal},         {"arguments", arguments_json(exchange.arguments)}};
+  return in_vhost(exchange.vhost, {{"name", amqp_name_json(exchange.name)},
+                                   {"type", exchange.type},
+                                   {"durable", exchange.durable},
+                                   {"auto_delete", exchange.auto_delete},
+                                   {"internal", exchange.internal},
+                                   {"arguments", arguments_json(exchange.arguments)}});
 }
 
 json definition_json(const model::queue_definition& queue) {
-  return {{"name", amqp_name_json(queue.name)},
-          {"durable", queue.durable},
-          {"arguments", arguments_json(queue.arguments)}};
+  return in_vhost(queue.vhost, {{"name", amqp_name_json(queue.name)},
+                                {"durable", queue.durable},
+                                {"arguments", arguments_json(queue.arguments)}});
 }
 
 json definition_json(const model::binding_definition& binding) {
-  return {{"source", amqp_name_json(binding.source)},
-          {"destination", amqp_name_json(binding.destination)},
-          {"destination_type", binding.to_exchange ? "exchange" : "queue"},
-          {"routing_key", amqp_name_json(binding.routing_key)},
-          {"arguments", arguments_json(binding.arguments)}};
+  return in_vhost(binding.vhost, {{"source", amqp_name_json(binding.source)},
+                                  {"destination", amqp_name_json(binding.destination)},
+                                  {"destination_type", binding.to_exchange ? "exchange" : "queue"},
+                                  {"routing_key", amqp_name_json(binding.routing_key)},
+                                  {"arguments", arguments_json(binding.arguments)}});
 }
 
 template <class Definition>
@@ -127,22 +161,27 @@ std::uint32_t replicas_of(const topic_info& topic) {
 
 definitions definitions_of(const cluster_state& state) {
   definitions all;
-  std::set<std::string> queue_topics, left_out{std::string{access_topic}}, queues;
+  std::set<std::string> queue_topics, left_out{std::string{access_topic}};
   for (const auto& each : state.amqp.queues) {
     if (each.exclusive || each.auto_delete || each.name.starts_with("amq.")) {
-      left_out.insert(amqp::topic_of(each.name));
+      left_out.insert(amqp::topic_of(each.vhost, each.name));
       continue;
     }
-    queue_topics.insert(amqp::topic_of(each.name));
-    queues.insert(each.name);
+    queue_topics.insert(amqp::topic_of(each.vhost, each.name));
+    if (amqp::find_text(each.arguments, "x-queue-type") == "stream") // its arguments say it all
+      left_out.insert(amqp::topic_of(each.vhost, each.name));
     all.amqp.queues.push_back(each);
   }
+  for (const auto& each : state.amqp.vhosts)
+    if (each.name != amqp::default_vhost)
+      all.amqp.vhosts.push_back(each);
+  all.amqp.policies = state.amqp.policies;
   for (const auto& each : state.amqp.exchanges)
     if (!each.name.empty() && !amqp::is_reserved(each.name))
       all.amqp.exchanges.push_back(each);
   std::map<std::string, const model::binding_definition*> bindings;
   for (const auto& each : state.amqp.bindings)
-    if (each.to_exchange || queues.contains(each.destination))
+    if (each.to_exchange || queue_topics.contains(amqp::topic_of(each.vhost, each.destination)))
       bindings[identity_of(each)] = &each;
   for (const auto& [identity, each] : bindings)
     all.amqp.bindings.push_back(*each);
@@ -161,12 +200,18 @@ definitions definitions_of(const cluster_state& state) {
 }
 
 json definitions_json(const definitions& all) {
+  auto amqp = json::object();
+  if (!all.amqp.vhosts.empty())
+    amqp["vhosts"] = definition_list(all.amqp.vhosts);
+  if (!all.amqp.policies.empty())
+    amqp["policies"] = definition_list(all.amqp.policies);
+  amqp["exchanges"] = definition_list(all.amqp.exchanges);
+  amqp["queues"] = definition_list(all.amqp.queues);
+  amqp["bindings"] = definition_list(all.amqp.bindings);
   return {{"topics", definition_list(all.topics)},
           {"groups", definition_list(all.groups)},
           {"users", definition_list(all.users)},
-          {"amqp", json{{"exchanges", definition_list(all.amqp.exchanges)},
-                        {"queues", definition_list(all.amqp.queues)},
-                        {"bindings", definition_list(all.amqp.bindings)}}}};
+          {"amqp", std::move(amqp)}};
 }
 
 } // namespace waybill::admin

@@ -3,10 +3,13 @@
 
 #include "actors/rules/access/grants.hpp"
 #include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/topology.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "config/amounts.hpp"
 #include "config/limits.hpp"
+#include "net/admin/definitions/plan_amqp.hpp"
 #include "net/admin/text.hpp"
 
 #include <algorithm>
@@ -18,7 +21,12 @@ namespace {
 using sentences = std::vector<std::string>;
 
 std::string value_text(milliseconds value) { return told_span(value); }
-std::string value_text(std::uint64_t value) { return std::to_string(value); }
+std::string value_text(std::uint64_t value) {
+  return value == no_length_limit ? "none" : std::to_string(value);
+}
+std::string value_text(overflow_mode value) {
+  return std::string{overflow_mode_names.at(static_cast<std::size_t>(value))};
+}
 std::string value_text(std::uint32_t value) { return std::to_string(value); }
 std::string value_text(double value) { return json(value).dump(); }
 std::string value_text(const std::string& value) { return json(printable(value, 200)).dump(); }
@@ -139,6 +147,15 @@ planned_change group_update(group_definition wanted, const policy_change& now) {
   compare("ordered", policy.ordered, now.ordered, change.details);
   compare("filter", policy.filter, {now.filter.value_or("")}, change.details);
   compare("expires", policy.expires, {now.expires.value_or(milliseconds{0})}, change.details);
+  compare("fail_for", policy.fail_for, {now.fail_for.value_or(milliseconds{0})}, change.details);
+  compare("max_length", policy.max_length, {now.max_length.value_or(no_length_limit)},
+          change.details);
+  compare("max_bytes", policy.max_bytes, {now.max_bytes.value_or(no_length_limit)}, change.details);
+  compare("overflow", policy.overflow, {now.overflow.value_or(overflow_mode::refuse)},
+          change.details);
+  compare("priorities", policy.priorities, {now.priorities.value_or(0)}, change.details);
+  compare("single_active", policy.single_active, {now.single_active.value_or(false)},
+          change.details);
   change.can_drop_messages =
       !policy.filter.value_or("").empty() || is_tighter(policy.expires, now.expires);
   change.request = std::move(wanted);
@@ -186,24 +203,6 @@ planned_change user_update_of(user_definition wanted, const user_info& now) {
   return change;
 }
 
-// ---- AMQP ---------------------------------------------------------------------------------------
-
-amqp::exchange_record record_of(const model::exchange_definition& from) {
-  return {from.name, {}, from.type, from.durable, from.auto_delete, from.internal, from.arguments};
-}
-
-amqp::queue_record record_of(const model::queue_definition& from) {
-  return {.name = from.name,
-          .durable = from.durable,
-          .auto_delete = from.auto_delete,
-          .owner = from.exclusive ? std::optional{amqp::queue_owner{}} : std::nullopt,
-          .arguments = from.arguments};
-}
-
-amqp::verdict reserved_name() {
-  return amqp::refusal{amqp::reply::access_refused, "the name is reserved: choose another"};
-}
-
 // ---- The plan -----------------------------------------------------------------------------------
 
 class planner {
@@ -211,11 +210,13 @@ public:
   planner(const definitions& wanted, const cluster_state& state, plan_scope scope)
       : wanted_{wanted}, state_{state}, compares_{scope == plan_scope::everything} {
     for (const auto& each : state.amqp.exchanges)
-      static_cast<void>(amqp::read_terms(exchanges_[each.name] = record_of(each)));
+      static_cast<void>(amqp::read_terms(exchanges_[{each.vhost, each.name}] = record_of(each)));
     for (const auto& each : state.amqp.queues)
-      queues_[each.name] = record_of(each);
+      static_cast<void>(amqp::read_terms(queues_[{each.vhost, each.name}] = record_of(each)));
+    for (const auto& each : state.amqp.vhosts)
+      vhosts_.insert(each.name);
     for (const auto& each : wanted.amqp.queues)
-      queue_topics_.insert(amqp::topic_of(each.name));
+      queue_topics_.insert(amqp::topic_of(each.vhost, each.name));
     for (const auto& each : wanted.groups)
       groups_by_topic_[each.topic].push_back(each);
   }
@@ -227,6 +228,10 @@ public:
     for (const auto& each : wanted_.users)
       if (!state_.users.contains(each.name))
         plan_.changes.push_back({"create", "user", each.name, each.settings.grant, false, each});
+    for (const auto& each : wanted_.amqp.vhosts)
+      plan_vhost(each);
+    for (std::size_t i = 0; i < wanted_.amqp.policies.size(); ++i)
+      refuse(place_of("amqp.policies", i), plan_policy(wanted_.amqp.policies[i]));
     for (std::size_t i = 0; i < wanted_.amqp.exchanges.size(); ++i)
       refuse(place_of("amqp.exchanges", i), plan_exchange(wanted_.amqp.exchanges[i]));
     for (std::size_t i = 0; i < wanted_.amqp.queues.size(); ++i)
@@ -352,17 +357,46 @@ private:
                              skips ? sentences{"from " + from} : sentences{}, skips, wanted});
   }
 
+  [[nodiscard]] amqp::verdict check_vhost(const std::string& name) const {
+    if (vhosts_.contains(name))
+      return std::nullopt;
+    return amqp::refusal{amqp::reply::not_found,
+                         "there is no virtual host " + name + ": add it to `amqp.vhosts`"};
+  }
+
+  void plan_vhost(const model::vhost_definition& wanted) {
+    if (!vhosts_.insert(wanted.name).second)
+      return;
+    for (const amqp::topology empty; const auto& [key, predeclared] : empty.exchanges())
+      (exchanges_[{wanted.name, predeclared->name}] = *predeclared).vhost = wanted.name;
+    plan_.changes.push_back(
+        {"create", "vhost", wanted.name, {}, false, model::amqp_definitions{.vhosts = {wanted}}});
+  }
+
+  amqp::verdict plan_policy(const model::amqp_policy_definition& wanted) {
+    auto why = check_vhost(wanted.vhost);
+    if (!why)
+      why = objection_to(wanted);
+    if (auto change = why ? std::nullopt : policy_change_for(wanted, state_.amqp);
+        change && (compares_ || change->is_new()))
+      plan_.changes.push_back(*std::move(change));
+    return why;
+  }
+
   amqp::verdict plan_exchange(const model::exchange_definition& wanted) {
+    if (auto why = check_vhost(wanted.vhost))
+      return why;
     auto record = record_of(wanted);
     if (auto why = amqp::read_terms(record))
       return why;
-    if (const auto [now, is_new] = exchanges_.emplace(wanted.name, record); !is_new)
+    if (const auto [now, is_new] = exchanges_.try_emplace({wanted.vhost, wanted.name}, record);
+        !is_new)
       return compares_ ? amqp::difference(now->second, record) : std::nullopt;
     if (amqp::is_reserved(wanted.name))
       return reserved_name();
     plan_.changes.push_back({"create",
                              "exchange",
-                             wanted.name,
+                             name_in(wanted.vhost, wanted.name),
                              {wanted.type},
                              false,
                              model::amqp_definitions{.exchanges = {wanted}}});
@@ -370,20 +404,24 @@ private:
   }
 
   amqp::verdict plan_queue(const model::queue_definition& wanted) {
+    if (auto why = check_vhost(wanted.vhost))
+      return why;
     auto record = record_of(wanted);
     if (auto why = amqp::read_terms(record))
       return why;
-    if (const auto [now, is_new] = queues_.emplace(wanted.name, record); !is_new)
+    if (const auto [now, is_new] = queues_.try_emplace({wanted.vhost, wanted.name}, record);
+        !is_new)
       return compares_ ? amqp::difference(now->second, record) : std::nullopt;
     if (wanted.name.starts_with("amq."))
       return reserved_name();
-    const auto* topic = find_topic(amqp::topic_of(wanted.name));
-    auto why = topic ? std::nullopt : why_not_free(amqp::topic_of(wanted.name));
+    const auto* topic = find_topic(amqp::topic_of(wanted.vhost, wanted.name));
+    auto why = topic ? std::nullopt : why_not_free(amqp::topic_of(wanted.vhost, wanted.name));
     if (topic && (topic->partitions.size() != 1 || topic->backlog.size() != 1 ||
                   topic->backlog.front().group != amqp::queue_group))
       why = "the topic " + topic->name + " exists and is not a queue: choose another name";
     if (const auto parts = amqp::split_group(wanted.name);
-        parts && find_topic(parts->topic) && !queues_.contains(parts->topic))
+        parts && find_topic(amqp::plain_topic_of(wanted.vhost, parts->topic)) &&
+        !queues_.contains({wanted.vhost, parts->topic}))
       why = "this name means a group of topic " + parts->topic + ": move it to `groups`";
     if (why)
       return amqp::refusal{amqp::reply::precondition_failed, *why};
@@ -391,7 +429,7 @@ private:
     const bool can_expire = topic && (record.terms.message_ttl || record.terms.expires);
     plan_.changes.push_back({"create",
                              "queue",
-                             wanted.name,
+                             name_in(wanted.vhost, wanted.name),
                              {},
                              can_expire,
                              model::amqp_definitions{.queues = {wanted}}});
@@ -403,14 +441,22 @@ private:
       return amqp::refusal{amqp::reply::not_found,
                            "there is no " + kind + " " + name + ": add it to `amqp." + kind + "s`"};
     };
-    if (wanted.source == amqp::topics_exchange ||
-        (wanted.to_exchange && wanted.destination == amqp::topics_exchange))
-      return amqp::refusal{amqp::reply::access_refused, "that exchange takes no bindings"};
-    const auto source = exchanges_.find(wanted.source);
+    if (wanted.source == amqp::topics_exchange)
+      return amqp::refusal{amqp::reply::access_refused, "that exchange cannot be a source"};
+    if (wanted.to_exchange && wanted.destination == amqp::topics_exchange) {
+      const auto topic = amqp::plain_topic_of(
+          wanted.vhost, amqp::find_text(wanted.arguments, amqp::topic_argument).value_or(""));
+      if (!find_topic(topic) &&
+          std::ranges::count(wanted_.topics, topic, &topic_definition::name) == 0)
+        return amqp::refusal{
+            amqp::reply::not_found,
+            "the argument x-waybill-topic must name a topic of the cluster or of `topics`"};
+    }
+    const auto source = exchanges_.find({wanted.vhost, wanted.source});
     if (source == exchanges_.end())
       return missing("exchange", wanted.source);
-    if (wanted.to_exchange ? !exchanges_.contains(wanted.destination)
-                           : !queues_.contains(wanted.destination))
+    if (wanted.to_exchange ? !exchanges_.contains({wanted.vhost, wanted.destination})
+                           : !queues_.contains({wanted.vhost, wanted.destination}))
       return missing(wanted.to_exchange ? "exchange" : "queue", wanted.destination);
     auto why = amqp::check_binding(source->second, wanted.arguments, wanted.routing_key);
     if (!why && !bindings_.contains(identity_of(wanted)))
@@ -429,9 +475,9 @@ private:
   definitions_plan plan_;
   std::vector<planned_change> after_groups_;
   // Those of the cluster, and those that are planned so far.
-  std::map<std::string, amqp::exchange_record> exchanges_;
-  std::map<std::string, amqp::queue_record> queues_;
-  std::set<std::string> bindings_, queue_topics_;
+  std::map<std::pair<std::string, std::string>, amqp::exchange_record> exchanges_;
+  std::map<std::pair<std::string, std::string>, amqp::queue_record> queues_;
+  std::set<std::string> vhosts_{std::string{amqp::default_vhost}}, bindings_, queue_topics_;
   std::set<std::string> planned_topics_; ///< their groups need no change of their own
   std::map<std::string, std::vector<group_definition>> groups_by_topic_;
 };
@@ -449,9 +495,13 @@ std::map<std::string, unlisted_object> objects_of(const definitions& all) {
   for (const auto& each : all.users)
     add("user", each.name);
   for (const auto& each : all.amqp.exchanges)
-    add("exchange", each.name);
+    add("exchange", name_in(each.vhost, each.name));
   for (const auto& each : all.amqp.queues)
-    add("queue", each.name);
+    add("queue", name_in(each.vhost, each.name));
+  for (const auto& each : all.amqp.vhosts)
+    add("vhost", each.name);
+  for (const auto& each : all.amqp.policies)
+    add("policy", name_in(each.vhost, each.name));
   for (const auto& each : all.amqp.bindings)
     objects["binding " + identity_of(each)] = {"binding", name_of(each)};
   return objects;
