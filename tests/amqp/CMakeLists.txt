@@ -5,15 +5,20 @@ waybill_test(amqp_rules_test
           fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/topology_sync_test.cpp rules/headers_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS queues pitfalls users cluster recovery memory loops filters)
+foreach(subject IN ITEMS limits queues pitfalls users cluster recovery memory loops filters)
   set(labels amqp)
-  if(subject MATCHES "queues|pitfalls|loops|filters")
+  if(subject MATCHES "limits|queues|pitfalls|loops|filters")
     list(APPEND labels sanitize-node)
   endif()
   waybill_program_test(amqp_${subject}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
     PROGRAMS waybilld waybill LABELS ${labels})
 endforeach()
+
+if(EXISTS /usr/lib/rabbitmq/bin/rabbitmq-server)
+  waybill_program_test(amqp_limits_on_rabbitmq
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/limits_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+endif()
 
 waybill_program_test(amqp_queues_four_loops
   COMMAND ${CMAKE_COMMAND} -E env WAYBILLD_NET_LOOPS=4

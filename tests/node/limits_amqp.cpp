@@ -107,6 +107,21 @@ void amqp_consumer_timeout() {
   house.finish();
 }
 
+void amqp_fail_for() {
+  small_house house{{.flags = {amqp_anywhere, "--amqp.fail-for=1s"}}};
+  amqp_peer peer{amqp_port_of(house)};
+  peer.open().declare_queue("jobs");
+  peer.publish("jobs", "poison");
+  rpc_peer native{house.port()};
+  peer_consumer from{native, "jobs", "queue"};
+  for (std::size_t attempt = 1; attempt <= 21; ++attempt) {
+    from.await(attempt);
+    CHECK(from.nack(0) == ec::none);
+  }
+  CHECK(house.group("jobs", "queue").partitions[0].dead == 1);
+  house.finish();
+}
+
 /// While the disk is held, a native and an AMQP publisher each send twice the bound.
 void memory_bound() {
   small_house house{
@@ -154,6 +169,7 @@ void add_amqp_drivers(limit_drivers& to) {
   to["amqp.bindings-max"] = amqp_bindings;
   to["amqp.confirm-timeout"] = amqp_confirm_timeout;
   to["amqp.consumer-timeout"] = amqp_consumer_timeout;
+  to["amqp.fail-for"] = amqp_fail_for;
 }
 
 } // namespace waybill::test

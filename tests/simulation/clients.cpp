@@ -191,7 +191,9 @@ void producer::answered(batch_number number, const publish_outcome& answer) {
   if (found == batches_.end())
     return;
   scene_.seen.saw("prepare refused at a limit", why == ec::overloaded && found->is_prepared);
-  if (why == ec::out_of_order || why == ec::disk_full || why == ec::partition_offline) {
+  scene_.seen.saw("batch refused by a full group", why == ec::queue_full);
+  if (why == ec::out_of_order || why == ec::disk_full || why == ec::partition_offline ||
+      why == ec::queue_full) {
     for (auto& each : batches_) // in their order, from there on
       if (each.number >= number)
         each.sent.reset();

@@ -36,6 +36,7 @@ private:
 
 public:
   scene s;
+  [[nodiscard]] static std::string group_name(std::uint64_t number);
 
 private:
   void begin();
@@ -54,7 +55,6 @@ private:
   void seek(hosted_leader& at, const std::string& group);
   void transfer(hosted_leader& at, const std::string& group);
   [[nodiscard]] std::vector<message_offset> some_letters(const std::string& group);
-  [[nodiscard]] static std::string group_name(std::uint64_t number);
   void add_consumers();
   void set_group(hosted_leader& at, std::uint32_t group);
   void set_filter(hosted_leader& at, std::uint32_t group);

@@ -1,6 +1,8 @@
 // A history's groups: their consumers, what people set, and when they are done.
 #include "history.hpp"
 
+#include "length_oracle.hpp"
+
 #include <algorithm>
 
 namespace waybill::simulation {
@@ -32,6 +34,7 @@ void history::set_group(hosted_leader& at, std::uint32_t group) {
   p.delay = milliseconds{s.time.below(30)};
   p.jitter = 0.2;
   p.ordered = s.how.ordered && group == 0;
+  draw_limits(s, group, p);
   if (s.how.filters && !at.rules().state().groups().has_group(group_name(group)))
     p.filter = draw_filter(s.time);
   at.served().groups(at.now()).set(group_name(group), p, [](const result<void>&) {});

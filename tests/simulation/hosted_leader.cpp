@@ -2,6 +2,7 @@
 #include "hosted_leader.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
 
+#include "length_oracle.hpp"
 #include "planted_mistakes.hpp"
 #include "storage/model/entry_cache.hpp"
 
@@ -85,7 +86,11 @@ void hosted_leader::publish(const publish_request& request, receipt_to answer) {
         repeat->as.entry.index < rules().commits().start())
       rules().append(entry_kind::messages, request.messages, request.body);
   }
+  if (!rules().is_leading())
+    return desk.publish(request, std::move(answer));
+  const auto end = rules().log().next_offset();
   desk.publish(request, std::move(answer));
+  check_length(scene_, rules(), end);
 }
 
 void hosted_leader::join(consumer_id who, std::uint32_t credit, const session& line,

@@ -92,6 +92,7 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
     p.prepared = below(2) == 0 ? 100 + below(901) : 0;
   }
   p.weights[static_cast<std::size_t>(trouble::filter)] = p.filters ? below(8) : 0;
+  p.limits = planted == mistake::none && p.small_disk_bytes == 0 && below(4) == 0;
   return p;
 }
 
@@ -111,6 +112,8 @@ std::string to_text(const plan& p) {
     text += "; filters";
   if (p.broadcast)
     text += "; broadcast";
+  if (p.limits)
+    text += "; length limits";
   if (p.prepared > 0)
     text += "; of 1,000 batches " + std::to_string(p.prepared) + " prepared";
   if (p.closes)
@@ -145,7 +148,8 @@ std::vector<plan> simpler_than(const plan& p) {
       without([field](plan& less) { --(less.*field); });
   if (p.nodes > p.replicas)
     without([](plan& less) { --less.nodes; });
-  for (const auto field : {&plan::ordered, &plan::closes, &plan::filters, &plan::broadcast})
+  for (const auto field :
+       {&plan::ordered, &plan::closes, &plan::filters, &plan::limits, &plan::broadcast})
     if (p.*field)
       without([field](plan& less) { less.*field = false; });
   return all;

@@ -95,6 +95,7 @@ struct plan {
   bool filters = false;               ///< messages have headers, and groups have filters
   bool broadcast = false;             ///< two instances come and go, each with an expiring group
   std::uint32_t prepared = 0;         ///< of a thousand batches
+  bool limits = false;                ///< groups have length limits
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

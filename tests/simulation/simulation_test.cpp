@@ -135,6 +135,8 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "transfer taken over by another leader",
                         "uncommitted tail dropped",
                         "write that arrived late"});
+  require_seen(
+      result, {"batch refused by a full group", "newest message buried", "oldest message dropped"});
   require_seen(result, {"checker that does not know",
                         "committed message delivered or buried",
                         "consumer with another filter refused",

@@ -2,6 +2,7 @@
 
 #include "actors/rules/delivery/transfers.hpp"
 #include "actors/rules/replication/entry_reader.hpp"
+#include "length_oracle.hpp"
 #include "scene.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/records_codec.hpp"
@@ -252,6 +253,7 @@ void witness::read_messages(const entry& e) {
 
 void witness::read_delivery(const entry& e) {
   const auto record = decode_delivery_record(e.body.view());
+  check_overflow(scene_, *record);
   for (const auto& changes : record->groups) {
     filters_.read(changes);
     for (const auto& each : changes.dead)

@@ -47,7 +47,7 @@ def no_queue_goes_with_what_others_need(node: AmqpNode, connection: Any) -> None
     channel.basic_publish("", "buried", "x")
     channel.basic_reject(next_message(channel, "buried")[0].delivery_tag, requeue=False)
     until("it is a dead letter", lambda: node.letters("buried"))
-    with refused(connection, 406, "not empty") as other:
+    with connect(node.address) as stranger, refused(stranger, 406, "not empty") as other:
         other.queue_delete("buried", if_empty=True)
     node.waybill.call("topic", "create", "native", "--partitions", "1")
     node.waybill.call("group", "set", "native", "queue")
@@ -65,9 +65,8 @@ def a_letter_reaches_each_queue_once_while_one_refuses(node: AmqpNode, connectio
     channel.exchange_declare("failed", "fanout")
     channel.queue_declare("work", arguments={"x-dead-letter-exchange": "failed"})
     channel.queue_declare("takes")
-    channel.queue_declare("refuses", arguments={"x-message-ttl": 3_600_000})
-    for _ in range(TIMED_MAX):
-        channel.basic_publish("", "refuses", "filler")
+    channel.queue_declare("refuses", arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
+    channel.basic_publish("", "refuses", "filler")
     for queue in "takes", "refuses":
         channel.queue_bind(queue, "failed")
     channel.basic_publish("", "work", "job")

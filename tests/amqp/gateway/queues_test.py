@@ -44,7 +44,7 @@ def topics_are_open_to_both_sides(node: AmqpNode, connection: Any) -> None:
 
 def attempts_end_in_a_dead_letter(node: AmqpNode, connection: Any) -> None:
     channel = confirming(connection)
-    for queue, arguments, deliveries in ("usual", {}, 20), ("strict", {"x-delivery-limit": 2}, 3):
+    for queue, arguments, deliveries in ("usual", {"x-waybill-fail-for": 0}, 20), ("strict", {"x-delivery-limit": 2}, 3):
         channel.queue_declare(queue, arguments=arguments)
         channel.basic_publish("", queue, "poison")
         seen = []
@@ -130,7 +130,7 @@ def queues_go_only_as_their_owner_said(node: AmqpNode, connection: Any) -> None:
         channel.basic_publish("", "full", body)
     held = next_message(channel, "full")[0]
     must("a purge leaves what is out", channel.queue_purge("full").method.message_count == 1)
-    with refused(connection, 406, "not empty") as other:
+    with connect(node.address) as stranger, refused(stranger, 406, "not empty") as other:
         other.queue_delete("full", if_empty=True)
     channel.basic_ack(held.delivery_tag)
     channel.queue_delete("full", if_empty=True)

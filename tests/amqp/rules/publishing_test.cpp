@@ -197,6 +197,20 @@ TEST_CASE("a transaction beyond delivery.timed-max fails whole, and a later mess
   CHECK(s.log == std::vector<std::string>{"e"});
 }
 
+TEST_CASE("a full queue fails the messages that it names, with their transactions") {
+  lane_scene s;
+  s.add("a", 1);
+  s.add("b", 1);
+  for (const auto* const body : {"c", "d", "e"})
+    s.add(body);
+  s.open();
+  s.lane.answered(s.lane.next()->number, {ec::queue_full, {}}, std::vector<std::uint32_t>{1, 3});
+  s.finish();
+  CHECK(s.log == std::vector<std::string>{"c", "e"});
+  CHECK(s.sent[0]->heard == "failed");
+  CHECK(s.sent[3]->heard == "failed");
+}
+
 TEST_CASE("a delayed message shares no batch with what is due much sooner, and keeps its place") {
   using namespace std::chrono_literals;
   lane_scene s;

@@ -1,0 +1,52 @@
+"""Debian's RabbitMQ on free ports of the loopback interface, for tests that run one program on both brokers."""
+import contextlib
+import os
+import socket
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+from .checks import must, until
+from .programs import free_port
+
+SERVER = "/usr/lib/rabbitmq/bin/rabbitmq-server"
+START_SECONDS_MAX = 180
+
+
+def is_listening(port: int) -> bool:
+    with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):
+        return True
+    return False
+
+
+@contextlib.contextmanager
+def a_rabbitmq(work: Path, *plugins: str) -> Iterator[str]:
+    """@returns its AMQP address, as HOST:PORT"""
+    port, epmd_port = free_port(), free_port()
+    work.mkdir(parents=True, exist_ok=True)
+    (work / "plugins").write_text(f"[{','.join(plugins)}].\n")
+    (work / "rabbitmq.conf").write_text(f"listeners.tcp.1 = 127.0.0.1:{port}\n")
+    environment = {
+        "PATH": os.environ["PATH"], "HOME": str(work), "LANG": "C.UTF-8", "RABBITMQ_NODENAME": "compared@localhost",
+        "ERL_EPMD_PORT": str(epmd_port), "ERL_EPMD_ADDRESS": "127.0.0.1", "RABBITMQ_DIST_PORT": str(free_port()),
+        "RABBITMQ_MNESIA_BASE": str(work / "mnesia"), "RABBITMQ_LOG_BASE": str(work / "log"), "RABBITMQ_LOGS": "-",
+        "RABBITMQ_CONFIG_FILE": str(work / "rabbitmq.conf"), "RABBITMQ_ENABLED_PLUGINS_FILE": str(work / "plugins"),
+        "RABBITMQ_PID_FILE": str(work / "pid"), "RABBITMQ_CONF_ENV_FILE": "/dev/null",
+        # Erlang's idle schedulers would spin, and take the processors from the tests.
+        "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS":
+            "+sbwt none +sbwtdcpu none +sbwtdio none -kernel inet_dist_use_interface {127,0,0,1}"}
+    with contextlib.ExitStack() as cleanup:
+        log = cleanup.enter_context(open(work / "rabbitmq.log", "ab"))
+        for command, its_port in ("epmd", epmd_port), (SERVER, port):
+            process = subprocess.Popen([command], env=environment, cwd=work, stdin=subprocess.DEVNULL, stdout=log,
+                                       stderr=log, start_new_session=True)
+            cleanup.callback(kill_group, process)
+            until(f"{command} listens", lambda: process.poll() is not None or is_listening(its_port), START_SECONDS_MAX)
+            must(f"{command} runs", process.poll() is None, (work / "rabbitmq.log").read_text(errors="replace")[-3000:])
+        yield f"127.0.0.1:{port}"
+
+
+def kill_group(process: "subprocess.Popen[bytes]") -> None:
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, 9)
+    process.wait()
