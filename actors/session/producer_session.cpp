@@ -286,15 +286,11 @@ struct producer_session_state {
                             " have reached what net.connection-bytes-max allows; try again later"});
     const auto question = next_question++;
     unanswered.emplace(question, asked{call, partition, checked->messages});
-    publish_request request{question,
-                            args.producer.name,
-                            places[partition].told.opened,
-                            number,
-                            previous,
-                            hash_of(batch.view()),
-                            checked->messages,
-                            checked->timed,
-                            {}};
+    const auto opened = places[partition].told.opened;
+    const auto hash = hash_of(batch.view());
+    const auto [messages, timed] = *checked;
+    publish_request request{question, args.producer.name, opened, number, previous,
+                            hash,     messages,           timed,  {}};
     request.is_prepared = kind == batch_kind::prepared;
     request.is_divisible = args.producer.name.starts_with(amqp::producer_prefix);
     if (interceptor)

@@ -2,12 +2,10 @@
 // read is checked for what its type promises: an enum's number, a range's order, a span's size.
 #include "storage/model/records_codec.hpp"
 
+#include "storage/model/policy_codec.hpp"
 #include "storage/model/records_leaves.hpp"
 #include "storage/model/transaction_codec.hpp"
 #include "storage/model/transfer_codec.hpp"
-
-#include <cmath>
-#include <limits>
 
 namespace waybill {
 namespace {
@@ -18,10 +16,12 @@ using detail::bytes_of;
 using detail::data_of;
 using detail::flat_message;
 using detail::flatten;
+using detail::milliseconds_of;
 using detail::name_of;
 using detail::put;
 using detail::put_offsets;
 using detail::read_flat;
+using detail::span_of;
 using detail::stamp_of;
 using detail::string_of;
 using detail::take;
@@ -31,41 +31,16 @@ using detail::time_of;
 
 // ---- Leaves -------------------------------------------------------------------------------------
 
-std::uint64_t span_of(milliseconds m) { return static_cast<std::uint64_t>(m.count()); }
-double finite(double x) {
-  if (!std::isfinite(x))
-    throw bad_content{"a factor is not a number"};
-  return x;
-}
-
 failed_because why_of(std::uint8_t number) {
   if (number < 1 || number > 7)
     throw bad_content{"reason code " + std::to_string(number) + " is not known here"};
   return static_cast<failed_because>(number);
 }
 
-overflow_mode overflow_of(std::uint8_t number) {
-  if (number > 2)
-    throw bad_content{"overflow mode " + std::to_string(number) + " is not known here"};
-  return static_cast<overflow_mode>(number);
-}
-
-std::optional<std::uint64_t> length_limit_of(std::int64_t number) {
-  if (number < 0)
-    return std::nullopt;
-  return static_cast<std::uint64_t>(number);
-}
-
 naming naming_of(std::uint8_t number) {
   if (number > 2)
     throw bad_content{"naming code " + std::to_string(number) + " is not known here"};
   return static_cast<naming>(number);
-}
-
-milliseconds milliseconds_of(std::uint64_t span) {
-  if (span > static_cast<std::uint64_t>(std::numeric_limits<milliseconds::rep>::max()))
-    throw bad_content{"a duration is too long"};
-  return milliseconds{static_cast<milliseconds::rep>(span)};
 }
 
 // ---- Lists --------------------------------------------------------------------------------------
@@ -189,44 +164,6 @@ group_changes take(format::GroupChanges::Reader in) {
           .failed = take_list<attempt_failed>(in.getFailed()),
           .dead = take_list<dead_letter>(in.getDead()),
           .filtered = take_list<offset_range>(in.getFiltered())};
-}
-
-void put(format::Policy::Builder out, const group_policy& p) {
-  out.setLeaseMs(span_of(p.lease));
-  out.setAttemptsMax(p.attempts_max);
-  out.setDelayMs(span_of(p.delay));
-  out.setFactor(p.factor);
-  out.setDelayMaxMs(span_of(p.delay_max));
-  out.setJitter(p.jitter);
-  out.setOrdered(p.ordered);
-  if (!p.filter.empty())
-    out.setFilter(text_of(p.filter));
-  out.setExpiresMs(span_of(p.expires));
-  if (p.max_length)
-    out.setMaxLength(static_cast<std::int64_t>(*p.max_length));
-  if (p.max_bytes)
-    out.setMaxBytes(static_cast<std::int64_t>(*p.max_bytes));
-  out.setOverflow(static_cast<std::uint8_t>(p.overflow));
-  out.setPriorities(static_cast<std::uint8_t>(p.priorities));
-  out.setSingleActive(p.single_active);
-  out.setFailForMs(span_of(p.fail_for));
-}
-group_policy take(format::Policy::Reader in) {
-  return {.lease = milliseconds_of(in.getLeaseMs()),
-          .attempts_max = in.getAttemptsMax(),
-          .delay = milliseconds_of(in.getDelayMs()),
-          .factor = finite(in.getFactor()),
-          .delay_max = milliseconds_of(in.getDelayMaxMs()),
-          .jitter = finite(in.getJitter()),
-          .ordered = in.getOrdered(),
-          .filter = string_of(in.getFilter()),
-          .expires = milliseconds_of(in.getExpiresMs()),
-          .max_length = length_limit_of(in.getMaxLength()),
-          .max_bytes = length_limit_of(in.getMaxBytes()),
-          .overflow = overflow_of(in.getOverflow()),
-          .priorities = in.getPriorities(),
-          .single_active = in.getSingleActive(),
-          .fail_for = milliseconds_of(in.getFailForMs())};
 }
 
 // ---- The checkpoint -----------------------------------------------------------------------------

@@ -104,7 +104,7 @@ void dispatch::overflow(const group& g, offset_range range) {
   }
 }
 
-/// A consumer has room, and its next message waits only for a read, a verdict or a proposal.
+/// A consumer has room, and its next message waits only for a read, a verdict or a commit.
 bool dispatch::is_about_to_deliver() const {
   return !open_.empty() &&
          (lacks_message_ || awaits_verdict_ || awaits_earlier_ || (!ordered_ && has_retries()));

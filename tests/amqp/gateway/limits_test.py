@@ -171,7 +171,8 @@ class LimitsNode(AmqpNode):
         return books[topic, 0]["groups"][0]
 
     def has_metric(self, start: str, value: int) -> bool:
-        return any(line.startswith(start) and line.endswith(f" {value}") for line in ask_http(self.http, "/metrics")[1].splitlines())
+        lines = ask_http(self.http, "/metrics")[1].splitlines()
+        return any(line.startswith(start) and line.endswith(f" {value}") for line in lines)
 
 
 def nothing_is_dropped_in_silence(node: LimitsNode, connection: Any) -> None:
