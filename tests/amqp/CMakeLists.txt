@@ -3,11 +3,13 @@
 waybill_test(amqp_rules_test
   SOURCES rules/codec_test.cpp rules/deaths_test.cpp rules/publishing_test.cpp rules/routing_test.cpp
           fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/topology_sync_test.cpp rules/headers_test.cpp
+          rules/memory_queue_test.cpp
+          rules/policies_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS limits queues pitfalls users cluster recovery memory loops filters)
+foreach(subject IN ITEMS exclusive vhosts limits order queues pitfalls users cluster recovery memory loops filters)
   set(labels amqp)
-  if(subject MATCHES "limits|queues|pitfalls|loops|filters")
+  if(subject MATCHES "vhosts|limits|queues|pitfalls|loops|filters")
     list(APPEND labels sanitize-node)
   endif()
   waybill_program_test(amqp_${subject}
@@ -16,8 +18,14 @@ foreach(subject IN ITEMS limits queues pitfalls users cluster recovery memory lo
 endforeach()
 
 if(EXISTS /usr/lib/rabbitmq/bin/rabbitmq-server)
+  waybill_program_test(amqp_exclusive_on_rabbitmq
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/exclusive_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+  waybill_program_test(amqp_vhosts_on_rabbitmq
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/vhosts_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
   waybill_program_test(amqp_limits_on_rabbitmq
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/limits_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+  waybill_program_test(amqp_order_on_rabbitmq
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/order_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
 endif()
 
 waybill_program_test(amqp_queues_four_loops

@@ -1,5 +1,7 @@
 #include "clients.hpp"
 
+#include "order_oracle.hpp"
+
 #include "node.hpp"
 #include "storage/format.capnp.h"
 
@@ -52,6 +54,7 @@ void producer::make_batch() {
   std::vector<transaction_name> names;
   for (const auto& each : b.messages) {
     messages.push_back({{}, {}, each});
+    add_priority(scene_, messages.back());
     if (scene_.how.filters)
       draw_headers(scene_.time, scene_.has_small_disks() ? bad_headers::none : bad_headers::some,
                    messages.back());

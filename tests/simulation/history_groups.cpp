@@ -2,6 +2,7 @@
 #include "history.hpp"
 
 #include "length_oracle.hpp"
+#include "order_oracle.hpp"
 
 #include <algorithm>
 
@@ -35,6 +36,7 @@ void history::set_group(hosted_leader& at, std::uint32_t group) {
   p.jitter = 0.2;
   p.ordered = s.how.ordered && group == 0;
   draw_limits(s, group, p);
+  draw_order(s, p);
   if (s.how.filters && !at.rules().state().groups().has_group(group_name(group)))
     p.filter = draw_filter(s.time);
   at.served().groups(at.now()).set(group_name(group), p, [](const result<void>&) {});

@@ -3,6 +3,7 @@
 #include "actors/rules/delivery/redriven_batch.hpp"
 
 #include "length_oracle.hpp"
+#include "order_oracle.hpp"
 #include "planted_mistakes.hpp"
 #include "storage/model/entry_cache.hpp"
 
@@ -114,7 +115,8 @@ void hosted_leader::join(consumer_id who, std::uint32_t credit, const session& l
        .credit_bytes = credit > 0 ? 1u << 20 : 0u,
        .filter = options.filter,
        .expires = options.is_broadcast ? broadcast_expiry : milliseconds{},
-       .starts_at_end = options.is_broadcast},
+       .starts_at_end = options.is_broadcast,
+       .priority = scene_.how.priorities && who.value % 3 == 0 ? 1 : 0},
       joined);
 }
 
@@ -293,6 +295,7 @@ void hosted_leader::hand_out(const std::vector<delivery_order>& orders) {
                          each);
     scene_.eyes.releases(rules().state().at().index, group, each.offset);
     scene_.eyes.flags(rules().leading(), rules().state().at().index, group, each);
+    check_order(scene_, rules(), group, each);
     demand(!to.is_on_request || (to.is_taking && !to.taken),
            "a consumer on request gets more than one message for a take");
     to.taken = each.offset;

@@ -93,6 +93,8 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   }
   p.weights[static_cast<std::size_t>(trouble::filter)] = p.filters ? below(8) : 0;
   p.limits = planted == mistake::none && p.small_disk_bytes == 0 && below(4) == 0;
+  p.priorities = planted == mistake::none && below(3) == 0;
+  p.single_active = planted == mistake::none && below(5) == 0;
   return p;
 }
 
@@ -114,6 +116,10 @@ std::string to_text(const plan& p) {
     text += "; broadcast";
   if (p.limits)
     text += "; length limits";
+  if (p.priorities)
+    text += "; priorities";
+  if (p.single_active)
+    text += "; single active consumer";
   if (p.prepared > 0)
     text += "; of 1,000 batches " + std::to_string(p.prepared) + " prepared";
   if (p.closes)
@@ -148,8 +154,8 @@ std::vector<plan> simpler_than(const plan& p) {
       without([field](plan& less) { --(less.*field); });
   if (p.nodes > p.replicas)
     without([](plan& less) { --less.nodes; });
-  for (const auto field :
-       {&plan::ordered, &plan::closes, &plan::filters, &plan::limits, &plan::broadcast})
+  for (const auto field : {&plan::ordered, &plan::closes, &plan::filters, &plan::limits,
+                           &plan::priorities, &plan::single_active, &plan::broadcast})
     if (p.*field)
       without([field](plan& less) { less.*field = false; });
   return all;

@@ -96,6 +96,8 @@ struct plan {
   bool broadcast = false;             ///< two instances come and go, each with an expiring group
   std::uint32_t prepared = 0;         ///< of a thousand batches
   bool limits = false;                ///< groups have length limits
+  bool priorities = false;            ///< messages and consumers have priorities
+  bool single_active = false;         ///< groups have a single active consumer, most of the time
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

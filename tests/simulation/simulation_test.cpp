@@ -137,6 +137,8 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "write that arrived late"});
   require_seen(
       result, {"batch refused by a full group", "newest message buried", "oldest message dropped"});
+  require_seen(result, {"older message of a lower priority passed",
+                        "single active consumer served while another waits"});
   require_seen(result, {"checker that does not know",
                         "committed message delivered or buried",
                         "consumer with another filter refused",

@@ -17,6 +17,7 @@ struct consume_settings {
   std::string filter; ///< its expression; empty: whichever the group has
   bool broadcast = false;
   std::optional<milliseconds> expires;
+  std::int32_t priority = 0;
   std::optional<std::uint64_t> max;
   std::optional<milliseconds> idle_exit;
   bool no_ack = false;

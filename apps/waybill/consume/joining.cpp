@@ -3,6 +3,8 @@
 
 #include "net/admin/requests.hpp"
 
+#include <charconv>
+
 namespace waybill::cli {
 
 namespace {
@@ -38,6 +40,17 @@ void add_joining_options(command_spec& command, consume_settings& s) {
   add_duration(command, "--expires", s.expires,
                "A new group is deleted, with its unread messages and dead letters, after this long "
                "without a consumer; 0 is never (never; with --broadcast, 1h)");
+  const auto set_priority = [&s](const std::string& text) {
+    const auto* const end = text.data() + text.size();
+    if (const auto read = std::from_chars(text.data(), end, s.priority);
+        read.ec != std::errc{} || read.ptr != end)
+      throw option_error{"--priority", "give a whole number, such as 10 or -1"};
+  };
+  command
+      .add_option_function(
+          "--priority", set_priority,
+          "Get messages only while all consumers of a higher priority are busy (0)")
+      ->type_name("N");
 }
 
 void settle_group(consume_settings& s) {
@@ -55,6 +68,7 @@ void group_joining::begin(context& c, client& depot, const consume_settings& s,
   options.broadcast = s.broadcast;
   options.instance = s.instance;
   options.expires = s.expires;
+  options.priority = s.priority;
   if (s.broadcast) {
     options.group_created = [&c, group = s.group,
                              is_new = is_new_](const std::vector<std::uint32_t>& partitions) {

@@ -8,7 +8,8 @@
 
 namespace waybill::cli {
 
-/// Adds `--tag`, `--filter`, `--broadcast`, `--instance` and `--expires`. @pre `--from` was added
+/// Adds `--tag`, `--filter`, `--broadcast`, `--instance`, `--expires` and `--priority`. @pre
+/// `--from` was added
 void add_joining_options(command_spec& command, consume_settings& s);
 /// Sets `s.group` and `s.filter` from the options. @throws usage_error
 void settle_group(consume_settings& s);

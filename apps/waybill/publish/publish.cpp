@@ -75,9 +75,13 @@ headers parse_headers(const publish_settings& s) {
   headers parsed;
   if (!s.tag.empty())
     parsed.emplace_back(tag_header, s.tag);
+  if (s.priority)
+    parsed.emplace_back(priority_header, std::to_string(*s.priority));
   for (const auto& text : s.headers) {
     if (!s.tag.empty() && text.starts_with("tag="))
       throw usage_error{"--tag sets the header `tag`: omit --header tag=…"};
+    if (s.priority && text.starts_with("priority="))
+      throw usage_error{"--priority sets the header `priority`: omit --header priority=…"};
     const auto at = text.find('=');
     if (at == std::string::npos || at == 0)
       throw usage_error{"--header must be NAME=VALUE, not `" + text + "`."};

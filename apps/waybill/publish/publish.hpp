@@ -12,6 +12,7 @@ struct publish_settings {
   std::optional<std::string> body; ///< instead of a file
   input_choice input;
   std::vector<std::string> headers;
+  std::optional<std::uint32_t> priority;
   std::optional<when> deliver_at, expires;
   bool whole = false, growing = false;
   std::uint32_t attempts = 4;

@@ -127,6 +127,10 @@ void add_publish_command(command_spec& app, context& c) {
   command->add_option("--header", s->headers, "Add this header to every message")
       ->type_name("NAME=VALUE");
   add_argument(*command, tag_argument(s->tag));
+  add_argument(*command, admin::argument{"priority", admin::value_type::count,
+                                         "A group with priorities delivers higher ones first (0)",
+                                         &s->priority}
+                             .within({0, priority_max}));
   add_when(*command, "--deliver-at", s->deliver_at,
            "Delay delivery until this time, or by this duration");
   add_when(*command, "--expires", s->expires,

@@ -169,9 +169,10 @@ TEST_CASE("any name has a topic of its own, and comes back from its record") {
 
 TEST_CASE("an argument that would not be kept is refused by its name") {
   for (const auto& arguments :
-       {table_builder{}.integer("x-max-length", -1), table_builder{}.integer("x-max-priority", 5),
-        table_builder{}.yes("x-single-active-consumer"), table_builder{}.integer("x-expires", 0),
-        table_builder{}.text("x-message-ttl", "5"), table_builder{}.text("x-queue-type", "other"),
+       {table_builder{}.integer("x-max-length", -1), table_builder{}.integer("x-max-priority", 256),
+        table_builder{}.text("x-single-active-consumer", "one"),
+        table_builder{}.integer("x-expires", 0), table_builder{}.text("x-message-ttl", "5"),
+        table_builder{}.text("x-queue-type", "other"),
         table_builder{}.text("x-dead-letter-routing-key", "k")}) {
     auto wish = declared_with(arguments);
     const auto why = read_terms(wish);
