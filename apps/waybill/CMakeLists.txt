@@ -27,7 +27,7 @@ find_package(CURL REQUIRED)
 add_library(waybill_commands STATIC
   all_commands.cpp command.cpp
   alarms/alarms.cpp alarms/node_alarms.cpp
-  amqp/amqp.cpp
+  amqp/amqp.cpp amqp/vhosts.cpp
   audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/lost_messages.cpp audit/prepared_lines.cpp audit/trace.cpp
   audit/receipts_input.cpp audit/trace_text.cpp audit/verify.cpp
   backup/backup_run.cpp backup/backup_verify.cpp backup/commands.cpp

@@ -2,10 +2,8 @@
 // queue is created, and again when its policy changes. Pure.
 #pragma once
 
-#include "actors/messages/topics.hpp"
 #include "actors/rules/amqp/records.hpp"
-#include "actors/rules/serving/requests.hpp"
-#include "config/limits.hpp"
+#include "net/amqp/bridge.hpp"
 
 namespace waybill::amqp {
 

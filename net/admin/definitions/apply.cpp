@@ -18,14 +18,15 @@ struct reported_change {
   std::vector<std::string> details;
   bool can_drop_messages = false;
 };
-WAYBILL_TABLE(reported_change, "", "",
-              {
-                  WAYBILL_JSON(action, "action").one_of("create update"),
-                  WAYBILL_JSON(kind, "kind").one_of("topic group user exchange queue binding"),
-                  WAYBILL_JSON(name, "name"),
-                  WAYBILL_JSON(details, "details", "For people, such as `keep: 1h -> 2h`"),
-                  WAYBILL_JSON(can_drop_messages, "can_drop_messages"),
-              });
+WAYBILL_TABLE(
+    reported_change, "", "",
+    {
+        WAYBILL_JSON(action, "action").one_of("create update"),
+        WAYBILL_JSON(kind, "kind").one_of("topic group user exchange queue binding vhost policy"),
+        WAYBILL_JSON(name, "name"),
+        WAYBILL_JSON(details, "details", "For people, such as `keep: 1h -> 2h`"),
+        WAYBILL_JSON(can_drop_messages, "can_drop_messages"),
+    });
 
 struct reported_object {
   std::string kind, name;
@@ -174,8 +175,10 @@ definitions_plan make_plan(admin_api& cluster, const definitions& wanted, plan_s
     if (state.is_clustered)
       read_unserved(cluster, state);
   } catch (const client_error& e) { // a team that manages only its own topics may apply them
-    if (e.code() != ec::not_allowed ||
-        amqp.exchanges.size() + amqp.queues.size() + amqp.bindings.size() > 0)
+    if (e.code() != ec::not_allowed || amqp.vhosts.size() + amqp.policies.size() +
+                                               amqp.exchanges.size() + amqp.queues.size() +
+                                               amqp.bindings.size() >
+                                           0)
       throw;
   }
   std::set<std::string> topics;

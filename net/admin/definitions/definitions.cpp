@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cmath>
 #include <fstream>
 #include <set>
 
@@ -50,15 +51,37 @@ argument_list rows_of(user_definition& user) {
                            .not_empty()};
 }
 
+argument vhost_row(std::string& vhost) {
+  return argument{"vhost", value_type::text, "Its virtual host (/)", &vhost}.not_empty();
+}
+
+argument_list rows_of(model::vhost_definition& vhost) {
+  return {amqp_name_row("name", "Its name", vhost.name)};
+}
+
+/// `read_object` reads the last two itself.
+argument_list rows_of(model::amqp_policy_definition& policy) {
+  using enum value_type;
+  return {amqp_name_row("name", "Its name", policy.name),
+          vhost_row(policy.vhost),
+          argument{"apply_to", text, "What it applies to (all)", &policy.apply_to}.one_of(
+              {amqp::policy_target_names.begin(), amqp::policy_target_names.end()}),
+          {"pattern", text, "A regular expression that names must match", &policy.pattern},
+          {"priority", real, "A whole number; only the highest matching policy applies (0)"},
+          {"definition", pairs, "Keys such as max-length and dead-letter-exchange"}};
+}
+
 argument_list rows_of(model::exchange_definition& exchange) {
   using enum value_type;
-  return {
-      amqp_name_row("name", "Its name", exchange.name),
-      amqp_name_row("type", "direct, fanout, topic, headers or x-delayed-message", exchange.type),
-      {"durable", flag, "As in AMQP's declaration (true)", &exchange.durable},
-      {"auto_delete", flag, "Delete it with its last binding", &exchange.auto_delete},
-      {"internal", flag, "Only other exchanges may publish to it", &exchange.internal},
-      amqp_arguments_row()};
+  return {amqp_name_row("name", "Its name", exchange.name),
+          amqp_name_row("type",
+                        "direct, fanout, topic, headers, x-consistent-hash or x-delayed-message",
+                        exchange.type),
+          {"durable", flag, "As in AMQP's declaration (true)", &exchange.durable},
+          {"auto_delete", flag, "Delete it with its last binding", &exchange.auto_delete},
+          {"internal", flag, "Only other exchanges may publish to it", &exchange.internal},
+          vhost_row(exchange.vhost),
+          amqp_arguments_row()};
 }
 
 argument_list rows_of(model::queue_definition& queue) {
@@ -66,6 +89,7 @@ argument_list rows_of(model::queue_definition& queue) {
   return {amqp_name_row("name", "Its name", queue.name),
           {"durable", flag, "As in AMQP's declaration (true)", &queue.durable},
           {"auto_delete", flag, "Delete it when its last consumer leaves", &queue.auto_delete},
+          vhost_row(queue.vhost),
           amqp_arguments_row()};
 }
 
@@ -77,6 +101,7 @@ argument_list rows_of(model::binding_definition& binding) {
               .one_of({"queue", "exchange"})
               .by_default("queue"),
           {"routing_key", text, "The binding's key", &binding.routing_key},
+          vhost_row(binding.vhost),
           amqp_arguments_row()};
 }
 
@@ -150,19 +175,44 @@ std::string read_amqp(const json& object, const argument_list& rows, const std::
 std::string read_object(const json& object, const std::string& path,
                         model::exchange_definition& exchange) {
   exchange.arguments = read_amqp(object, rows_of(exchange), path);
-  return exchange.name;
+  return exchange.vhost + "\n" + exchange.name;
 }
 
 std::string read_object(const json& object, const std::string& path,
                         model::queue_definition& queue) {
   queue.arguments = read_amqp(object, rows_of(queue), path);
-  return queue.name;
+  return queue.vhost + "\n" + queue.name;
 }
 
 std::string read_object(const json& object, const std::string& path,
                         model::binding_definition& binding) {
   binding.arguments = read_amqp(object, rows_of(binding), path);
   return identity_of(binding);
+}
+
+std::string read_object(const json& object, const std::string& path,
+                        model::vhost_definition& vhost) {
+  read_request(object, rows_of(vhost), path);
+  return vhost.name;
+}
+
+std::string read_object(const json& object, const std::string& path,
+                        model::amqp_policy_definition& policy) {
+  auto scalars = object;
+  if (scalars.is_object()) {
+    scalars.erase("priority");
+    scalars.erase("definition");
+  }
+  read_request(scalars, rows_of(policy), path);
+  if (!object.contains("pattern"))
+    refuse_field(path + ".pattern", "is missing: give a regular expression");
+  const auto priority = object.value("priority", json(0));
+  if (!priority.is_number_integer() || std::abs(priority.get<double>()) > INT32_MAX)
+    refuse_field(path + ".priority", "must be a whole number of 32 bits");
+  policy.priority = priority.get<std::int32_t>();
+  policy.definition =
+      arguments_table(object.value("definition", json::object()), path + ".definition");
+  return policy.vhost + "\n" + policy.name;
 }
 
 // ---- Lists --------------------------------------------------------------------------------------
@@ -214,7 +264,9 @@ definitions parse_lists(std::string_view bytes) {
   read_list(document, "groups", all.groups);
   read_list(document, "users", all.users);
   if (const auto section = document.find("amqp"); section != document.end()) {
-    check_fields(*section, {"exchanges", "queues", "bindings"}, "amqp");
+    check_fields(*section, {"vhosts", "policies", "exchanges", "queues", "bindings"}, "amqp");
+    read_list(*section, "amqp.vhosts", all.amqp.vhosts);
+    read_list(*section, "amqp.policies", all.amqp.policies);
     read_list(*section, "amqp.exchanges", all.amqp.exchanges);
     read_list(*section, "amqp.queues", all.amqp.queues);
     read_list(*section, "amqp.bindings", all.amqp.bindings);
@@ -265,6 +317,8 @@ std::vector<definition_table> definition_tables() {
   return {table_of_list<topic_definition>("topics"),
           table_of_list<group_definition>("groups"),
           table_of_list<user_definition>("users"),
+          table_of_list<model::vhost_definition>("amqp.vhosts"),
+          table_of_list<model::amqp_policy_definition>("amqp.policies"),
           table_of_list<model::exchange_definition>("amqp.exchanges"),
           table_of_list<model::queue_definition>("amqp.queues"),
           table_of_list<model::binding_definition>("amqp.bindings")};
@@ -300,16 +354,21 @@ definitions read_definitions(const std::filesystem::path& file) {
 
 std::string name_of(const group_definition& group) { return group.topic + "/" + group.name; }
 
+std::string name_in(const std::string& vhost, const std::string& name) {
+  return vhost == amqp::default_vhost ? name : name + " in " + vhost;
+}
+
 std::string name_of(const model::binding_definition& binding) {
   const auto arguments = amqp::shown_arguments(binding.arguments);
   return binding.source + " to " + (binding.to_exchange ? "exchange " : "") + binding.destination +
          (binding.routing_key.empty() ? "" : " by " + binding.routing_key) +
-         (arguments.empty() ? "" : " with " + arguments);
+         (arguments.empty() ? "" : " with " + arguments) + name_in(binding.vhost, "");
 }
 
 std::string identity_of(const model::binding_definition& binding) {
-  return amqp::escaped(binding.source) + "\n" + (binding.to_exchange ? "exchange " : "queue ") +
-         amqp::escaped(binding.destination) + "\n" + amqp::escaped(binding.routing_key) + "\n" +
+  return amqp::escaped(binding.vhost) + "\n" + amqp::escaped(binding.source) + "\n" +
+         (binding.to_exchange ? "exchange " : "queue ") + amqp::escaped(binding.destination) +
+         "\n" + amqp::escaped(binding.routing_key) + "\n" +
          amqp::canonical_table(binding.arguments);
 }
 

@@ -56,5 +56,7 @@ struct definition_table {
 [[nodiscard]] std::string name_of(const model::binding_definition& binding);
 /// Equal for equal bindings, whatever the order of their arguments.
 [[nodiscard]] std::string identity_of(const model::binding_definition& binding);
+/// `jobs`, or `jobs in shop` outside the virtual host `/`.
+[[nodiscard]] std::string name_in(const std::string& vhost, const std::string& name);
 
 } // namespace waybill::admin

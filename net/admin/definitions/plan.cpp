@@ -3,8 +3,6 @@
 
 #include "actors/rules/access/grants.hpp"
 #include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/topology.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "config/amounts.hpp"
@@ -208,13 +206,7 @@ planned_change user_update_of(user_definition wanted, const user_info& now) {
 class planner {
 public:
   planner(const definitions& wanted, const cluster_state& state, plan_scope scope)
-      : wanted_{wanted}, state_{state}, compares_{scope == plan_scope::everything} {
-    for (const auto& each : state.amqp.exchanges)
-      static_cast<void>(amqp::read_terms(exchanges_[{each.vhost, each.name}] = record_of(each)));
-    for (const auto& each : state.amqp.queues)
-      static_cast<void>(amqp::read_terms(queues_[{each.vhost, each.name}] = record_of(each)));
-    for (const auto& each : state.amqp.vhosts)
-      vhosts_.insert(each.name);
+      : wanted_{wanted}, state_{state}, scope_{scope}, compares_{scope == plan_scope::everything} {
     for (const auto& each : wanted.amqp.queues)
       queue_topics_.insert(amqp::topic_of(each.vhost, each.name));
     for (const auto& each : wanted.groups)
@@ -229,23 +221,21 @@ public:
       if (!state_.users.contains(each.name))
         plan_.changes.push_back({"create", "user", each.name, each.settings.grant, false, each});
     for (const auto& each : wanted_.amqp.vhosts)
-      plan_vhost(each);
+      amqp_.plan_vhost(each);
     for (std::size_t i = 0; i < wanted_.amqp.policies.size(); ++i)
-      refuse(place_of("amqp.policies", i), plan_policy(wanted_.amqp.policies[i]));
+      refuse(place_of("amqp.policies", i), amqp_.plan_policy(wanted_.amqp.policies[i]));
     for (std::size_t i = 0; i < wanted_.amqp.exchanges.size(); ++i)
-      refuse(place_of("amqp.exchanges", i), plan_exchange(wanted_.amqp.exchanges[i]));
+      refuse(place_of("amqp.exchanges", i), amqp_.plan_exchange(wanted_.amqp.exchanges[i]));
     for (std::size_t i = 0; i < wanted_.amqp.queues.size(); ++i)
-      refuse(place_of("amqp.queues", i), plan_queue(wanted_.amqp.queues[i]));
+      refuse(place_of("amqp.queues", i), amqp_.plan_queue(wanted_.amqp.queues[i]));
     for (std::size_t i = 0; i < wanted_.topics.size(); ++i)
       plan_topic(wanted_.topics[i], place_of("topics", i));
     for (std::size_t i = 0; i < wanted_.groups.size(); ++i)
       plan_group(wanted_.groups[i], place_of("groups", i));
     for (auto& each : after_groups_)
       add_update(std::move(each));
-    for (const auto& each : state_.amqp.bindings)
-      bindings_.insert(identity_of(each));
     for (std::size_t i = 0; i < wanted_.amqp.bindings.size(); ++i)
-      refuse(place_of("amqp.bindings", i), plan_binding(wanted_.amqp.bindings[i]));
+      refuse(place_of("amqp.bindings", i), amqp_.plan_binding(wanted_.amqp.bindings[i]));
     for (const auto& each : wanted_.users)
       if (const auto now = state_.users.find(each.name); now != state_.users.end())
         add_update(user_update_of(each, now->second));
@@ -266,16 +256,6 @@ private:
     return found == state_.topics.end() ? nullptr : &found->second;
   }
 
-  /// A new topic of that name would stand in the way of the one that has the messages.
-  [[nodiscard]] std::optional<std::string> why_not_free(const std::string& topic) const {
-    if (state_.unserved.contains(topic))
-      return "nodes have replicas of " + topic +
-             " that the cluster has forgotten: run `waybill cluster adopt` first";
-    if (!compares_ && !state_.silent.empty())
-      return "node " + state_.silent.front() + " has not said yet whether it has " + topic;
-    return std::nullopt;
-  }
-
   void plan_topic(const topic_definition& wanted, const std::string& place) {
     const auto* now = find_topic(wanted.name);
     const bool is_unfinished = now && now->retention.keep == keep_for_new_groups &&
@@ -288,7 +268,7 @@ private:
     if (const auto fixed = now ? fixed_differences(wanted, *now) : sentences{}; !fixed.empty())
       why = "topic " + wanted.name + " exists, and this cannot be changed: " + joined(fixed, ", ");
     if (!why && !now)
-      why = why_not_free(wanted.name);
+      why = why_not_free(wanted.name, state_, scope_);
     if (why) {
       plan_.conflicts.push_back(place + *why);
       planned_topics_.insert(wanted.name);
@@ -357,127 +337,14 @@ private:
                              skips ? sentences{"from " + from} : sentences{}, skips, wanted});
   }
 
-  [[nodiscard]] amqp::verdict check_vhost(const std::string& name) const {
-    if (vhosts_.contains(name))
-      return std::nullopt;
-    return amqp::refusal{amqp::reply::not_found,
-                         "there is no virtual host " + name + ": add it to `amqp.vhosts`"};
-  }
-
-  void plan_vhost(const model::vhost_definition& wanted) {
-    if (!vhosts_.insert(wanted.name).second)
-      return;
-    for (const amqp::topology empty; const auto& [key, predeclared] : empty.exchanges())
-      (exchanges_[{wanted.name, predeclared->name}] = *predeclared).vhost = wanted.name;
-    plan_.changes.push_back(
-        {"create", "vhost", wanted.name, {}, false, model::amqp_definitions{.vhosts = {wanted}}});
-  }
-
-  amqp::verdict plan_policy(const model::amqp_policy_definition& wanted) {
-    auto why = check_vhost(wanted.vhost);
-    if (!why)
-      why = objection_to(wanted);
-    if (auto change = why ? std::nullopt : policy_change_for(wanted, state_.amqp);
-        change && (compares_ || change->is_new()))
-      plan_.changes.push_back(*std::move(change));
-    return why;
-  }
-
-  amqp::verdict plan_exchange(const model::exchange_definition& wanted) {
-    if (auto why = check_vhost(wanted.vhost))
-      return why;
-    auto record = record_of(wanted);
-    if (auto why = amqp::read_terms(record))
-      return why;
-    if (const auto [now, is_new] = exchanges_.try_emplace({wanted.vhost, wanted.name}, record);
-        !is_new)
-      return compares_ ? amqp::difference(now->second, record) : std::nullopt;
-    if (amqp::is_reserved(wanted.name))
-      return reserved_name();
-    plan_.changes.push_back({"create",
-                             "exchange",
-                             name_in(wanted.vhost, wanted.name),
-                             {wanted.type},
-                             false,
-                             model::amqp_definitions{.exchanges = {wanted}}});
-    return std::nullopt;
-  }
-
-  amqp::verdict plan_queue(const model::queue_definition& wanted) {
-    if (auto why = check_vhost(wanted.vhost))
-      return why;
-    auto record = record_of(wanted);
-    if (auto why = amqp::read_terms(record))
-      return why;
-    if (const auto [now, is_new] = queues_.try_emplace({wanted.vhost, wanted.name}, record);
-        !is_new)
-      return compares_ ? amqp::difference(now->second, record) : std::nullopt;
-    if (wanted.name.starts_with("amq."))
-      return reserved_name();
-    const auto* topic = find_topic(amqp::topic_of(wanted.vhost, wanted.name));
-    auto why = topic ? std::nullopt : why_not_free(amqp::topic_of(wanted.vhost, wanted.name));
-    if (topic && (topic->partitions.size() != 1 || topic->backlog.size() != 1 ||
-                  topic->backlog.front().group != amqp::queue_group))
-      why = "the topic " + topic->name + " exists and is not a queue: choose another name";
-    if (const auto parts = amqp::split_group(wanted.name);
-        parts && find_topic(amqp::plain_topic_of(wanted.vhost, parts->topic)) &&
-        !queues_.contains({wanted.vhost, parts->topic}))
-      why = "this name means a group of topic " + parts->topic + ": move it to `groups`";
-    if (why)
-      return amqp::refusal{amqp::reply::precondition_failed, *why};
-    // Such a queue takes over the topic's messages, which its arguments may then expire.
-    const bool can_expire = topic && (record.terms.message_ttl || record.terms.expires);
-    plan_.changes.push_back({"create",
-                             "queue",
-                             name_in(wanted.vhost, wanted.name),
-                             {},
-                             can_expire,
-                             model::amqp_definitions{.queues = {wanted}}});
-    return std::nullopt;
-  }
-
-  amqp::verdict plan_binding(const model::binding_definition& wanted) {
-    const auto missing = [](const std::string& kind, const std::string& name) {
-      return amqp::refusal{amqp::reply::not_found,
-                           "there is no " + kind + " " + name + ": add it to `amqp." + kind + "s`"};
-    };
-    if (wanted.source == amqp::topics_exchange)
-      return amqp::refusal{amqp::reply::access_refused, "that exchange cannot be a source"};
-    if (wanted.to_exchange && wanted.destination == amqp::topics_exchange) {
-      const auto topic = amqp::plain_topic_of(
-          wanted.vhost, amqp::find_text(wanted.arguments, amqp::topic_argument).value_or(""));
-      if (!find_topic(topic) &&
-          std::ranges::count(wanted_.topics, topic, &topic_definition::name) == 0)
-        return amqp::refusal{
-            amqp::reply::not_found,
-            "the argument x-waybill-topic must name a topic of the cluster or of `topics`"};
-    }
-    const auto source = exchanges_.find({wanted.vhost, wanted.source});
-    if (source == exchanges_.end())
-      return missing("exchange", wanted.source);
-    if (wanted.to_exchange ? !exchanges_.contains({wanted.vhost, wanted.destination})
-                           : !queues_.contains({wanted.vhost, wanted.destination}))
-      return missing(wanted.to_exchange ? "exchange" : "queue", wanted.destination);
-    auto why = amqp::check_binding(source->second, wanted.arguments, wanted.routing_key);
-    if (!why && !bindings_.contains(identity_of(wanted)))
-      plan_.changes.push_back({"create",
-                               "binding",
-                               name_of(wanted),
-                               {},
-                               false,
-                               model::amqp_definitions{.bindings = {wanted}}});
-    return why;
-  }
-
   const definitions& wanted_;
   const cluster_state& state_;
+  const plan_scope scope_;
   const bool compares_;
   definitions_plan plan_;
   std::vector<planned_change> after_groups_;
-  // Those of the cluster, and those that are planned so far.
-  std::map<std::pair<std::string, std::string>, amqp::exchange_record> exchanges_;
-  std::map<std::pair<std::string, std::string>, amqp::queue_record> queues_;
-  std::set<std::string> vhosts_{std::string{amqp::default_vhost}}, bindings_, queue_topics_;
+  amqp_planner amqp_{wanted_, state_, scope_, plan_.changes};
+  std::set<std::string> queue_topics_;
   std::set<std::string> planned_topics_; ///< their groups need no change of their own
   std::map<std::string, std::vector<group_definition>> groups_by_topic_;
 };

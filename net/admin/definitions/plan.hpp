@@ -18,7 +18,8 @@ struct topic_with_groups {
 
 struct planned_change {
   std::string action; ///< `create` or `update`
-  std::string kind;   ///< `topic`, `group`, `user`, `exchange`, `queue` or `binding`
+  std::string
+      kind; ///< `topic`, `group`, `user`, `vhost`, `policy`, `exchange`, `queue` or `binding`
   std::string name;
   std::vector<std::string> details{}; ///< `keep: 1h -> 2h`
   bool can_drop_messages = false;

@@ -232,7 +232,10 @@ json definitions_schema() {
       schema["properties"][list] = std::move(entry);
       continue;
     }
-    entry["items"]["properties"]["arguments"] = with_field("type", "object");
+    auto& fields = entry["items"]["properties"];
+    for (const auto* const table : {"arguments", "definition"})
+      if (fields.contains(table))
+        fields[table] = with_field("type", "object");
     schema["properties"].emplace(list.substr(0, dot), json(object));
     schema["properties"][list.substr(0, dot)]["properties"][list.substr(dot + 1)] =
         std::move(entry);

@@ -15,6 +15,7 @@ function covers(grant: string, need: Need, { topic = "", group = "" }: Place): b
   const looks = verb === "look" || verb === "manage";
   if (verb === "administer") return true;
   if (need === "oversee") return looks && topics === "*";
+  if (looks && topics === "*" && topic.startsWith("waybill.vhost.")) return need === "look";
   if (!matches(topics, topic) || (topic.startsWith("waybill.") && !topics.startsWith("waybill."))) return false;
   if (need === "consume") return verb === "consume" && matches(groups, group);
   return need === "look" ? looks : verb === (need === "read" ? "consume" : need);

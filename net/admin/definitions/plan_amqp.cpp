@@ -1,0 +1,227 @@
+// Declarations are compared by the rules of AMQP's own methods.
+#include "net/admin/definitions/plan_amqp.hpp"
+
+#include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/topology.hpp"
+
+#include <algorithm>
+
+namespace waybill::admin {
+
+namespace {
+
+amqp::exchange_record record_of(const model::exchange_definition& from) {
+  amqp::exchange_record record{
+      from.name, {}, from.type, from.durable, from.auto_delete, from.internal, from.arguments};
+  record.vhost = from.vhost;
+  return record;
+}
+
+amqp::queue_record record_of(const model::queue_definition& from) {
+  return {.name = from.name,
+          .durable = from.durable,
+          .auto_delete = from.auto_delete,
+          .owner = from.exclusive ? std::optional{amqp::queue_owner{}} : std::nullopt,
+          .arguments = from.arguments,
+          .vhost = from.vhost};
+}
+
+amqp::verdict reserved_name() {
+  return amqp::refusal{amqp::reply::access_refused, "the name is reserved: choose another"};
+}
+
+amqp::policy_record policy_record_of(const model::amqp_policy_definition& from) {
+  const auto& names = amqp::policy_target_names;
+  return {.name = from.name,
+          .vhost = from.vhost,
+          .pattern = from.pattern,
+          .target = static_cast<amqp::policy_target>(std::ranges::find(names, from.apply_to) -
+                                                     names.begin()),
+          .priority = from.priority,
+          .definition = from.definition};
+}
+
+/// Whether the policy removes messages, and matches a queue that exists.
+bool can_drop_messages(const model::amqp_policy_definition& policy,
+                       const model::amqp_definitions& now) {
+  const auto has = [&policy](const char* key) {
+    return amqp::find_field(policy.definition, key).has_value();
+  };
+  if (!has("max-length") && !has("max-length-bytes") && !has("message-ttl") && !has("expires") &&
+      !has("max-age"))
+    return false;
+  const amqp::policy_matcher matcher{
+      std::make_shared<const amqp::policy_record>(policy_record_of(policy))};
+  return std::ranges::any_of(now.queues, [&](const model::queue_definition& each) {
+    auto queue = record_of(each);
+    return each.vhost == policy.vhost && !amqp::read_terms(queue) && matcher.applies_to(queue);
+  });
+}
+
+amqp::verdict objection_to(const model::amqp_policy_definition& wanted) {
+  return amqp::check_policy(policy_record_of(wanted));
+}
+
+/// None: the cluster has the policy as it is.
+std::optional<planned_change> policy_change_for(const model::amqp_policy_definition& wanted,
+                                                const model::amqp_definitions& now) {
+  const auto there = std::ranges::find_if(now.policies, [&wanted](const auto& each) {
+    return each.vhost == wanted.vhost && each.name == wanted.name;
+  });
+  const bool is_new = there == now.policies.end();
+  if (!is_new && there->pattern == wanted.pattern && there->apply_to == wanted.apply_to &&
+      there->priority == wanted.priority &&
+      amqp::canonical_table(there->definition) == amqp::canonical_table(wanted.definition))
+    return std::nullopt;
+  return planned_change{is_new ? "create" : "update",
+                        "policy",
+                        name_in(wanted.vhost, wanted.name),
+                        {"pattern " + wanted.pattern, amqp::shown_arguments(wanted.definition)},
+                        can_drop_messages(wanted, now),
+                        model::amqp_definitions{.policies = {wanted}}};
+}
+
+} // namespace
+
+std::optional<std::string> why_not_free(const std::string& topic, const cluster_state& state,
+                                        plan_scope scope) {
+  if (state.unserved.contains(topic))
+    return "nodes have replicas of " + topic +
+           " that the cluster has forgotten: run `waybill cluster adopt` first";
+  if (scope == plan_scope::missing && !state.silent.empty())
+    return "node " + state.silent.front() + " has not said yet whether it has " + topic;
+  return std::nullopt;
+}
+
+amqp_planner::amqp_planner(const definitions& wanted, const cluster_state& state, plan_scope scope,
+                           std::vector<planned_change>& changes)
+    : wanted_{wanted}, state_{state}, scope_{scope}, changes_{changes} {
+  for (const auto& each : state.amqp.exchanges)
+    static_cast<void>(amqp::read_terms(exchanges_[{each.vhost, each.name}] = record_of(each)));
+  for (const auto& each : state.amqp.queues)
+    static_cast<void>(amqp::read_terms(queues_[{each.vhost, each.name}] = record_of(each)));
+  for (const auto& each : state.amqp.vhosts)
+    vhosts_.insert(each.name);
+  for (const auto& each : state.amqp.bindings)
+    bindings_.insert(identity_of(each));
+}
+
+const topic_info* amqp_planner::find_topic(const std::string& name) const {
+  const auto found = state_.topics.find(name);
+  return found == state_.topics.end() ? nullptr : &found->second;
+}
+
+amqp::verdict amqp_planner::check_vhost(const std::string& name) const {
+  if (vhosts_.contains(name))
+    return std::nullopt;
+  return amqp::refusal{amqp::reply::not_found,
+                       "there is no virtual host " + name + ": add it to `amqp.vhosts`"};
+}
+
+void amqp_planner::plan_vhost(const model::vhost_definition& wanted) {
+  if (!vhosts_.insert(wanted.name).second)
+    return;
+  for (const amqp::topology empty; const auto& [key, predeclared] : empty.exchanges())
+    (exchanges_[{wanted.name, predeclared->name}] = *predeclared).vhost = wanted.name;
+  changes_.push_back(
+      {"create", "vhost", wanted.name, {}, false, model::amqp_definitions{.vhosts = {wanted}}});
+}
+
+amqp::verdict amqp_planner::plan_policy(const model::amqp_policy_definition& wanted) {
+  auto why = check_vhost(wanted.vhost);
+  if (!why)
+    why = objection_to(wanted);
+  if (auto change = why ? std::nullopt : policy_change_for(wanted, state_.amqp);
+      change && (compares_ || change->is_new()))
+    changes_.push_back(*std::move(change));
+  return why;
+}
+
+amqp::verdict amqp_planner::plan_exchange(const model::exchange_definition& wanted) {
+  if (auto why = check_vhost(wanted.vhost))
+    return why;
+  auto record = record_of(wanted);
+  if (auto why = amqp::read_terms(record))
+    return why;
+  if (const auto [now, is_new] = exchanges_.try_emplace({wanted.vhost, wanted.name}, record);
+      !is_new)
+    return compares_ ? amqp::difference(now->second, record) : std::nullopt;
+  if (amqp::is_reserved(wanted.name))
+    return reserved_name();
+  changes_.push_back({"create",
+                      "exchange",
+                      name_in(wanted.vhost, wanted.name),
+                      {wanted.type},
+                      false,
+                      model::amqp_definitions{.exchanges = {wanted}}});
+  return std::nullopt;
+}
+
+amqp::verdict amqp_planner::plan_queue(const model::queue_definition& wanted) {
+  if (auto why = check_vhost(wanted.vhost))
+    return why;
+  auto record = record_of(wanted);
+  if (auto why = amqp::read_terms(record))
+    return why;
+  if (const auto [now, is_new] = queues_.try_emplace({wanted.vhost, wanted.name}, record); !is_new)
+    return compares_ ? amqp::difference(now->second, record) : std::nullopt;
+  if (wanted.name.starts_with("amq."))
+    return reserved_name();
+  const auto* topic = find_topic(amqp::topic_of(wanted.vhost, wanted.name));
+  auto why = topic ? std::nullopt
+                   : why_not_free(amqp::topic_of(wanted.vhost, wanted.name), state_, scope_);
+  if (topic && (topic->partitions.size() != 1 || topic->backlog.size() != 1 ||
+                topic->backlog.front().group != amqp::queue_group))
+    why = "the topic " + topic->name + " exists and is not a queue: choose another name";
+  if (const auto parts = amqp::split_group(wanted.name);
+      parts && find_topic(amqp::plain_topic_of(wanted.vhost, parts->topic)) &&
+      !queues_.contains({wanted.vhost, parts->topic}))
+    why = "this name means a group of topic " + parts->topic + ": move it to `groups`";
+  if (why)
+    return amqp::refusal{amqp::reply::precondition_failed, *why};
+  // Such a queue takes over the topic's messages, which its arguments may then expire.
+  const bool can_expire = topic && (record.terms.message_ttl || record.terms.expires);
+  changes_.push_back({"create",
+                      "queue",
+                      name_in(wanted.vhost, wanted.name),
+                      {},
+                      can_expire,
+                      model::amqp_definitions{.queues = {wanted}}});
+  return std::nullopt;
+}
+
+amqp::verdict amqp_planner::plan_binding(const model::binding_definition& wanted) {
+  const auto missing = [](const std::string& kind, const std::string& name) {
+    return amqp::refusal{amqp::reply::not_found,
+                         "there is no " + kind + " " + name + ": add it to `amqp." + kind + "s`"};
+  };
+  if (wanted.source == amqp::topics_exchange)
+    return amqp::refusal{amqp::reply::access_refused, "that exchange cannot be a source"};
+  if (wanted.to_exchange && wanted.destination == amqp::topics_exchange) {
+    const auto topic = amqp::plain_topic_of(
+        wanted.vhost, amqp::find_text(wanted.arguments, amqp::topic_argument).value_or(""));
+    if (!find_topic(topic) &&
+        std::ranges::count(wanted_.topics, topic, &topic_definition::name) == 0)
+      return amqp::refusal{
+          amqp::reply::not_found,
+          "the argument x-waybill-topic must name a topic of the cluster or of `topics`"};
+  }
+  const auto source = exchanges_.find({wanted.vhost, wanted.source});
+  if (source == exchanges_.end())
+    return missing("exchange", wanted.source);
+  if (wanted.to_exchange ? !exchanges_.contains({wanted.vhost, wanted.destination})
+                         : !queues_.contains({wanted.vhost, wanted.destination}))
+    return missing(wanted.to_exchange ? "exchange" : "queue", wanted.destination);
+  auto why = amqp::check_binding(source->second, wanted.arguments, wanted.routing_key);
+  if (!why && !bindings_.contains(identity_of(wanted)))
+    changes_.push_back({"create",
+                        "binding",
+                        name_of(wanted),
+                        {},
+                        false,
+                        model::amqp_definitions{.bindings = {wanted}}});
+  return why;
+}
+
+} // namespace waybill::admin

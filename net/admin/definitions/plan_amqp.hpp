@@ -1,0 +1,42 @@
+// The part of a plan that is about AMQP's definitions. Pure.
+#pragma once
+
+#include "actors/rules/amqp/records.hpp"
+#include "actors/rules/amqp/refusal.hpp"
+#include "net/admin/definitions/plan.hpp"
+
+namespace waybill::admin {
+
+/// A new topic of that name would stand in the way of the one that has the messages.
+[[nodiscard]] std::optional<std::string> why_not_free(const std::string& topic,
+                                                      const cluster_state& state, plan_scope scope);
+
+/// Each call adds the change that it needs, and later calls count on it. A verdict is a conflict.
+class amqp_planner {
+public:
+  /// All arguments outlive this.
+  amqp_planner(const definitions& wanted, const cluster_state& state, plan_scope scope,
+               std::vector<planned_change>& changes);
+
+  void plan_vhost(const model::vhost_definition& wanted);
+  [[nodiscard]] amqp::verdict plan_policy(const model::amqp_policy_definition& wanted);
+  [[nodiscard]] amqp::verdict plan_exchange(const model::exchange_definition& wanted);
+  [[nodiscard]] amqp::verdict plan_queue(const model::queue_definition& wanted);
+  [[nodiscard]] amqp::verdict plan_binding(const model::binding_definition& wanted);
+
+private:
+  [[nodiscard]] amqp::verdict check_vhost(const std::string& name) const;
+  [[nodiscard]] const topic_info* find_topic(const std::string& name) const;
+
+  const definitions& wanted_;
+  const cluster_state& state_;
+  const plan_scope scope_;
+  const bool compares_ = scope_ == plan_scope::everything;
+  std::vector<planned_change>& changes_;
+  // Those of the cluster, and those that are planned so far; by virtual host and name.
+  std::map<std::pair<std::string, std::string>, amqp::exchange_record> exchanges_;
+  std::map<std::pair<std::string, std::string>, amqp::queue_record> queues_;
+  std::set<std::string> vhosts_{std::string{amqp::default_vhost}}, bindings_;
+};
+
+} // namespace waybill::admin
