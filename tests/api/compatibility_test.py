@@ -148,6 +148,12 @@ def views(r: Recorder) -> None:
         partition describe orders 9
         node list
         cluster status
+        amqp vhost create shop
+        amqp vhost list
+        amqp policy set short ^jobs {{\\"max-length\\":5}} --vhost shop
+        amqp policy list
+        amqp policy delete short --vhost shop
+        amqp vhost delete shop
         amqp exchanges
         amqp queues
         audit

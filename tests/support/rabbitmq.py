@@ -20,12 +20,16 @@ def is_listening(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def a_rabbitmq(work: Path, *plugins: str) -> Iterator[str]:
-    """@returns its AMQP address, as HOST:PORT"""
+def a_rabbitmq(work: Path, *plugins: str, definitions: str = "") -> Iterator[str]:
+    """`definitions`: JSON, which replaces the default user and host. @returns its AMQP address, as HOST:PORT"""
     port, epmd_port = free_port(), free_port()
     work.mkdir(parents=True, exist_ok=True)
     (work / "plugins").write_text(f"[{','.join(plugins)}].\n")
-    (work / "rabbitmq.conf").write_text(f"listeners.tcp.1 = 127.0.0.1:{port}\n")
+    settings = f"listeners.tcp.1 = 127.0.0.1:{port}\n"
+    if definitions:
+        (work / "definitions.json").write_text(definitions)
+        settings += f"load_definitions = {work / 'definitions.json'}\n"
+    (work / "rabbitmq.conf").write_text(settings)
     environment = {
         "PATH": os.environ["PATH"], "HOME": str(work), "LANG": "C.UTF-8", "RABBITMQ_NODENAME": "compared@localhost",
         "ERL_EPMD_PORT": str(epmd_port), "ERL_EPMD_ADDRESS": "127.0.0.1", "RABBITMQ_DIST_PORT": str(free_port()),

@@ -74,7 +74,8 @@ def what_is_declared_is_listed(cli, client):
     client.bind(b"orders", b"events")
     exchanges = {each["name"]: each for each in cli.objects("amqp", "exchanges")}
     must("the exchange is there",
-         exchanges["events"] == {"name": "events", "type": "topic", "bindings": 1, "unroutable": 0}, exchanges)
+         exchanges["events"] == {"name": "events", "type": "topic", "bindings": 1, "unroutable": 0, "vhost": "/"},
+         exchanges)
     mine, orders = cli.objects("amqp", "queues")
     must("queues come by name", (mine["name"], orders["name"]) == ("mine", "orders"), (mine, orders))
     must("with their flags", mine["exclusive"] and mine["auto_delete"] and not orders["exclusive"], (mine, orders))

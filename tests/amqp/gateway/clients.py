@@ -13,9 +13,9 @@ PATIENCE = 60  # seconds
 Channel = Any
 
 
-def connect(address: str, user: str = "guest", secret: str = "guest", **more: Any) -> Any:
+def connect(address: str, user: str = "guest", secret: str = "guest", vhost: str = "/", **more: Any) -> Any:
     host, port = address.rsplit(":", 1)
-    return pika.BlockingConnection(pika.ConnectionParameters(host, int(port), "/", pika.PlainCredentials(user, secret), **more))
+    return pika.BlockingConnection(pika.ConnectionParameters(host, int(port), vhost, pika.PlainCredentials(user, secret), **more))
 
 
 def confirming(connection: Any) -> Channel:

@@ -83,6 +83,21 @@ def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: LocalCluster,
     cluster.act("resume", ZOOKEEPER)
 
 
+def a_host_and_its_policy_hold_on_every_node(cluster: LocalCluster, addresses: list[str]) -> None:
+    must("the host is created", cluster.try_call("amqp", "vhost", "create", "shop")[0] == 0)
+    channels = [confirming(connect(each, vhost="shop")) for each in addresses]
+    for number, channel in enumerate(channels):
+        channel.queue_declare(f"short-{number}")
+    status, said = cluster.try_call("amqp", "policy", "set", "one", "^short", '{"max-length": 1}', "--vhost", "shop")
+    must("the policy is set", status == 0, said)
+    for number, channel in enumerate(channels):
+        for body in "12":
+            channels[number - 1].basic_publish("", f"short-{number}", body)
+        must("each leader has applied it", bodies_of(channel, f"short-{number}") == ["2"])
+    for each in channels:
+        each.connection.close()
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
@@ -92,6 +107,7 @@ def main() -> None:
         a_reply_finds_its_way_over_another_node(channels[0], channels[1])
         for each in channels:
             each.connection.close()
+        a_host_and_its_policy_hold_on_every_node(cluster, list(addresses.values()))
         say("every node routes by what any node has declared")
         a_killed_leader_costs_other_clients_only_time(cluster, addresses)
         say("a killed leader loses and doubles nothing")
