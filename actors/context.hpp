@@ -41,6 +41,9 @@ struct node_label {
   std::string data_dir;
 };
 
+class peer_board;
+[[nodiscard]] std::shared_ptr<peer_board> make_peer_board();
+
 struct node_context {
   node_context(limits l, std::string name, process_id p, std::shared_ptr<store> s)
       : bounds{l}, node{std::move(name)}, process{p}, data{std::move(s)},
@@ -66,6 +69,7 @@ struct node_context {
   plain_batches plain{8u << 20}; ///< the batches that delivery pumps have taken apart
   extension_board extensions;    ///< filled before the actors start
   partition_bell bell;
+  const std::shared_ptr<peer_board> peers = make_peer_board();
   /// The figures that the parts of the node report. May be replaced only before the actors start.
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
   /// Bytes of entries that wait for the disk: counted by the leader that hands them to the storage

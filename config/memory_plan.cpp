@@ -111,6 +111,7 @@ limits fit_to_memory(limits configured, std::optional<std::uint64_t> available) 
         memory_share{"storage.write-buffer-bytes", 64}, memory_share{"http.series-bytes", 16},
         memory_share{"storage.pending-bytes-max", 4, batch},
         memory_share{"net.connection-bytes-max", 16, batch},
+        memory_share{"amqp.exclusive-bytes-max", 8, batch},
         memory_share{"links.waiting-bytes-max", 4, between_nodes},
         memory_share{"links.gathered-bytes-max", 16, between_nodes}}) {
     const auto& key = *find_limit(share.key);

@@ -353,6 +353,11 @@ void add_amqp(std::vector<option>& to) {
       "Whether expired messages are kept as dead letters in a queue without a dead-letter "
       "exchange.",
       [](auto& in) -> auto& { return in.amqp.keep_expired; }));
+  to.push_back(toggle(
+      "amqp.exclusive-in-memory",
+      "Whether direct reply-to and exclusive queues without dead letters use only this node's "
+      "memory.",
+      [](auto& in) -> auto& { return in.amqp.exclusive_in_memory; }));
 }
 
 std::vector<option> make_options() {

@@ -95,6 +95,7 @@ struct node_settings {
     bool nack_counts = true;
     bool keep_expired = false;
     std::string advertise{}, tls_advertise{};
+    bool exclusive_in_memory = true;
   } amqp{};
 };
 

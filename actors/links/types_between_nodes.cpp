@@ -43,6 +43,7 @@ std::shared_ptr<const incoming_types> types_between_nodes(caf::actor_system& sys
   collector all{system};
   all.add(static_cast<link_supervisor_actor*>(nullptr));
   all.add(static_cast<peer_actor*>(nullptr));
+  all.add(static_cast<peer_relay_actor*>(nullptr));
   all.add(static_cast<partition_leader_actor*>(nullptr));
   all.add(static_cast<replica_follower_actor*>(nullptr));
   all.add(static_cast<publisher_actor*>(nullptr));

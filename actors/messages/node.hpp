@@ -18,6 +18,13 @@ struct node_greeting {
   peer_actor partitions;
 };
 
+/// PEER RELAY: carries the bytes of `peer_board`. The sender is another node's relay.
+using peer_relay_actor = caf::typed_actor<
+    // Its node and process, after a new link. The first is answered with the second.
+    caf::reacts_to<atom::join, std::string, std::uint64_t>,
+    caf::reacts_to<atom::announce, std::string, std::uint64_t>,
+    caf::reacts_to<atom::deliver, std::string>>;
+
 /// LINK SUPERVISOR: a node's door to the others, and its links to them; known by
 /// `node.actor-listen`.
 using link_supervisor_actor = record_follower_actor::extend<
@@ -25,6 +32,8 @@ using link_supervisor_actor = record_follower_actor::extend<
     caf::replies_to<atom::hello, node_greeting>::with<node_greeting>,
     // Likewise, now and then: a sign of life. Answers its clock.
     caf::replies_to<atom::ping>::with<std::int64_t>,
+    // From another node's relay, for this node's. Only over links of the newest version.
+    caf::reacts_to<atom::join, std::string, std::uint64_t>,
     // From a link: what has become of its node.
     caf::reacts_to<atom::peer, peer_news>,
     // To itself.

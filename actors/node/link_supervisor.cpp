@@ -3,6 +3,8 @@
 
 #include "actors/links/link_hub.hpp"
 #include "actors/node/node_link.hpp"
+#include "actors/node/peer_relay.hpp"
+#include "actors/peer_board.hpp"
 
 #include <algorithm>
 #include <map>
@@ -33,6 +35,7 @@ struct link_supervisor_state {
   link_supervisor_actor::stateful_pointer<link_supervisor_state> self;
   link_supervisor_args args;
   std::shared_ptr<link_hub> hub;
+  peer_relay_actor relay;
   std::map<std::string, other> others;
   std::map<caf::actor_addr, std::string> guests; ///< links of nodes that have connected to this one
   caf::actor_addr coordinator, partitions;       ///< as they were when last looked at
@@ -40,6 +43,8 @@ struct link_supervisor_state {
   ~link_supervisor_state() {
     for (const auto& [peer, each] : others)
       caf::anon_send_exit(each.link, caf::exit_reason::user_shutdown);
+    if (relay)
+      caf::anon_send_exit(relay, caf::exit_reason::user_shutdown);
     if (hub)
       hub->stop(); // links hold the hub for a while
   }
@@ -53,6 +58,7 @@ struct link_supervisor_state {
       return self->quit(to_error(
           {ec::bad_argument, "cannot listen on node.actor-listen = " + listen +
                                  ": the port is in use, or the address is not this machine's"}));
+    relay = spawn_peer_relay(self->system(), args.node);
     tick();
   }
 
@@ -121,6 +127,7 @@ struct link_supervisor_state {
         continue; // new versions are no reason to break a link
       each.record = *record;
       each.news.node = peer;
+      args.node->peers->update(peer, {record->process});
       begin_link(peer, each);
     }
   }
@@ -128,7 +135,8 @@ struct link_supervisor_state {
   void begin_link(const std::string& peer, other& o) {
     if (o.link)
       self->send_exit(o.link, caf::exit_reason::user_shutdown);
-    o.link = spawn_node_link(self->system(), {args.node, self, hub, peer, o.record, args.terms});
+    o.link =
+        spawn_node_link(self->system(), {args.node, self, hub, peer, o.record, args.terms, relay});
     if (o.news.now == peer_news::state::up && o.news.process == o.record.process &&
         !connects_to(args.node->node, peer))
       self->send(o.link, atom::peer_v, o.news); // the node was faster than the coordinator
@@ -173,6 +181,8 @@ struct link_supervisor_state {
 
   void tell(const peer_news& news) {
     others[news.node].news = news;
+    if (news.now == peer_news::state::gone)
+      args.node->peers->update(news.node, {news.process, true});
     if (const auto now =
             find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor))
       self->send(now, atom::peer_v, news);
@@ -193,6 +203,10 @@ link_supervisor(link_supervisor_actor::stateful_pointer<link_supervisor_state> s
       [](atom::session, coordinator_session) {},
       [&state](atom::hello, const node_greeting& from) { return state.hello(from); },
       [&state](atom::ping) { return state.ping(); },
+      [&state](atom::join, const std::string& peer, std::uint64_t process) {
+        if (const auto from = caf::actor_cast<peer_relay_actor>(state.self->current_sender()))
+          caf::send_as(from, state.relay, atom::join_v, peer, process);
+      },
       [&state](atom::peer, const peer_news& news) { state.tell(news); },
       [&state](atom::tick) { state.tick(); },
   };

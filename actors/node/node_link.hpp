@@ -25,6 +25,7 @@ struct node_link_args {
   std::string peer;
   node_record record;
   link_terms terms{};
+  peer_relay_actor relay{}; ///< this node's
 };
 
 /// Of two nodes the one with the lesser name connects. So they have one connection, whichever

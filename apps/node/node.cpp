@@ -256,7 +256,9 @@ struct node::impl {
           {.key = "amqp.tls-listen", .address = to_string(*asked.tls_listen), .is_tls_only = true});
     std::vector<frontend::protocol_entry> all{
         rpc::make_protocol(native),
-        amqp::make_protocol({asked.product, asked.nack_counts, asked.keep_expired}, amqp)};
+        amqp::make_protocol(
+            {asked.product, asked.nack_counts, asked.keep_expired, asked.exclusive_in_memory},
+            amqp)};
     for (const auto& each : options.protocols)
       all.push_back(frontend::custom_protocol(each));
     return all;

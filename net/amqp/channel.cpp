@@ -156,6 +156,13 @@ task<> channel::serve_next() {
 
 task<> channel::drain() {
   consuming_.flush_settlements();
+  const auto acks = scope_.acks.mark();
+  co_await drain_but_acks();
+  co_await scope_.acks.ended_before(acks);
+}
+
+task<> channel::drain_but_acks() {
+  consuming_.flush_settlements();
   co_await scope_.unanswered.ended_before(scope_.unanswered.mark());
   publishing_.flush();
 }
@@ -188,7 +195,11 @@ task<verdict> channel::serve(method what) {
   if (!std::holds_alternative<basic_cancel>(what)) { // the answer tells of the queue's messages
     auto& publishes = scope_.client.publishes;
     const auto of_others = publishes.mark();
-    co_await drain();
+    const auto* const getting = std::get_if<basic_get>(&what);
+    auto draining = getting && consuming_.queue_of_getter(std::string{getting->queue})
+                        ? drain_but_acks()
+                        : drain();
+    co_await draining;
     co_await publishes.ended_before(of_others, others_awaited);
   }
   if (const auto* const asked = std::get_if<queue_declare>(&what))
@@ -210,7 +221,9 @@ task<verdict> channel::serve_consumer(method what) {
     if (!found.why)
       found.why = co_await consuming_.consume(*asked, found.queue);
   } else if (const auto* const getting = std::get_if<basic_get>(&what)) {
-    found = co_await declaring_.find(getting->queue, need::kind::consume);
+    found.queue = consuming_.queue_of_getter(std::string{getting->queue});
+    if (!found.queue)
+      found = co_await declaring_.find(getting->queue, need::kind::consume);
     if (!found.why)
       found.why = co_await consuming_.get(*getting, found.queue);
   } else if (const auto* const cancelling = std::get_if<basic_cancel>(&what)) {

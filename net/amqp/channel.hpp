@@ -61,6 +61,8 @@ private:
   [[nodiscard]] task<verdict> commit();
   /// Waits until all earlier publishes and settlements are committed, and writes their confirms.
   [[nodiscard]] task<> drain();
+  /// Likewise, but not for acks, which make no message ready.
+  [[nodiscard]] task<> drain_but_acks();
   [[nodiscard]] task<> wind_up(leaving how);
   [[nodiscard]] task<> close_for_fault();
 

@@ -13,6 +13,8 @@ public:
   // ---- Methods. The caller has found the queue, and checked the grant.
   [[nodiscard]] task<verdict> consume(basic_consume what, queue_ptr queue);
   [[nodiscard]] task<verdict> get(basic_get what, queue_ptr queue);
+  /// The queue of an earlier `get`, while its session is open. Null: it has to be found.
+  [[nodiscard]] queue_ptr queue_of_getter(const std::string& name) const;
   /// The first step of a cancel: the leaders send the consumer nothing more.
   void end_credit(std::string_view tag);
   /// What the consumer has out stays out until it is settled. @returns its queue; null: no such tag
@@ -49,7 +51,7 @@ private:
   };
   using by_tag = std::map<std::uint64_t, unacked>;
 
-  [[nodiscard]] std::uint32_t credit() const;
+  [[nodiscard]] std::uint32_t credit(const subscription& of) const;
   void add(const subscription_ptr& made);
   /// Null: it is over.
   [[nodiscard]] subscription_ptr find(subscription_id which) const;

@@ -9,6 +9,7 @@ struct gateway_settings {
   std::string product;
   bool nack_counts = true;
   bool keep_expired = false;
+  bool exclusive_in_memory = true;
 };
 
 } // namespace waybill::amqp

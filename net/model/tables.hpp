@@ -46,7 +46,7 @@ inline constexpr const char* transaction_states = "committed undecided rolled-ba
 inline constexpr const char* protocol_names = "native amqp http";
 inline constexpr const char* drop_reasons =
     "unroutable returned expired retention skipped purged dead-letters-purged group-deleted "
-    "queue-deleted topic-deleted group-expired overflow";
+    "queue-deleted topic-deleted group-expired overflow rejected";
 inline constexpr const char* large_id_help = "May exceed 2^53: use id_text";
 
 /// Messages that the topic's logs still have.

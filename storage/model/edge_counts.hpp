@@ -50,13 +50,22 @@ enum class drop_reason : std::uint8_t {
   queue_deleted,       ///< likewise, an AMQP queue
   topic_deleted,       ///< likewise, any other topic
   group_expired,       ///< likewise, a group that had no consumer for its policy's `expires`
-  overflow             ///< it exceeded a length limit, and became a dead letter
+  overflow,            ///< it exceeded a length limit, and became a dead letter
+  rejected             ///< by its consumer, in a queue in memory, which has no dead letters
 };
-inline constexpr std::array<std::string_view, 12> drop_reason_names{
-    "unroutable",          "returned",      "expired",
-    "retention",           "skipped",       "purged",
-    "dead-letters-purged", "group-deleted", "queue-deleted",
-    "topic-deleted",       "group-expired", "overflow"};
+inline constexpr std::array<std::string_view, 13> drop_reason_names{"unroutable",
+                                                                    "returned",
+                                                                    "expired",
+                                                                    "retention",
+                                                                    "skipped",
+                                                                    "purged",
+                                                                    "dead-letters-purged",
+                                                                    "group-deleted",
+                                                                    "queue-deleted",
+                                                                    "topic-deleted",
+                                                                    "group-expired",
+                                                                    "overflow",
+                                                                    "rejected"};
 
 struct edge_counts {
   wall_time since{};                                                 ///< the node's start

@@ -78,6 +78,24 @@ void amqp_bindings() {
   house.finish();
 }
 
+void amqp_exclusive_bytes() {
+  small_house house{{.flags = {amqp_anywhere, flag("amqp.exclusive-bytes-max", 64 * kib)}}};
+  amqp_peer peer{amqp_port_of(house)};
+  constexpr std::uint8_t exclusive = 4;
+  peer.open().say(amqp::id::queue_declare).u16(0).short_text("own").u8(exclusive).long_text({});
+  CHECK(peer.next().what == amqp::id::queue_declare_ok);
+  peer.select_confirms();
+  for (const auto answer : {amqp::id::basic_ack, amqp::id::basic_ack, amqp::id::basic_nack}) {
+    peer.publish("own", std::string(16 * kib, 'x'));
+    CHECK(peer.next().what == answer);
+  }
+  house.expect_near("amqp.exclusive-bytes-max");
+  peer.say(amqp::id::queue_purge).u16(0).short_text("own").u8(0);
+  CHECK(peer.next().what == amqp::id::queue_purge_ok);
+  house.expect_over("amqp.exclusive-bytes-max");
+  house.finish();
+}
+
 void amqp_confirm_timeout() {
   small_house house{{.flags = {amqp_anywhere, "--amqp.confirm-timeout=3s"}}};
   amqp_peer peer{amqp_port_of(house)};
@@ -167,6 +185,7 @@ void add_amqp_drivers(limit_drivers& to) {
   to["amqp.heartbeat"] = amqp_heartbeat;
   to["amqp.exchanges-max"] = amqp_exchanges;
   to["amqp.bindings-max"] = amqp_bindings;
+  to["amqp.exclusive-bytes-max"] = amqp_exclusive_bytes;
   to["amqp.confirm-timeout"] = amqp_confirm_timeout;
   to["amqp.consumer-timeout"] = amqp_consumer_timeout;
   to["amqp.fail-for"] = amqp_fail_for;

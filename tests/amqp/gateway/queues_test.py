@@ -71,7 +71,7 @@ def a_client_that_vanishes_counts_an_attempt(node: AmqpNode, connection: Any) ->
         stranger.basic_get(own)
     other._impl._transport._sock.shutdown(socket.SHUT_RDWR)
     must("it comes again", next_message(connection.channel(), "held", True)[1].headers == {"x-delivery-count": 1})
-    until("the exclusive queue is gone", lambda: own not in node.topics())
+    until("the exclusive queue is gone", lambda: not exists(connection, own))
 
 
 def dead_letters_go_round_a_retry_queue(node: AmqpNode, connection: Any) -> None:
@@ -185,7 +185,7 @@ def everything_outlives_a_kill(node: AmqpNode) -> None:
     channel = confirming(connect(node.address))
     channel.exchange_declare(name, "topic")
     channel.queue_declare(name)
-    own = channel.queue_declare("", exclusive=True).method.queue
+    own = channel.queue_declare("", exclusive=True, arguments={"x-dead-letter-exchange": name}).method.queue  # is stored
     channel.queue_bind(name, name, "a.#")
     for body in "out", "ready":
         channel.basic_publish(name, "a.b", body)

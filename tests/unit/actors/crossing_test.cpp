@@ -268,6 +268,7 @@ constexpr bool crossing_interface = all_cross<Local...>(static_cast<Actor*>(null
 static_assert(crossing_interface<publisher_actor>);
 static_assert(crossing_interface<receiver_actor>);
 static_assert(crossing_interface<peer_actor>);
+static_assert(crossing_interface<peer_relay_actor>);
 static_assert(crossing_interface<replica_follower_actor, atom::basis, atom::tick, atom::stop>);
 static_assert(crossing_interface<partition_leader_actor, atom::carried, atom::basis, atom::peer,
                                  atom::retain, atom::tick, atom::stop>);

@@ -23,7 +23,6 @@ const meanings: Record<Reason, string> = {
   "group-expired": "Their group expired, because it had no consumer.",
   overflow: "They exceeded a length limit, and became dead letters.",
   rejected: "Their consumer rejected them in an exclusive queue.",
-  overflow: "An exclusive queue was at its length limit.",
   "queue-deleted": "Their queue was deleted.",
   "topic-deleted": "Their topic was deleted.",
 };
