@@ -286,7 +286,8 @@ def main() -> None:
         if sys.argv[1:] == ["--rabbitmq"]:
             with a_rabbitmq(pathlib.Path(folder)) as address:
                 return run_alike(address)
-        with LimitsNode(parse_bin(__doc__), pathlib.Path(folder)) as node:
+        node = LimitsNode(parse_bin(__doc__), pathlib.Path(folder))
+        with node:
             run_alike(node.address)
             for scene in (nothing_is_dropped_in_silence, a_transaction_is_refused_whole, a_dead_letter_waits_for_room,
                           if_empty_protects_what_others_need, a_message_that_keeps_failing_slows_down_and_dies,
