@@ -108,6 +108,7 @@ def filters(r: Recorder) -> None:
         browse sales --filter 'amount > 100'""")
     r.ask(f"POST {SALES}/messages?tag=paid", "text")
     r.ask_all(f"""
+        GET {SALES}/groups/mail/filter-trial?filter=amount>100
         PATCH {SALES}/groups/mail {{"tag": ["paid"], "expires": "1d"}}
         PATCH {SALES}/groups/mail {{"filter": "amount >"}}
         POST {SALES}/groups/mail/take?tag=paid&wait=20s

@@ -18,7 +18,10 @@ def a_group_gets_its_tags_and_counts_the_rest(s: Served) -> None:
     t = Topic(s.api, "tags")
     receipts = t.publish({"body": "a"}, {"body": "b", "tag": "free"}, order("c", tag="it's"), tag="paid")
     t.publish({"body": "d"})
+    trial = s.api.get(f"{t.link}/groups/shipping/filter-trial", tag="paid,it's")
+    same("a trial creates no group", s.api.items(f"{t.link}/groups"), [])
     answer = t.set_group("shipping", tag=["paid", "it's"])
+    same("setting the filter tries it too", answer["trial"], trial)
     same("tags become an expression", answer["policy"]["filter"], "TAGS IN ('paid', 'it''s')")
     same("the trial", [answer["trial"][each] for each in ("tried", "matched", "unwanted")], [4, 2, 2])
     same("a message's own tag counts, or else the query's", t.consume("shipping", 2), ["a", "c"])
@@ -83,6 +86,8 @@ def bad_requests_change_nothing(s: Served) -> None:
         ("PATCH", "groups/g", None, wrong, "column 10"),
         ("POST", "groups/g/take", wrong, None, "column 10"),
         ("GET", "messages", wrong, None, "column 10"),
+        ("GET", "groups/g/filter-trial", wrong, None, "column 10"),
+        ("GET", "groups/g/filter-trial", None, None, "nothing to try"),
         ("POST", "groups/g/take", {"filter": ""}, None, "is empty"),
         ("POST", "groups/g/take", {"filter": LARGE, "tag": "paid"}, None, "not both"),
         ("POST", "groups/g/take", {"broadcast": True}, None, "GROUP.INSTANCE"),
@@ -100,7 +105,8 @@ def hidden_headers_cannot_be_probed(s: Served) -> None:
     s.node.stop()
     s.node.command.append("--http.bodies=false")
     s.start_again()
-    s.api.refused(403, "not_allowed", "GET", "/v1/topics/browsed/messages", {"filter": LARGE})
+    for path in ("messages", "groups/g/filter-trial"):
+        s.api.refused(403, "not_allowed", "GET", f"/v1/topics/browsed/{path}", {"filter": LARGE})
     must("there is no trial", "trial" not in s.api.call("PATCH", "/v1/topics/browsed/groups/g", body={"filter": LARGE}))
 
 

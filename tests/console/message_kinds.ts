@@ -27,17 +27,22 @@ export const messageKinds: Tests = {
     await press(page, "Filter");
     await sees(page.getByRole("alert"), "column 8");
     await sees(page.locator("mark"), /^= 'paid'$/);
+    await picture(scene, "wrong-filter");
     await page.getByLabel("SQL filter").fill(filter);
     await press(page, "Filter");
     await sees(main, "3 of 4 messages searched");
     await sees(row(page, "unwanted"), "undecided");
+    await picture(scene, "filtered-messages");
 
     await open(page, `${depot.origin}/topics/sales/groups/shipping`);
     await press(page, "Set filter …");
     await dialog.getByLabel("SQL filter").fill(filter);
+    await press(dialog, "Dry run");
+    await sees(dialog, "the filter matches 3. No group would get 1 of them.");
+    await axeFindsNothing(page);
+    await picture(scene, "filter-dry-run");
     await press(dialog, "Set the filter");
     await sees(card(page, "Settings"), `Filter ${filter} Expires never`);
-    await sees(card(page, "Settings"), "the filter matches 3. No group gets 1 of them.");
     await sees(figure(page, "Filtered"), /^1$/);
     await picture(scene, "group-with-filter");
 
@@ -57,9 +62,13 @@ export const messageKinds: Tests = {
 
     await open(page, `${depot.origin}/messages/sales/0/3`);
     await sees(card(page, "Properties"), `Transaction rolled back shop / ${markup}`);
+    await picture(scene, "rolled-back-message");
+    await press(page, "Publish again …");
+    await sees(dialog, "transaction is rolled back");
     await depot.api("/audits?wait=10s", undefined, "POST");
     await open(page, `${depot.origin}/books`);
     await sees(row(page, "sales/0"), "prepared 2 = undecided 0 + committed 1 + rolled back 1 + expired 0");
     await sees(row(page, "sales/0"), "arrived 4 = acked 2 + filtered 1 + rolled back 1");
+    await picture(scene, "audit-with-transactions");
   },
 };

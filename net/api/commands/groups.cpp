@@ -1,4 +1,4 @@
-// Groups over HTTP: list, describe, why, set, seek, seen, delete.
+// Groups over HTTP: list, describe, why, set, try a filter, seek, seen, delete.
 #include "net/api/commands/parts.hpp"
 
 #include "net/admin/groups.hpp"
@@ -53,6 +53,18 @@ reply set_group(call& c) {
   return admin::changed_group_json(topic, admin::find_group(c.depot(), topic, group), trial);
 }
 
+reply try_group_filter(call& c) {
+  const auto topic = c.name("topic");
+  c.by()->require({need::kind::manage, topic});
+  expect_contents(c);
+  admin::filter_request request;
+  c.read(admin::filter_arguments(request));
+  const auto filter = admin::filter_of(request);
+  if (!filter)
+    throw bad_argument("there is nothing to try: give `filter` or `tag`");
+  return json_of(admin::try_filter(c.depot(), topic, c.name("group"), *filter));
+}
+
 reply seek_group(call& c) {
   admin::seek_wish wish{c.name("topic"), c.name("group"), ""};
   c.read(admin::seek_arguments(wish));
@@ -83,6 +95,7 @@ endpoints group_endpoints() {
           {"describeGroup", lane::asking, describe_group},
           {"explainGroup", lane::asking, explain_group},
           {"setGroup", lane::asking, set_group},
+          {"tryFilter", lane::asking, try_group_filter},
           {"seekGroup", lane::asking, seek_group, effect::looks},
           {"seeDropped", lane::asking, see_dropped},
           {"deleteGroup", lane::asking, delete_group}};

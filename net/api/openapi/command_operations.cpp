@@ -54,6 +54,7 @@ void add_topic_operations(operation_table& table) {
 void add_group_operations(operation_table& table) {
   table.tag = "groups";
   admin::group_request group;
+  admin::filter_request filter;
   admin::seek_wish seek;
   table
       .add("GET /v1/topics/{topic}/groups", "listGroupsOfTopic",
@@ -69,6 +70,11 @@ void add_group_operations(operation_table& table) {
            "Set a group's delivery settings; creates the group if it does not exist")
       .with_body(admin::set_group_arguments(group))
       .returns("SetGroupAnswer");
+  table
+      .add("GET /v1/topics/{topic}/groups/{group}/filter-trial", "tryFilter",
+           "Try a filter for a group on the topic's newest messages, without setting it")
+      .with_query(admin::filter_arguments(filter))
+      .returns("FilterTrial");
   table
       .add("DELETE /v1/topics/{topic}/groups/{group}", "deleteGroup",
            "Delete a group, with its position and its dead letters")

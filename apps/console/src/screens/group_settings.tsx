@@ -1,9 +1,10 @@
 // How a group delivers, where it reads, and its end.
 import { useState } from "preact/hooks";
 import { go, linkTo } from "../data/address";
-import { at, send, type Schema } from "../data/api";
+import { at, read, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
+import { skippedUndecided } from "../parts/figures";
 import { Action, Button, Field, numberIn, useWork, type Entered } from "../parts/forms";
 import { Card, Facts, Trouble, When } from "../parts/layout";
 import { Foreign, State } from "../parts/text";
@@ -11,13 +12,43 @@ import { counted, number, span, sum } from "../text/units";
 
 type Place = Pick<Schema["GroupRow"], "topic" | "group">;
 
-function Trial({ of: { tried, matched, invalid, unwanted } }: { of: Schema["FilterTrial"] }) {
+function Trial({ of: { tried, matched, invalid, unwanted, incomplete } }: { of: Schema["FilterTrial"] }) {
   return (
-    <State tone={invalid + unwanted > 0 ? "warning" : "good"}>
+    <State tone={invalid + unwanted > 0 || incomplete ? "warning" : "good"}>
       Of the newest {counted(tried, "message")}, the filter matches {number(matched)}.
       {invalid > 0 && ` It cannot evaluate ${number(invalid)}; such messages become dead letters.`}
-      {unwanted > 0 && ` No group gets ${number(unwanted)} of them.`}
+      {unwanted > 0 && ` No group would get ${number(unwanted)} of them.`}
+      {incomplete && <Foreign text={` Not all were tried: ${incomplete}`} />}
     </State>
+  );
+}
+
+function FilterField({ topic, group, current }: Place & { current: string }) {
+  const [filter, setFilter] = useState(current);
+  const [trial, setTrial] = useState<Schema["FilterTrial"]>();
+  const work = useWork();
+  const dryRun = async () =>
+    setTrial(await read(at("/v1/topics/{topic}/groups/{group}/filter-trial", { topic, group, filter })));
+  return (
+    <>
+      <label class="field">
+        <span>SQL filter</span>
+        <textarea
+          name="filter"
+          rows={3}
+          spellcheck={false}
+          value={filter}
+          onInput={(event) => (setFilter(event.currentTarget.value), setTrial(undefined))}
+        />
+      </label>
+      <div class="row">
+        <Button whyNot={filter ? undefined : "There is no filter to try."} onClick={() => work.start(dryRun)}>
+          Dry run
+        </Button>
+        <span role="status">{trial && <Trial of={trial} />}</span>
+      </div>
+      <Trouble problem={work.problem} />
+    </>
   );
 }
 
@@ -34,13 +65,10 @@ function ChangeFilter(props: Place & { filter: string; changed: (trial?: Schema[
       run={change}
     >
       <p>
-        The group skips messages that do not match, and the topic may then delete them. Try the expression under
-        Messages first. An empty field removes the filter.
+        The group skips messages that do not match, and the topic may then delete them. An empty field removes the
+        filter.
       </p>
-      <label class="field">
-        <span>SQL filter</span>
-        <textarea name="filter" rows={3} spellcheck={false} defaultValue={props.filter} />
-      </label>
+      <FilterField topic={topic} group={group} current={props.filter} />
     </Action>
   );
 }
@@ -112,12 +140,12 @@ function Policy({ topic, group }: Place) {
   );
 }
 
-function soughtWords({ partitions, dry_run }: Schema["GroupSought"]): string {
+function soughtWords({ partitions, dry_run, undecided }: Schema["GroupSought"]): string {
   const [skipped, reopened] = [
     sum(partitions.map((each) => each.skipped)),
     sum(partitions.map((each) => each.reopened)),
   ];
-  return `${dry_run ? "Dry run" : "Done"}: ${counted(skipped, "message")} skipped, ${number(reopened)} to be redelivered.`;
+  return `${dry_run ? "Dry run" : "Done"}: ${counted(skipped, "message")} skipped, ${number(reopened)} to be redelivered.${skippedUndecided(undecided)}`;
 }
 
 function Seek({ topic, group }: Place) {

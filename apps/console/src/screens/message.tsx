@@ -6,7 +6,7 @@ import { whyNot } from "../data/rights";
 import { Bytes, bytesIn } from "../parts/bytes";
 import { Said, toTopic, transactionWords } from "../parts/figures";
 import { Action, Button, useWork } from "../parts/forms";
-import { Card, Choice, Empty, Facts, Screen, Trouble, When } from "../parts/layout";
+import { Card, Choice, Empty, Facts, Notice, Screen, Trouble, When } from "../parts/layout";
 import { Life, Proof, useTrace } from "../parts/life";
 import { Save } from "../parts/table";
 import { Command, Copy, Foreign, MessageLink, Size, Time } from "../parts/text";
@@ -88,6 +88,12 @@ function Body({ place, message }: { place: Names; message: Content }) {
         run={again}
       >
         <p>A new message with the same key, headers and body is published to {topic}. Every group gets it.</p>
+        {message.transaction && (
+          <Notice>
+            This message’s transaction is {transactionWords[message.transaction]}, but the new message is delivered in
+            any case.
+          </Notice>
+        )}
       </Action>
     </>
   );

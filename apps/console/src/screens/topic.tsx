@@ -16,6 +16,7 @@ import {
   NotKnown,
   Rate,
   Said,
+  skippedUndecided,
   undecidedFigure,
 } from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
@@ -111,10 +112,10 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
 }
 
 function Final({ topic }: { topic: string }) {
-  const [purged, setPurged] = useState<number>();
+  const [purged, setPurged] = useState<Schema["TopicPurged"]>();
   const asked = { confirm: topic, whyNot: whyNot("manage", { topic }) };
   const purge = async ({ confirm }: Entered) =>
-    setPurged((await send("post", "/v1/topics/{topic}/purge", { topic, confirm }, {})).purged);
+    setPurged(await send("post", "/v1/topics/{topic}/purge", { topic, confirm }, {}));
   const remove = ({ confirm }: Entered) =>
     send("delete", "/v1/topics/{topic}", { topic, confirm }).then(() => go(linkTo("topics")));
   return (
@@ -125,7 +126,9 @@ function Final({ topic }: { topic: string }) {
             {purged === undefined ? (
               "Delete the messages, and keep the topic and its groups."
             ) : (
-              <State tone="good">{counted(purged, "message")} purged.</State>
+              <State tone="good">
+                {counted(purged.purged, "message")} purged.{skippedUndecided(purged.undecided)}
+              </State>
             )}
           </span>
           <Action
@@ -136,7 +139,7 @@ function Final({ topic }: { topic: string }) {
             run={purge}
             {...asked}
           >
-            <p>No group will get the messages that are ready now. The topic still accepts new ones.</p>
+            <p>No group will get the messages that are ready or undecided now. The topic still accepts new ones.</p>
           </Action>
         </li>
         <li>
