@@ -92,8 +92,10 @@ void partition_gauges::tell_expired(const group_record& record,
               has_dropped ? alarm_level::warning : alarm_level::notice,
               "group " + record.group + " of " + leader_.subject() + " had no consumer for " +
                   to_string(limit_value{record.policy.expires}) + ", and was removed with " +
-                  std::to_string(changes.unread) + " unsettled messages and " +
-                  std::to_string(changes.letters.size()) + " dead letters"});
+                  std::to_string(changes.unread) +
+                  (changes.unread == 1 ? " unsettled message and " : " unsettled messages and ") +
+                  std::to_string(changes.letters.size()) +
+                  (changes.letters.size() == 1 ? " dead letter" : " dead letters")});
 }
 
 /// The consumer has fallen silent, which is worth telling if it lasts.

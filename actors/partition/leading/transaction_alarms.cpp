@@ -124,7 +124,7 @@ void transaction_alarms::look_at_retention() {
   std::uint64_t endangered = 0;
   for (const auto& each : table().undecided_offsets().inside({message_offset{}, endangered_below_}))
     endangered += each.end.value - each.first.value;
-  const auto of_partition = " undecided messages of " + expired_.subject();
+  const auto of_partition = " of the undecided messages of " + expired_.subject();
   if (expirations_.count > 0) {
     const auto why =
         "the topic's retention has rolled back " + std::to_string(expirations_.count) +
