@@ -26,6 +26,8 @@ tests:
         values: 0+60x240
       - series: waybill_dead_letters_total{instance="depot-1", topic="orders", group="billing", why="nack"}
         values: 5x240
+      - series: waybill_transactions_oldest_timestamp_seconds{instance="depot-1", topic="orders"}
+        values: 0+60x240
       - series: waybill_partitions_at_minimum{instance="depot-1"}
         values: 0x240
       - series: waybill_disk_free_bytes{instance="depot-1"}
@@ -46,6 +48,7 @@ tests:
       - {<<: *none, alertname: WaybillConfirmsSlow}
       - {<<: *none, alertname: WaybillGroupLate}
       - {<<: *none, alertname: WaybillDeadLetters}
+      - {<<: *none, alertname: WaybillTransactionUndecided}
       - {<<: *none, alertname: WaybillAtMinimum}
       - {<<: *none, alertname: WaybillDiskFullSoon}
       - {<<: *none, alertname: WaybillLimitNear}
@@ -119,6 +122,10 @@ tests:
         values: 0+60x240
       - series: waybill_dead_letters_total{instance="depot-1", topic="orders", group="billing", why="nack"}
         values: 0+1x240
+      - series: waybill_transactions_oldest_timestamp_seconds{instance="depot-1", topic="orders"}
+        values: 0x240
+      - series: waybill_transactions_oldest_timestamp_seconds{instance="depot-2", topic="orders"}
+        values: 0+60x240
       - series: waybill_partitions_at_minimum{instance="depot-1"}
         values: 3x240
       - series: waybill_disk_free_bytes{instance="depot-1"}
@@ -149,6 +156,13 @@ tests:
           - exp_labels: {severity: warning, topic: orders, group: billing}
             exp_annotations:
               summary: "Messages of orders are becoming dead letters. Run: waybill dlq list orders --group billing"
+      - {eval_time: 10m, alertname: WaybillTransactionUndecided}
+      - eval_time: 15m
+        alertname: WaybillTransactionUndecided
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: orders}
+            exp_annotations:
+              summary: "A prepared message of orders has been undecided for 15m 0s. Run: waybill transaction list orders"
       - eval_time: 15m
         alertname: WaybillAtMinimum
         exp_alerts:

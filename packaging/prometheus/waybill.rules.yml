@@ -65,6 +65,13 @@ groups:
           severity: warning
         annotations:
           summary: "Messages of {{ $labels.topic }} are becoming dead letters. Run: waybill dlq list {{ $labels.topic }} --group {{ $labels.group }}"
+      - alert: WaybillTransactionUndecided
+        expr: time() - min by (topic) (waybill_transactions_oldest_timestamp_seconds) > 300
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A prepared message of {{ $labels.topic }} has been undecided for {{ $value | humanizeDuration }}. Run: waybill transaction list {{ $labels.topic }}"
       - alert: WaybillAtMinimum
         expr: sum by (instance) (waybill_partitions_at_minimum) > 0
         for: 10m
