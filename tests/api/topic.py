@@ -46,4 +46,4 @@ class Topic:
         return dict(next(iter(self.api.items("/v1/groups", topic=self.name, group=group)), {}))
 
     def steps(self, receipt: str) -> list[str]:
-        return [each["step"] for each in self.api.get(f"/v1/messages/{receipt.partition('@')[0]}")["steps"]]
+        return [each["what"] for each in self.api.get(f"/v1/messages/{receipt.partition('@')[0]}")["steps"]]
