@@ -38,10 +38,17 @@ waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
 waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment
   COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
           --kills 50 --seed ${seed})
+waybill_long_run(orders_mariadb HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
+          --kills 50 --database mariadb --seed ${seed})
+waybill_long_run(python_client HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/long/python_client_test.py --bin ${apps})
 waybill_long_run(relay HOURS 1 PROGRAMS relay_test ENVIRONMENT WAYBILL_RELAY_HISTORIES=20000
   COMMAND relay_test --rng-seed ${seed})
 waybill_long_run(upgrade HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/finalize_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
+waybill_long_run(upgrade_audit HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/messaging_audit_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(upgrade_compose HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/containers/compose_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(images HOURS 1 PROGRAMS installable
