@@ -90,6 +90,25 @@ def without_inbox(trial: Trial) -> None:
     must("the verdict is the last line", printed.splitlines()[-1].startswith("FAILED. Wrong orders: "))
 
 
+def mariadb(trial: Trial) -> None:
+    result = json.loads(trial.finish(trial.start("--orders", "1000", "--database", "mariadb", "--kills", "5", "--hangs", "2",
+                                                 "--json"), 0))
+    totals = result["books"]["transactions"]
+    must("each accepted order has one row and one delivery", result["rows"] == result["deliveries"] == totals["committed"] == 980)
+    must("more than the refused orders were rolled back", totals["rolled_back"] > result["refused"] == 20)
+    must("check-back committed, rolled back, and stopped a late shop", all(result["check_back"].values()), result["check_back"])
+    killed = sorted(each["kind"].rstrip(" 123") for each in result["faults"] if each["action"] == "kill")
+    must("the shop was killed at each point, and so were a node and the server",
+         killed == ["mariadb", "node", "shop after prepare", "shop before decision", "shop in transaction"], killed)
+
+
+def without_unique_key(trial: Trial) -> None:
+    printed = trial.finish(trial.start("--orders", "100", "--database", "mariadb", "--kills", "0", "--hangs", "1",
+                                       "--without", "unique-key"), 1)
+    must("an order without its message is named", "stored 1 times, but delivered 0 times" in printed)
+    must("the verdict is the last line", printed.splitlines()[-1].startswith("FAILED. Wrong orders: "))
+
+
 def ctrl_c(trial: Trial) -> None:
     run = trial.start("--orders", "2000", "--kills", "50")
     while run.poll() is None and not any("--worker" in each for each in trial.processes()):
@@ -100,7 +119,7 @@ def ctrl_c(trial: Trial) -> None:
 
 
 def main() -> None:
-    cases = {each.__name__: each for each in (kills, postgresql, without_inbox, ctrl_c)}
+    cases = {each.__name__: each for each in (kills, postgresql, without_inbox, mariadb, without_unique_key, ctrl_c)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", required=True, metavar="DIR", help="the build's folder")
     parser.add_argument("--seed", type=int, metavar="N", help="of the kills (a random one)")

@@ -24,7 +24,8 @@ HOPS = (Hop("shop", "orders", "billing"), Hop("billing", "payments", "shipping")
 
 
 class Broker:
-    def __init__(self, programs: dict[str, str], folder: Path) -> None:
+    def __init__(self, programs: dict[str, str], folder: Path, hops: tuple[Hop, ...]) -> None:
+        self.hops = hops
         self.waybill = programs["waybill"]
         self.folder = str(folder / "cluster")
         self.servers = ""
@@ -36,7 +37,7 @@ class Broker:
     def await_start(self) -> None:
         wait_for("the cluster's start", self.has_started)
         self.environment["WAYBILL_SERVERS"] = self.servers
-        for hop in HOPS:
+        for hop in self.hops:
             self.must("topic", "create", hop.topic, "--partitions", str(PARTITIONS), "--keep", "1d")
             self.must("group", "set", hop.topic, hop.group, "--lease", f"{LEASE_SECONDS}s", "--delay", "100ms",
                       "--max-delay", "1s")
@@ -75,7 +76,7 @@ class Broker:
         if any(each["state"] != "running" for each in self.ask("cluster", "list", "--dir", self.folder)):
             return False
         partitions = [each for topic in self.ask("topic", "list", "--timeout", "1s") for each in topic["partitions"]]
-        return sum(len(each["in_sync"]) == 3 for each in partitions) == PARTITIONS * len(HOPS)
+        return sum(len(each["in_sync"]) == 3 for each in partitions) == PARTITIONS * len(self.hops)
 
     def partitions_of(self, hop: Hop) -> list[dict[str, Any]]:
         """The group's state in each partition. Waits until all of them answer."""
@@ -90,6 +91,11 @@ class Broker:
 
     def is_settled(self, hop: Hop) -> bool:
         return not any(each["ready"] + each["leased"] + each["delayed"] for each in self.partitions_of(hop))
+
+    def undecided(self, hop: Hop) -> int | None:
+        """How many messages of the topic are undecided; None if a partition did not answer."""
+        done = self.call("transaction", "list", hop.topic, "--receipts", "--timeout", "1s")
+        return len(done.stdout.splitlines()) if done.returncode == 0 else None
 
     def redrive(self, hop: Hop) -> int:
         """Sends the group's dead letters back to it. Returns how many."""
@@ -109,14 +115,16 @@ class Broker:
         for _ in range(AUDITS_MAX):
             partitions = [each for each in self.ask("audit") if each.get("audited")]
             verdict = (self.ask("audit", "--deep") or [{}])[-1].get("balances")
-            if verdict is False or (verdict and len(partitions) == PARTITIONS * len(HOPS)):
+            if verdict is False or (verdict and len(partitions) == PARTITIONS * len(self.hops)):
                 break
         groups = [group for each in partitions for group in each["groups"]]
         return {"balance": verdict is True,
                 "confirmed": {hop.topic: sum(each["confirmed"] for each in partitions if each["topic"] == hop.topic)
-                              for hop in HOPS},
+                              for hop in self.hops},
+                "transactions": {term: sum(each["transactions"][term] for each in partitions)
+                                 for term in ("prepared", "committed", "rolled_back", "undecided")},
                 "redriven": sum(each["redriven"] for each in groups),
                 "delivered_again": sum(each["reopened"] for each in groups)}
 
     def trace(self, order_no: int) -> str:
-        return "".join(self.call("trace", hop.topic, "--key", f"order-{order_no}").stdout for hop in HOPS)
+        return "".join(self.call("trace", hop.topic, "--key", f"order-{order_no}").stdout for hop in self.hops)

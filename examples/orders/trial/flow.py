@@ -21,18 +21,74 @@ PLACED, CHARGED, SHIPPED = ("shop", "orders"), ("billing", "charges"), ("shippin
 STAGE_OF = {"order service": PLACED, "shipping": SHIPPED, "shipping worker": SHIPPED, "relay": SHIPPED}
 
 
-class Flow:
-    def __init__(self, orders: list[Order], broker: Broker, databases: Databases, services: Services) -> None:
+class BaseFlow:
+    """Paces the customers, and waits while there is progress."""
+
+    def __init__(self, orders: list[Order], broker: Broker, services: Services) -> None:
         self.orders = orders
         self.broker = broker
-        self.databases = databases
         self.services = services
         self.struck: list[dict[str, Any]] = []
         self.began = time.monotonic()
         self.share = range(0)  # of the orders, being placed now
         self.share_began = self.began
         self.looked = self.told = self.moved = self.began
-        self.counts = (0, 0, 0)
+        self.counts: dict[str, int] = {}
+
+    def progress(self) -> dict[str, int]:
+        """A count for every stage, since any one of them may be the last that is at work."""
+        raise NotImplementedError
+
+    def await_health(self, fault: Fault) -> None:
+        self.until("the services", self.services.are_well)
+        if fault.kind.startswith("node") or fault.kind == "zookeeper":
+            self.until("three replicas in sync", self.broker.is_whole, pause=0.1)
+
+    def release(self, until: int) -> None:
+        self.share = range(self.due(), until)
+        self.share_began = time.monotonic()
+
+    def due(self) -> int:
+        """How many orders the customers have placed by now."""
+        return self.share.start + int(len(self.share) * min(1.0, (time.monotonic() - self.share_began) / SHARE_SECONDS))
+
+    def until(self, what: str, is_there: Callable[[], bool], pause: float = 0.02) -> None:
+        """Keeps everything going while it waits. Gives up when no stage has moved for a long time."""
+        self.moved = time.monotonic()
+        while True:
+            self.services.look_after()
+            self.services.offer(self.orders, self.due())
+            if is_there():
+                return
+            self.look_at_progress()
+            if time.monotonic() - self.moved > PATIENCE_SECONDS:
+                raise Trouble(f"No progress for {PATIENCE_SECONDS:.0f} s, while the trial waited for {what}.")
+            time.sleep(pause)
+
+    def look_at_progress(self) -> None:
+        """Shows it on a terminal each second, and elsewhere each half minute."""
+        now = time.monotonic()
+        if now - self.looked < 1:
+            return
+        self.looked = now
+        counts = self.progress()
+        if counts != self.counts:
+            self.counts, self.moved = counts, now
+        line = "".join(f"{stage} {count:,} · " for stage, count in counts.items())
+        line += f"faults {len(self.struck)} · {now - self.began:.0f} s"
+        if sys.stderr.isatty():
+            print(f"\r\033[K{line}", end="", file=sys.stderr, flush=True)
+        elif now - self.told >= 30:
+            self.told = now
+            print(line, file=sys.stderr, flush=True)
+
+
+class Flow(BaseFlow):
+    """Through the outboxes of three services."""
+
+    def __init__(self, orders: list[Order], broker: Broker, databases: Databases, services: Services) -> None:
+        super().__init__(orders, broker, services)
+        self.databases = databases
 
     def run(self, faults: list[Fault], dice: random.Random) -> None:
         for fault in faults:
@@ -53,9 +109,7 @@ class Flow:
 
     def strike_in_time(self, fault: Fault, dice: random.Random) -> None:
         # The fault's share is held back until the last fault has healed, so that the share still flows at the strike.
-        self.until("the services", self.services.are_well)
-        if fault.kind.startswith("node") or fault.kind == "zookeeper":
-            self.until("three replicas in sync", self.broker.is_whole, pause=0.1)
+        self.await_health(fault)
         self.release(fault.until)
         stage = STAGE_OF.get(fault.kind, CHARGED)
         self.until(f"order {fault.at} in {stage[1]}", lambda: self.reached(stage) >= fault.at, pause=0.005)
@@ -105,44 +159,10 @@ class Flow:
                        lambda: not self.databases.rows(hop.sender, "SELECT id FROM waybill_outbox LIMIT 1"))
             self.until(f"the group {hop.group}", lambda: self.broker.is_settled(hop), pause=0.1)
 
-    def release(self, until: int) -> None:
-        self.share = range(self.due(), until)
-        self.share_began = time.monotonic()
-
-    def due(self) -> int:
-        """How many orders the customers have placed by now."""
-        return self.share.start + int(len(self.share) * min(1.0, (time.monotonic() - self.share_began) / SHARE_SECONDS))
-
     def reached(self, stage: tuple[str, str]) -> int:
         return self.databases.number(stage[0], f"SELECT max(order_no) FROM {stage[1]}")
 
-    def until(self, what: str, is_there: Callable[[], bool], pause: float = 0.02) -> None:
-        """Keeps everything going while it waits. Gives up when no table has grown for a long time."""
-        self.moved = time.monotonic()
-        while True:
-            self.services.look_after()
-            self.services.offer(self.orders, self.due())
-            if is_there():
-                return
-            self.look_at_progress()
-            if time.monotonic() - self.moved > PATIENCE_SECONDS:
-                raise Trouble(f"No progress for {PATIENCE_SECONDS:.0f} s, while the trial waited for {what}.")
-            time.sleep(pause)
-
-    def look_at_progress(self) -> None:
-        """Shows it on a terminal each second, and elsewhere each half minute."""
-        now = time.monotonic()
-        if now - self.looked < 1:
-            return
-        self.looked = now
-        placed, charged, shipped = (self.databases.number(name, f"SELECT count(*) FROM {table}")
-                                    for name, table in (PLACED, CHARGED, SHIPPED))
-        if (placed, charged, shipped) != self.counts:
-            self.counts, self.moved = (placed, charged, shipped), now
-        line = f"placed {placed:,} · charged {charged:,} · shipped {shipped:,} · faults {len(self.struck)}"
-        line += f" · {now - self.began:.0f} s"
-        if sys.stderr.isatty():
-            print(f"\r\033[K{line}", end="", file=sys.stderr, flush=True)
-        elif now - self.told >= 30:
-            self.told = now
-            print(line, file=sys.stderr, flush=True)
+    def progress(self) -> dict[str, int]:
+        counts = {stage: self.databases.number(name, f"SELECT count(*) FROM {table}")
+                  for stage, (name, table) in {"placed": PLACED, "charged": CHARGED, "shipped": SHIPPED}.items()}
+        return counts | {"marked shipped": self.databases.number("shop", "SELECT sum(shipped) FROM orders")}

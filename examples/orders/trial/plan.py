@@ -34,16 +34,24 @@ def is_shaky(order: Order) -> bool:
     return order.number % 1_000 == 13
 
 
+def is_refused(order: Order) -> bool:
+    """On MariaDB, the shop refuses one order in 50 after it has prepared its message."""
+    return order.number % 50 == 21
+
+
 def each_then_any(kinds: list[str], count: int, dice: random.Random) -> list[str]:
     return (kinds + dice.choices(kinds, k=count))[:count]
 
 
 def draw_faults(orders: int, *, kills: int, hangs: int, has_server: bool, dice: random.Random) -> list[Fault]:
-    """Each fault has an equal share of the orders, and strikes within it. One more share follows the last."""
     services = ["payment", "relay", "shipping", "order service"]
     victims = services + ["postgresql"] * has_server + dice.sample(NODES, len(NODES)) + ["shipping worker", "zookeeper"]
-    drawn = [("kill", kind) for kind in each_then_any(victims, kills, dice)]
-    drawn += [("hang", kind) for kind in each_then_any(services, hangs, dice)]
+    return spread(orders, each_then_any(victims, kills, dice), each_then_any(services, hangs, dice), dice)
+
+
+def spread(orders: int, killed: list[str], hung: list[str], dice: random.Random) -> list[Fault]:
+    """Each fault has an equal share of the orders, and strikes within it. One more share follows the last."""
+    drawn = [("kill", kind) for kind in killed] + [("hang", kind) for kind in hung]
     dice.shuffle(drawn)
     share = orders / (len(drawn) + 1)
     return [Fault(action, kind, at=int(share * (i + dice.uniform(0.2, 0.7))), until=int(share * (i + 1)))

@@ -37,11 +37,20 @@ def family_of(pid: int) -> list[int]:
     return found
 
 
-def is_gone(pid: int) -> bool:
+def state_of(pid: int) -> str:
+    """The letter that `ps` shows. A process that does not exist counts as a zombie."""
     try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z"
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
     except OSError:
-        return True
+        return "Z"
+
+
+def is_gone(pid: int) -> bool:
+    return state_of(pid) == "Z"
+
+
+def is_stopped(pid: int) -> bool:
+    return state_of(pid) == "T"
 
 
 def send_signal(pids: list[int], number: int) -> None:

@@ -21,22 +21,26 @@ OWN_ENDS_MAX = 5  # of one process, with no fault in between
 LINES_PER_WRITE = select.PIPE_BUF // 40  # a write of this size is never cut
 
 
-class Services:
-    def __init__(self, programs: dict[str, str], broker: Broker, databases: Databases, folder: Path) -> None:
-        def two(kind: str, *words: str) -> list[Process]:
-            return [Process(f"{kind} {n}", list(words), folder, env=broker.environment) for n in (1, 2)]
+def outbox_processes(programs: dict[str, str], broker: Broker, databases: Databases, folder: Path) -> dict[str, list[Process]]:
+    def two(kind: str, *words: str) -> list[Process]:
+        return [Process(f"{kind} {n}", list(words), folder, env=broker.environment) for n in (1, 2)]
 
-        shipping = databases.address("shipping")
-        worker = "exec " + shlex.join([sys.executable, str(EXAMPLE / "shipping.py"), shipping])
-        self.shop = Process("order service", [programs["order_service"], broker.servers, databases.address("shop")],
-                            folder, env=broker.environment, stdin=subprocess.PIPE)
-        self.of_kind = {
-            "order service": [self.shop],
-            "payment": two("payment", programs["payment"], broker.servers, databases.address("billing")),
-            "shipping": two("shipping", broker.waybill, "consume", "payments", "--group", "shipping", "--worker", worker,
-                            "--batch", "64"),
-            "relay": two("relay", broker.waybill, "relay", shipping, "--lease", f"{LEASE_SECONDS}s"),
-        }
+    shipping = databases.address("shipping")
+    worker = "exec " + shlex.join([sys.executable, str(EXAMPLE / "shipping.py"), shipping])
+    return {
+        "order service": [Process("order service", [programs["order_service"], broker.servers, databases.address("shop")],
+                                  folder, env=broker.environment, stdin=subprocess.PIPE)],
+        "payment": two("payment", programs["payment"], broker.servers, databases.address("billing")),
+        "shipping": two("shipping", broker.waybill, "consume", "payments", "--group", "shipping", "--worker", worker,
+                        "--batch", "64"),
+        "relay": two("relay", broker.waybill, "relay", shipping, "--lease", f"{LEASE_SECONDS}s"),
+    }
+
+
+class Services:
+    def __init__(self, of_kind: dict[str, list[Process]], databases: Databases) -> None:
+        self.of_kind = of_kind
+        self.shop = of_kind["order service"][0]
         self.all = [each for kind in self.of_kind.values() for each in kind]
         self.databases = databases
         self.starts_at = {each: 0.0 for each in self.all}
@@ -87,10 +91,10 @@ class Services:
         send_signal(process.family(), signal.SIGSTOP)
         self.wakes_at[process] = time.monotonic() + HANG_SECONDS
 
-    def repeats(self) -> int:
-        """As the logs have them. A process that is killed takes its last few along."""
+    def logged(self, label: str) -> int:
+        """The sum of the logs' lines `LABEL: NUMBER`. A process that is killed takes its last few along."""
         lines = [line for each in self.all for line in each.log.read_text(errors="replace").splitlines()]
-        return sum(int(line.split()[-1]) for line in lines if line.startswith("repeats recognised: "))
+        return sum(int(line.split()[-1]) for line in lines if line.startswith(f"{label}: "))
 
     def end(self) -> None:
         for each in self.all:

@@ -56,8 +56,7 @@ def fault_lines(faults: list[dict[str, Any]]) -> list[str]:
         kinds = Counter(each["kind"] for each in faults if each["action"] == action)
         each_kind = ", ".join(f"{kind} ×{times}".replace(" ", "\xa0") for kind, times in sorted(kinds.items()))
         lines.append(wrapped(label, f"{kinds.total()}: {each_kind}" if kinds else "0"))
-    if faults:
-        under_way = [each["under_way"] for each in faults]
+    if under_way := [each["under_way"] for each in faults if "under_way" in each]:
         lines.append(wrapped("", f"each time with {min(under_way):,} to {max(under_way):,} orders in flight"))
     return lines
 
@@ -74,10 +73,13 @@ def table_lines(result: dict[str, Any]) -> list[str]:
     return lines
 
 
+def heading(result: dict[str, Any]) -> str:
+    without = f" · WITHOUT the {result['without'].replace('-', ' ')}" if result["without"] else ""
+    return f"{result['orders']:,} orders · {result['database']} · seed {result['seed']} · {result['seconds']:.0f} s{without}"
+
+
 def as_text(result: dict[str, Any]) -> str:
-    without = f" · WITHOUT the {result['without']}" if result["without"] else ""
-    lines = [f"{result['orders']:,} orders · {result['database']} · seed {result['seed']} · {result['seconds']:.0f} s{without}"]
-    lines += [*fault_lines(result["faults"]), "", *table_lines(result), ""]
+    lines = [heading(result), *fault_lines(result["faults"]), "", *table_lines(result), ""]
     if books := result["books"]:
         confirmed = ", ".join(f"{count:,} in `{topic}`" for topic, count in books["confirmed"].items())
         lines.append(wrapped("broker", f"confirmed {confirmed}, with {books['redriven']:,} redriven"))
