@@ -109,7 +109,7 @@ def definitions_carry_them(cli: CommandLine, work: Path) -> None:
     cli.call("apply", file, "--yes")
 
 
-def every_instance_gets_every_message(cli: CommandLine) -> None:
+def every_instance_gets_every_message(cli: CommandLine, log: Path) -> None:
     def join(instance: str, *words: str) -> str:
         status, said = cli.try_call("consume", "prices", "--group", "cache", "--broadcast", "--instance", instance, *words)
         must("the instance succeeds", status == 0, said)
@@ -128,7 +128,7 @@ def every_instance_gets_every_message(cli: CommandLine) -> None:
     cli.call("publish", "prices", "--body", "missed")
     cli.call("group", "set", "prices", "cache.b", "--expires", "1s")
     until("only the short-lived group expires", lambda: list(groups(cli, "prices")) == ["cache.a"])
-    until("an alarm tells of it", lambda: "group-expired" in cli.try_call("alarms")[1])
+    until("an alarm tells of it", lambda: "removed with 1 unsettled message" in log.read_text())
     said = join("b", "--idle-exit", "100ms")
     must("the returning instance hears of its gap", "gap" in said and "missed" not in said, said)
 
@@ -142,9 +142,10 @@ def main() -> None:
         try:
             node.start()
             for test in (wrong_input_changes_nothing, the_trial_counts_the_newest, a_filter_belongs_to_its_group,
-                         the_lag_is_bounded, every_instance_gets_every_message):
+                         the_lag_is_bounded):
                 test(cli)
                 say(test.__name__.replace("_", " "))
+            every_instance_gets_every_message(cli, work / "node.log")
             definitions_carry_them(cli, work)
             node.kill()
             node.start()

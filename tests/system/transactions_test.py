@@ -47,6 +47,7 @@ def wrong_input_is_refused(cli: CommandLine) -> None:
     ends(cli, 1, "no partition 1", "transaction", "list", "wrong", "--partition", "1")
     ends(cli, 3, "1 line prepared, 3 not confirmed", "publish", "wrong", "--prepare", "shop", "--id-field", "id",
          lines=["no json", '{"id": 1.5}', '{"id": 7}', '{"other": {"id": 8}}'])
+    ends(cli, 3, "control characters", "publish", "wrong", "--prepare", "shop", "--id-field", "id", lines=['{"id": "a\\nb"}'])
     cli.call("publish", "wrong", "--prepare", "shop", "--id-from-key", "--key-field", "2", lines=["a\tb/c"])
     must("only lines with an id are prepared", undecided(cli, "wrong") == ["7", "b/c"])
 
@@ -75,7 +76,7 @@ def the_first_decision_wins(cli: CommandLine, node: Node) -> None:
 def only_clear_answers_decide(cli: CommandLine, work: Path) -> None:
     cli.call("topic", "create", "checked")
     odd = f"$(touch {work}/x); `touch {work}/x` '\""
-    prepare(cli, "checked", ["yes", "no", odd, "two\nlines"])
+    prepare(cli, "checked", ["yes", "no", odd, "unclear"])
     prepare(cli, "checked", ["foreign"], group="other")
     check = ("transaction", "check", "checked", "--group", "shop", "--older", "0")
     for command, part in (("true", "instead of commit"), ("echo commit; exit 1", "exit status 1"),
@@ -84,13 +85,13 @@ def only_clear_answers_decide(cli: CommandLine, work: Path) -> None:
         ends(cli, 3, part, *check, "--once", "--exec-timeout", "200ms" if "yes" in command else "30s", "--exec", command)
     must("nothing was decided", len(undecided(cli, "checked")) == 5)
     answer = ('IFS= read -r id; test "$id" = "$WAYBILL_TRANSACTION_ID" || exit 1; '
-              'if test "$id" = no; then echo rollback; else echo commit; fi')
+              'case $id in no) echo rollback;; unclear) echo unknown;; *) echo commit;; esac')
     ends(cli, 3, "2 messages committed, 1 rolled back, 1 still", *check, "--once", "--exec", answer)
     must("an id is never run", not (work / "x").exists())
     checker = cli.begin(*check, "--interval", "50ms", "--exec", answer, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     try:
         prepare(cli, "checked", ["later"])
-        until("a running checker decides", lambda: undecided(cli, "checked") == ["foreign", "two\nlines"])
+        until("a running checker decides", lambda: undecided(cli, "checked") == ["foreign", "unclear"])
     finally:
         checker.terminate()
     must("a signal ends it cleanly", checker.wait(60) == 0)

@@ -50,7 +50,9 @@ private:
     }
     if (auto name = parse_transaction_name(text))
       return *std::move(name);
-    return failure{ec::bad_argument, "its transaction id must have 1 to 128 bytes"};
+    return failure{
+        ec::bad_argument,
+        "its transaction id must have 1 to 128 bytes of UTF-8, without control characters"};
   }
 
   producer producer_;
@@ -88,7 +90,7 @@ void check(const prepare_settings& s) {
   if (s.has_own_ids() &&
       (s.name->find('/') != std::string::npos || !parse_transaction_name(*s.name + "/id")))
     throw usage_error{"With --id-field or --id-from-key, --prepare must be only a producer group, "
-                      "of 1 to 128 bytes" +
+                      "of 1 to 128 bytes of text without a slash" +
                       given};
 }
 

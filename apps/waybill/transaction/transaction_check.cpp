@@ -21,9 +21,6 @@ struct check_settings {
 
 /// @throws std::runtime_error: there is no clear answer
 transaction_outcome ask_command(const check_settings& s, const undecided& transaction) {
-  // The command would get only a part of such an id, and answer for another transaction.
-  if (transaction.id.find_first_of(std::string_view{"\0\n", 2}) != std::string::npos)
-    throw std::runtime_error{"an id with a newline or a NUL cannot be passed to a command"};
   const environment settings{{"WAYBILL_TRANSACTION_ID", transaction.id},
                              {"WAYBILL_TRANSACTION_GROUP", transaction.group},
                              {"WAYBILL_TRANSACTION_TOPIC", s.topic},
@@ -72,6 +69,9 @@ public:
                (counts_.failed > 0 ? ", " + grouped(counts_.failed) + " failed.\n" : ".\n"));
     if (!s_.once)
       return status::done;
+    if (!c_.json_wanted && options_.older > milliseconds{0})
+      c_.err.note("Messages prepared within the last " + to_string(options_.older) +
+                  " were not checked: --older 0 includes them.");
     if (counts_.failed > 0 || stop_signal::requested())
       return status::failed;
     return undecided_ > 0 ? status::given_up : status::done;

@@ -38,7 +38,7 @@ def a_consumer_creates_its_group_with_a_filter(node: AmqpNode, connection: Any) 
     node.waybill.call("topic", "create", "orders")
     channel = confirming(connection)
     publish_orders(channel, "waybill.topics", "orders")
-    stored = node.waybill.objects("browse", "orders")[1]["headers"]
+    stored = {each["name"]: each.get("value") for each in node.waybill.objects("browse", "orders")[1]["headers"]}
     must("integers and booleans are copied as text", (stored["amount"], stored["paid"]) == (str(2**40), "true"), stored)
     got: list[bytes] = []
     channel.basic_consume("orders/audit", lambda *delivery: got.append(delivery[-1]), auto_ack=True,
