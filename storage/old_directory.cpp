@@ -178,7 +178,7 @@ private:
   void show_entries(generation& from, std::uint64_t synced) {
     const auto take = [this](const found_entry& e) {
       if (!e.damage)
-        if (const auto whole = decode_entry(e.bytes); whole && whole->message_count > 0)
+        if (const auto whole = decode_entry(e.bytes); whole)
           seen(*whole);
       return result<void>{};
     };

@@ -28,7 +28,8 @@ struct old_directory {
 /// Needs room for a write buffer or two in the system's folder for temporary files.
 /// @errors `bad_argument`: not a data directory; `directory_held`: a node uses it; `storage_failed`
 [[nodiscard]] result<old_directory> read_old_directory(const std::filesystem::path& path);
-/// Shows every entry with messages that can be read whole, in no order, and some more than once.
+/// Shows every entry that can be read whole, also those of a replaced tail, in no order, and some
+/// more than once.
 /// @errors as above
 [[nodiscard]] result<void> read_old_entries(const std::filesystem::path& path,
                                             const std::function<void(const entry&)>& seen);

@@ -87,27 +87,55 @@ private:
   off_t end_ = 0;
 };
 
+/// The decisions in an old journal of one partition, which may still hold tails that were replaced.
+class journal_decisions {
+public:
+  void add(const entry& e) {
+    auto& first = first_indexes_.try_emplace(e.written, e.index).first->second;
+    first = std::min(first, e.index);
+    if (e.kind != entry_kind::decision)
+      return;
+    auto& kept = decisions_[{e.index, e.written}] = e;
+    kept.body = shared_bytes{std::string{e.body.view()}}; // the original may share a larger buffer
+  }
+
+  /// Whether a later leader has written this index, or one before it.
+  [[nodiscard]] bool is_replaced(const log_position& at) const {
+    return std::any_of(first_indexes_.upper_bound(at.written), first_indexes_.end(),
+                       [&at](const auto& later) { return later.second <= at.index; });
+  }
+
+  [[nodiscard]] logged_decisions replay() const {
+    logged_decisions decided;
+    for (const auto& [place, e] : decisions_)
+      if (!is_replaced(position_of(e)))
+        decided.read(e);
+    return decided;
+  }
+
+private:
+  std::map<epoch, log_index> first_indexes_;
+  std::map<std::pair<log_index, epoch>, entry> decisions_;
+};
+
 /// The lost entries of an old directory, by their hashes.
 class lost_entries {
 public:
   explicit lost_entries(lost_selection wanted) : wanted_{wanted} {}
 
   void add(const std::string& topic, const entry& e) {
-    if (found_.contains(e.hash))
+    decisions_[e.partition].add(e);
+    if (e.message_count == 0 || found_.contains(e.hash))
       return;
-    if (e.kind == entry_kind::decision) // a copy of the body, which may share a larger buffer
-      decisions_.emplace(e.hash, e).first->second.body = shared_bytes{std::string{e.body.view()}};
     if (!is_publish(e.kind))
       found_.emplace(e.hash, spooled{e.kind, {}});
     else if (const auto lines = import_lines(topic, e))
       found_.emplace(e.hash, spooled{e.kind, spool_.add(*lines)});
   }
 
-  void write(const std::vector<log_place>& places, written_messages& sum) {
-    logged_decisions decided;
-    for (const auto& each : places)
-      if (const auto decision = decisions_.find(each.at.hash); decision != decisions_.end())
-        decided.read(decision->second);
+  void write(partition_id partition, const std::vector<log_place>& places, written_messages& sum) {
+    const auto& journal = decisions_[partition];
+    const logged_decisions decided = journal.replay(), none{};
     for (const auto& each : places) {
       const auto count = each.offsets.end.value - each.offsets.first.value;
       const auto own = found_.find(each.at.hash);
@@ -116,8 +144,9 @@ public:
         continue;
       }
       auto lines = spool_.read(own->second.lines);
+      const auto& outcomes = journal.is_replaced(each.at) ? none : decided; // offsets were reused
       const auto sorted = own->second.kind == entry_kind::prepared
-                              ? decided.sort(lines, each.offsets.first)
+                              ? outcomes.sort(lines, each.offsets.first)
                               : sorted_lines{.committed = {std::move(lines), count}};
       const auto& chosen =
           wanted_ == lost_selection::committed ? sorted.committed : sorted.undecided;
@@ -137,7 +166,7 @@ private:
   const lost_selection wanted_;
   line_spool spool_;
   std::map<hash128, spooled> found_;
-  std::map<hash128, entry> decisions_;
+  std::map<partition_id, journal_decisions> decisions_;
 };
 
 } // namespace
@@ -156,7 +185,7 @@ written_messages write_lost_messages(const std::filesystem::path& directory,
     throw client_error{read.error()};
   written_messages sum;
   for (const auto& [id, places] : lost)
-    found.write(places, sum);
+    found.write(id, places, sum);
   return sum;
 }
 
