@@ -103,7 +103,8 @@ def mariadb(trial: Trial) -> None:
 
 
 def without_unique_key(trial: Trial) -> None:
-    printed = trial.finish(trial.start("--orders", "100", "--database", "mariadb", "--kills", "0", "--hangs", "1",
+    # With so few orders the shop stalls before the first one that it refuses, whose rollback would be right.
+    printed = trial.finish(trial.start("--orders", "40", "--database", "mariadb", "--kills", "0", "--hangs", "1",
                                        "--without", "unique-key"), 1)
     must("an order without its message is named", "stored 1 times, but delivered 0 times" in printed)
     must("the verdict is the last line", printed.splitlines()[-1].startswith("FAILED. Wrong orders: "))

@@ -36,7 +36,8 @@ def compare(orders: list[Order], databases: Databases, result: dict[str, Any]) -
     books = result["books"]
     books_agree = bool(books) and books["balance"] and books["transactions"]["committed"] == len(rows)
     return {"refused": len(orders) - len(prices), "rows": len(rows), "deliveries": sum(map(len, deliveries.values())),
-            "wrong": len(wrong), "first_wrong": wrong[:WRONG_SHOWN], "passed": not result["trouble"] and not wrong and books_agree}
+            "wrong": len(wrong), "first_wrong": wrong[:WRONG_SHOWN],
+            "passed": not result["trouble"] and not wrong and books_agree}
 
 
 def as_text(result: dict[str, Any]) -> str:
