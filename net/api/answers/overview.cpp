@@ -48,10 +48,9 @@ WAYBILL_TABLE(
         WAYBILL_JSON(undecided, "undecided", "Prepared, and neither committed nor rolled back"),
     });
 WAYBILL_TABLE(
-    group_row, "GroupRow",
-    "The fields of `waybill group list --json`, plus those from `in_per_s` on",
+    group_row, "GroupRow", "The fields of `waybill group list --json`, plus rates and totals",
     {
-        WAYBILL_JSON(backlog, "*"),
+        WAYBILL_JSON(backlog, "*").except("undecided unexamined"),
         WAYBILL_JSON(rates, "*"),
         WAYBILL_JSON(dead_per_s, "dead_per_s", "New dead letters per second"),
         WAYBILL_JSON(
@@ -61,6 +60,8 @@ WAYBILL_TABLE(
         WAYBILL_JSON(held_back, "held_back",
                      "Too many messages are stuck, so the group gets no new ones"),
         WAYBILL_JSON(late, "*"),
+        // Here, so that the released CSV columns keep their positions.
+        WAYBILL_JSON(backlog, "*").only("undecided unexamined"),
         WAYBILL_JSON(filtered, "filtered", "Messages that did not match the group's filter, ever"),
         WAYBILL_JSON(rolled_back, "rolled_back", "Prepared messages that were rolled back, ever"),
     });
