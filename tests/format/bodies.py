@@ -45,6 +45,8 @@ def check_body(e: Entry) -> None:
         check_transfer(record, record.root(), e)
     elif e.kind == 9:
         check_history(Capnp(e.body), e)
+    elif e.kind == 11:
+        check_decision(Capnp(e.body), e)
     elif e.kind != 1:
         Capnp(e.body)
     if batch:
@@ -54,6 +56,28 @@ def check_body(e: Entry) -> None:
             raise ValueError(f"{found} messages in the batch, {e.messages} in the header")
         if e.kind == 10 and len(message.structs(message.pointer(message.root(), 2))) != found:
             raise ValueError("a prepared batch without one transaction name for each message")
+
+
+def check_decision(record: Capnp, e: Entry) -> None:
+    """Section 5: it names messages before it."""
+    for outcome in (0, 1):
+        for each in record.structs(record.pointer(record.root(), outcome)):
+            if not record.integer(each, 0) < record.integer(each, 8) <= e.first_offset:
+                raise ValueError("a decision about messages that are not there")
+
+
+def check_transactions(state: Capnp, needed: list[tuple[int, int]]) -> None:
+    """Section 7: a checkpoint needs its undecided messages, and every prepared message has one state."""
+    table = state.pointer(state.root(), 10)
+    if table is None:
+        return
+    undecided = [state.integer(each, 0) for each in state.structs(state.pointer(table, 0))]
+    if not all(any(first <= offset < end for first, end in needed) for offset in undecided):
+        raise ValueError("an undecided message is not needed")
+    tallies = [state.pointer(table, number) for number in range(2, 6)]
+    prepared, *decided = (state.integer(each, 0) if each else 0 for each in tallies)
+    if prepared != len(undecided) + sum(decided):
+        raise ValueError(f"{prepared} messages prepared, {len(undecided)} undecided and {sum(decided)} decided")
 
 
 def check_transfer(record: Capnp, root: Any, e: Entry) -> None:

@@ -23,7 +23,7 @@ import plyvel
 
 sys.dont_write_bytecode = True
 import segments  # noqa: E402  (beside this file)
-from bodies import check_body  # noqa: E402
+from bodies import check_body, check_transactions  # noqa: E402
 from entries import read_entry, xxh3  # noqa: E402
 from flat_array import Capnp  # noqa: E402
 from segments import Record  # noqa: E402
@@ -333,6 +333,7 @@ def read_checkpoint(reader):
     for group, _, ranges in skipped:
         if not all(any(a <= first and last <= b for a, b in needed) for first, last in ranges):
             raise ValueError(f"what {group} may go back to is not needed")
+    check_transactions(record, needed)
     epochs = [(record.integer(e, 0), record.integer(e, 8)) for e in record.structs(record.pointer(root, 8))]
     return place, record.integer(root, 0), record.integer(root, 16), groups, under_way, skipped, epochs, \
         record.integer(root, 40) if record.integer(root, 24, "B") & 2 else None, \
