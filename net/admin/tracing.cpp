@@ -70,7 +70,7 @@ std::vector<worded_step> worded_steps(const trace_view& of) {
   std::vector<worded_step> all;
   all.reserve(of.trace->steps.size());
   for (const auto& each : of.trace->steps)
-    all.push_back({&each, step_text(each)});
+    all.push_back({&each, step_text(*of.trace, each)});
   return all;
 }
 
@@ -138,6 +138,11 @@ std::string step_text(const trace_step& s) {
   if (s.what == "failed" && s.until > s.at)
     text += "; retry in " + elapsed(s.until - s.at).substr(1);
   return text;
+}
+
+std::string step_text(const message_trace& of, const trace_step& s) {
+  const bool is_ambiguous = s.what == "committed" && !of.transaction_group.empty();
+  return is_ambiguous ? "stored on all in-sync replicas" : step_text(s);
 }
 
 std::string standing_text(const group_standing& g) {

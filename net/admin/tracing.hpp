@@ -19,6 +19,8 @@ WAYBILL_HAS_TABLE(trace_view);
 [[nodiscard]] std::string elapsed(milliseconds since);
 /// A step in words, without its group.
 [[nodiscard]] std::string step_text(const trace_step& s);
+/// Likewise, but a commit of the log cannot be taken for that of the message's transaction.
+[[nodiscard]] std::string step_text(const message_trace& of, const trace_step& s);
 /// A client's name, or its words, as one printable line.
 [[nodiscard]] std::string traced_name(const std::string& text);
 [[nodiscard]] std::string traced_words(const std::string& text);

@@ -72,7 +72,7 @@ std::string trace_text(std::string_view topic, std::uint32_t partition, const me
   for (const auto& each : t.steps)
     steps.add({"  " + iso_time(each.at),
                elapsed(std::max(milliseconds{0}, each.at - t.steps.front().at)),
-               traced_name(each.group), step_text(each)});
+               traced_name(each.group), step_text(t, each)});
   text += steps.text();
   for (const auto& each : t.groups)
     add(never_had_it(t, each)
