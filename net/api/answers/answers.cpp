@@ -90,7 +90,7 @@ WAYBILL_TABLE(shown_browsed, "BrowsedMessage", admin::contents_help,
                   WAYBILL_JSON(body_bytes, "body_bytes", "Size of the whole body"),
                   WAYBILL_JSON(cut, "cut", "The body is truncated here"),
                   // Last, so that the released CSV columns keep their positions.
-                  WAYBILL_JSON(message, "*").only("transaction filter_error"),
+                  model::computed<&shown_browsed::message>("*").only("transaction filter_error"),
               });
 WAYBILL_TABLE(shown_gap, "BrowseGap", "Messages that are no longer in the log",
               {

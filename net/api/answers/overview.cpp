@@ -61,7 +61,7 @@ WAYBILL_TABLE(
                      "Too many messages are stuck, so the group gets no new ones"),
         WAYBILL_JSON(late, "*"),
         // Here, so that the released CSV columns keep their positions.
-        WAYBILL_JSON(backlog, "*").only("undecided unexamined"),
+        model::computed<&group_row::backlog>("*").only("undecided unexamined"),
         WAYBILL_JSON(filtered, "filtered", "Messages that did not match the group's filter, ever"),
         WAYBILL_JSON(rolled_back, "rolled_back", "Prepared messages that were rolled back, ever"),
     });
