@@ -114,12 +114,6 @@ task<found_queue> declaring::create(queue_record wish) {
         "the node generates this queue's name, so this user needs `manage` and `consume` on '" +
         plain_topic_of(wish.vhost, wish.name.starts_with(reply_queue) ? reply_queue : "amq.gen-") +
         "*'";
-  if (!why && wish.terms.is_stream && !all_.sessions.node().is_finalized())
-    why = refusal{reply::precondition_failed, needs_finalize("a stream").detail};
-  if (!why && (wish.terms.priorities > 0 || wish.terms.single_active) &&
-      !all_.sessions.node().is_finalized())
-    why = refusal{reply::precondition_failed,
-                  needs_finalize("a queue with priorities or a single active consumer").detail};
   if (!why && wish.terms.dead_letter_exchange)
     why = co_await client_.permit(need_for_letters(wish));
   if (why)

@@ -15,6 +15,19 @@ bool is_refused_with(const client_answer& what, ec code) {
   return why && why->code == code;
 }
 
+/// The previous release would not read the record of such a queue, or would ignore what it asks.
+std::optional<failure> too_new_for(const node_context& node, const queue_terms& terms) {
+  if (node.is_finalized())
+    return std::nullopt;
+  if (terms.is_stream)
+    return needs_finalize("a stream");
+  if (terms.priorities > 0 || terms.single_active)
+    return needs_finalize("a queue with priorities or a single active consumer");
+  if (terms.max_length || terms.max_bytes || terms.fail_for > milliseconds{0})
+    return needs_finalize("a queue with a length limit or x-waybill-fail-for");
+  return std::nullopt;
+}
+
 /// A group that was set up before the cluster was finalized still lacks `fail_for`.
 std::string applied_mark(const queue_record& queue, const node_context& node) {
   return policy_digest(queue) + (node.is_finalized() ? "+" : "");
@@ -225,6 +238,8 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
       continue;
     if (records_.view().find_vhost(wish.vhost) == entity_id{})
       co_return no_vhost(wish.vhost);
+    if (const auto why = too_new_for(bridge_.node(), wish.terms))
+      co_return *why;
     auto writing = wish.in_memory ? write_in_memory(wish)
                                   : records_.write(queue_key(wish.vhost, wish.name), to_text(wish),
                                                    write_wait::view);
