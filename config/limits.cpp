@@ -239,7 +239,7 @@ void add_delivery_kinds(keys& to) {
       "Further prepares are refused with overloaded and can be retried.", near));
   to.push_back(count<g, &m::rolled_back_ranges_max>(
       "delivery.rolled-back-ranges-max", "ranges", {70'000, 1'000'000},
-      "Maximum ranges of rolled-back messages per partition. Beyond the newest 50000, a range is "
+      "Maximum ranges of rolled-back messages per partition; beyond the newest 50000, a range is "
       "forgotten when no earlier message is needed.",
       "Further prepares are refused with overloaded and can be retried.", near));
   to.push_back(span<g, &m::undecided_alarm_after>(
