@@ -327,7 +327,7 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
   if (what.if_unused)
     wish.if_unused_for = milliseconds{0};
   if (what.if_empty)
-    wish.own_consumers = consumer_prefix_of(scope_.client.socket->address());
+    wish.own_consumers = scope_.client.consumer_prefix();
   auto removal =
       what.if_empty ? all_.queues.remove_if_empty(queue, wish) : all_.queues.remove(queue, wish);
   const auto removed = co_await all_.at_home(std::move(removal));

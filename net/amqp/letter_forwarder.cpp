@@ -166,7 +166,10 @@ task<std::optional<letter_forwarder::held_up>>
 letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached) {
   const auto& exchange = queue->terms.dead_letter_exchange;
   const bool removes_expired = expired_ == expired_letters::removed;
-  if (!exchange && !removes_expired && !queue->terms.max_length && !queue->terms.max_bytes)
+  // What a limit of `waybill group set` or of an earlier policy has dropped stays a dead letter.
+  const bool drops_head = (queue->terms.max_length || queue->terms.max_bytes) &&
+                          queue->terms.overflow == overflow_mode::dead_letter;
+  if (!exchange && !removes_expired && !drops_head)
     co_return std::nullopt;
   const auto work = std::make_shared<page>(bridge_.on(), reached);
   for (;;) {
@@ -179,9 +182,9 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     if (listed && listed->more)
       known = co_await records_.catch_up();
     if (const auto now = records_.view().queue_of_topic(queue->topic);
-        now && now->policy != queue->policy)
+        now && (now->id != queue->id || now->policy != queue->policy))
       co_return held_up{work->waiting ? work->waiting->first : from,
-                        "the queue's policy has just changed"};
+                        "the queue or its policy has just changed"};
     if (!listed)
       work->stays(from, "they cannot be listed: " + failure_in(told)->detail);
     if (known != freshness::fresh)
@@ -193,7 +196,7 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     for (const auto& each : *listed->letters)
       if (exchange)
         send(*queue, each, work);
-      else if (each.why == failed_because::overflow ||
+      else if ((each.why == failed_because::overflow && drops_head) ||
                (each.why == failed_because::expired && removes_expired))
         work->gone.push_back(each.offset);
     while (work->open > 0)

@@ -65,6 +65,10 @@ void queue_keeper::begin(const std::string& topic, charge& of) {
 
 void queue_keeper::tick() {
   const auto now = bridge_.on().now();
+  if (!std::exchange(was_finalized_, bridge_.node().is_finalized()) && was_finalized_)
+    for (const auto& [name, queue] : records_.view().queues())
+      if (queue->stage == queue_stage::ready)
+        look_at(queue->topic, now); // its group may have `fail_for` now
   std::erase_if(charges_, [](const auto& each) {
     return !each.second.due && !each.second.looking.is_running();
   });

@@ -48,6 +48,7 @@ private:
   queue_desk& queues_;
   letter_forwarder& letters_;
   std::map<std::string, charge> charges_; ///< by the topic of their queue
+  bool was_finalized_ = true;             ///< at the last tick
 };
 
 } // namespace waybill::amqp

@@ -3,6 +3,12 @@
 
 namespace waybill::amqp {
 
+/// Connections to different nodes may come from the same address and port.
+std::string client_scope::consumer_prefix() const {
+  const auto& node = all.sessions.node();
+  return "amqp " + socket->address() + (node.cluster.is_clustered ? "@" + node.node : "") + " ";
+}
+
 task<verdict> client_scope::permit(need what) const {
   if (user().may(what))
     co_return std::nullopt;

@@ -34,6 +34,8 @@ public:
   [[nodiscard]] frontend::client_context& user() const {
     return socket ? *socket->client() : *caller_;
   }
+  /// How the names of this connection's consumers begin, and those of no other open connection.
+  [[nodiscard]] std::string consumer_prefix() const;
   /// Asks the coordinator before it refuses.
   [[nodiscard]] task<verdict> permit(need what) const;
   /// Writes a change of a user with a name into the access log.

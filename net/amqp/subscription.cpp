@@ -29,8 +29,8 @@ void subscription::note_news() {
 // ---- Opening ------------------------------------------------------------------------------------
 
 std::string subscription::consumer_name() const {
-  const auto name = consumer_prefix_of(scope_.client.socket->address()) +
-                    (terms_.tag.empty() ? "basic.get" : escaped(terms_.tag));
+  const auto name =
+      scope_.client.consumer_prefix() + (terms_.tag.empty() ? "basic.get" : escaped(terms_.tag));
   return name.substr(0, consumer_name_bytes);
 }
 

@@ -91,6 +91,7 @@ void fill(format::MessageTimes::Builder out, const kept_times& from) {
   out.setDelayMs(from.times.getDelayMs());
   out.setExpires(from.times.getExpires());
   out.setTtlMs(from.times.getTtlMs());
+  out.setInOrder(from.times.getInOrder());
 }
 
 void fill(format::MessageTimes::Builder out, const message_spans& from) {

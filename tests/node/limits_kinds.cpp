@@ -1,4 +1,4 @@
-// Limits of filters and transactional messages, driven to their ends.
+// Limits of filters, priorities and transactional messages, driven to their ends.
 #include "tests/node/limits_support.hpp"
 
 #include <atomic>
@@ -47,6 +47,27 @@ void matches_ahead() {
   for (std::uint64_t offset = 1; offset < 20; offset += 2)
     CHECK(from.ack(offset) == ec::none);
   CHECK(comes_true(patience, [&] { return billing().filtered == 10; }));
+  house.finish();
+}
+
+/// Each message is more urgent than the one before it.
+void priorities_ahead() {
+  small_house house{{.flags = {flag("delivery.priority-ahead-max", 3)}}};
+  house.admin().create_topic("orders", 1);
+  policy_change ranked;
+  ranked.priorities = 9;
+  house.admin().set_group("orders", "billing", ranked);
+  auto to = producer_that_gives_up(house);
+  for (int i = 0; i < 5; ++i)
+    to.send({.headers = {{"priority", std::to_string(i)}}, .body = "parcel"});
+
+  rpc_peer peer{house.port()};
+  peer_consumer from{peer, "orders", "billing", 1};
+  for (std::size_t count = 0; const std::uint64_t offset : {2u, 3u, 4u, 1u, 0u}) {
+    from.await(++count);
+    REQUIRE(from.got().back().offset == offset);
+    CHECK(from.ack(offset) == ec::none);
+  }
   house.finish();
 }
 
@@ -117,6 +138,7 @@ void overdue_decision() {
 
 void add_kind_drivers(limit_drivers& to) {
   to["delivery.filter-ahead-max"] = matches_ahead;
+  to["delivery.priority-ahead-max"] = priorities_ahead;
   to["delivery.undecided-max"] = undecided_messages_held;
   to["delivery.rolled-back-ranges-max"] = rolled_back_ranges;
   to["delivery.undecided-alarm-after"] = overdue_decision;

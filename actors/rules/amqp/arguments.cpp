@@ -143,7 +143,7 @@ void read_limits(queue_terms& terms, argument_list& given) {
   else if (overflow != "drop-head")
     given.object("x-overflow", "give drop-head, reject-publish or reject-publish-dlx");
   terms.fail_for = given.span("x-waybill-fail-for", 0);
-  if (!terms.fail_for && given.integer("x-delivery-limit", {-1, INT64_MAX}))
+  if (!terms.fail_for && given.integer("x-delivery-limit", {-1, INT64_MAX}).value_or(-1) >= 0)
     terms.fail_for = milliseconds{0};
 }
 

@@ -35,10 +35,6 @@ using scoped_name = std::pair<std::string_view, std::string_view>;
 [[nodiscard]] std::string plain_topic_of(std::string_view vhost, std::string_view topic);
 /// The producer under which a node publishes for all of its clients.
 [[nodiscard]] std::string producer_of(std::string_view node);
-/// How the names of a connection's consumers begin.
-[[nodiscard]] inline std::string consumer_prefix_of(const std::string& address) {
-  return "amqp " + address + " ";
-}
 /// Whether clients may not declare the name.
 [[nodiscard]] bool is_reserved(std::string_view name);
 

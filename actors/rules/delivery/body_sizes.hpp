@@ -42,7 +42,7 @@ public:
     });
   }
 
-  /// Skipped messages count nothing, and forgotten ones at most their size.
+  /// Skipped messages count nothing. Forgotten ones may count, if the range has some of them.
   [[nodiscard]] std::uint64_t bytes(offset_range of) const {
     return before(of.end) - before(of.first);
   }
@@ -63,8 +63,10 @@ private:
   }
   [[nodiscard]] std::uint64_t before(message_offset offset) const {
     const auto next = pages_.lower_bound(offset);
-    if (next == pages_.begin())
-      return next == pages_.end() ? total_ : next->second.before;
+    if (pages_.empty())
+      return total_;
+    if (next == pages_.begin() || (next != pages_.end() && next->first == offset))
+      return next->second.before; // pages before it may be forgotten
     const auto& [first, found] = *std::prev(next);
     return found.before +
            found.sums[std::min<std::uint64_t>(offset.value - first.value, found.sums.size()) - 1];

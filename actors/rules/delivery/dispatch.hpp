@@ -332,6 +332,7 @@ private:
   void begin_retries(const group& g, gathering& out);
   void begin_retries_among(const group& g, gathering& out, offset_set& retries,
                            const offset_set& ready, std::uint64_t& room);
+  [[nodiscard]] bool follows_a_retry(message_offset offset) const;
   [[nodiscard]] bool would_overtake(message_offset offset) const;
 
   // Which consumer is next (dispatch_turns.cpp).

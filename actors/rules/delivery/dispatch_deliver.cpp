@@ -267,6 +267,9 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
       last_served_ = *taker;
       left = share;
     }
+    awaits_earlier_ = follows_a_retry(offset) && consumers_.at(last_served_).takes == taking::one;
+    if (awaits_earlier_)
+      return;
     const auto one = just(offset);
     if (fresh.first < fresh.end && offset == fresh.first) {
       fresh.first = cursor_ = after(offset);

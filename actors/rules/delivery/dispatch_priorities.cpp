@@ -166,11 +166,22 @@ void dispatch::begin_retries_among(const group& g, gathering& out, offset_set& r
   room -= std::min(room, ready.count());
 }
 
+/// Whether a retry that comes before this ready message waits for the next proposal to begin it.
+bool dispatch::follows_a_retry(message_offset offset) const {
+  if (priorities_ == 0)
+    return !to_start_.empty() && to_start_.first() < offset;
+  const auto retry = ranked_retries_.most_urgent();
+  if (!retry || !returned_.empty())
+    return false;
+  const auto its = ranked_retries_.priority_of(*retry), own = ranked_.priority_of(offset);
+  return its > own || (its == own && *retry < offset);
+}
+
 /// A single active consumer gets its messages in order, also those that a failed one had held.
 bool dispatch::would_overtake(message_offset offset) const {
-  return is_single_ && ((!requeuing_.empty() && requeuing_.first() < offset) ||
-                        (!starting_.empty() && starting_.begin()->first < offset) ||
-                        (!to_start_.empty() && to_start_.first() < offset && priorities_ == 0));
+  return is_single_ &&
+         ((!requeuing_.empty() && requeuing_.first() < offset) ||
+          (!starting_.empty() && starting_.begin()->first < offset) || follows_a_retry(offset));
 }
 
 } // namespace waybill

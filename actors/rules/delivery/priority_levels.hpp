@@ -3,7 +3,6 @@
 
 #include "actors/rules/delivery/offset_set.hpp"
 
-#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -26,7 +25,7 @@ public:
 
   [[nodiscard]] bool empty() const { return !most_urgent(); }
   [[nodiscard]] bool contains(message_offset offset) const {
-    return std::ranges::any_of(levels_, [offset](auto& each) { return each.contains(offset); });
+    return priority_of(offset).has_value();
   }
   [[nodiscard]] std::uint64_t count() const {
     std::uint64_t sum = 0;
@@ -39,6 +38,13 @@ public:
     for (auto each = levels_.rbegin(); each != levels_.rend(); ++each)
       if (!each->empty())
         return each->first();
+    return std::nullopt;
+  }
+  /// None: the offset is not here.
+  [[nodiscard]] std::optional<std::size_t> priority_of(message_offset offset) const {
+    for (std::size_t priority = 0; priority < levels_.size(); ++priority)
+      if (levels_[priority].contains(offset))
+        return priority;
     return std::nullopt;
   }
   /// The lowest offset of any priority.

@@ -97,10 +97,12 @@ def one_consumer_is_active(connection: Any) -> None:
     second.expect("12")
     second.ack_all()
     second.expect("1234")
-    second.channel.basic_cancel(second.tag)
     second.ack_all()
-    channel.basic_publish("", "single", "6")  # RabbitMQ serves the next consumer only at such an event
-    third.expect("56")
+    second.expect("12345")
+    second.channel.basic_cancel(second.tag)  # with room in its prefetch, or RabbitMQ 3.10's queue crashes
+    second.ack_all()
+    channel.basic_publish("", "single", "6")
+    third.expect("6")
 
 
 def a_standby_gets_what_is_left(connection: Any) -> None:

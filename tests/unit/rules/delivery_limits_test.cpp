@@ -54,6 +54,8 @@ TEST_CASE("sizes stay exact after settled pages are freed", "[limits]") {
   sizes.forget([](offset_range page) { return page.first > at(10) && page.end < at(4'000); });
   CHECK(sizes.count() == 5'000 - 2 * 1'024);
   CHECK(sizes.bytes(range(0, 11)) == 3);
+  CHECK(sizes.bytes(range(1'032, 1'034)) == 3); // the last ones before the gap
+  CHECK(sizes.bytes(range(3'082, 3'084)) == 3); // and the first ones after it
   CHECK(sizes.bytes(range(4'000, 5'010)) == 1'515);
   for (int i = 0; i < 3; ++i)
     sizes.add(UINT32_MAX);

@@ -131,6 +131,22 @@ TEST_CASE("a take waits for messages that were requeued before it", "[delivery][
   CHECK(in_sequence(d.turn()) == offset_list{0});
 }
 
+TEST_CASE("a take waits for a retry that no proposal has begun yet", "[delivery][take]") {
+  depot d;
+  d.create("g", with_priorities(GENERATE(0u, 5u)));
+  d.publish(2);
+  d.join(ann, "g", 1);
+  CHECK(ranked_turn(d, "11") == offset_list{0});
+  d.rules.set_credit(ann, 0, 0);
+  d.nack(ann, 0);
+  CHECK(ranked_turn(d, "11").empty());
+  d.join(bob, "g", 0, 0);
+  d.rules.set_taking(bob, taking::one);
+  CHECK(d.deliver().empty());
+  CHECK(d.rules.may_get_soon(bob));
+  CHECK(ranked_turn(d, "11") == offset_list{0});
+}
+
 TEST_CASE("a lower consumer gets only what the higher has no room for", "[delivery][priority]") {
   depot d;
   d.create("g");
