@@ -4,6 +4,7 @@
 Example: tests/amqp/gateway/cluster_test.py --bin build/release/apps
 """
 import concurrent.futures
+import contextlib
 import json
 import pathlib
 import sys
@@ -70,6 +71,30 @@ def a_killed_leader_costs_other_clients_only_time(cluster: LocalCluster, address
     cluster.await_in_sync()
 
 
+def limits_and_order_outlast_their_leader(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+    with connect(addresses["1"]) as connection:
+        channel = confirming(connection)
+        channel.queue_declare("ranked", arguments={"x-max-priority": 9, "x-single-active-consumer": True,
+                                                   "x-max-length-bytes": 4, "x-overflow": "reject-publish"})
+        for body in "132":
+            channel.basic_publish("", "ranked", body, pika.BasicProperties(priority=int(body)))
+    leader = cluster.await_in_sync()["ranked", 0]["leader"].rsplit("-", 1)[-1]
+    cluster.act("kill", leader)
+    with connect(next(address for name, address in addresses.items() if name != leader)) as connection:
+        channel = confirming(connection)
+        with contextlib.suppress(pika.exceptions.NackError):
+            channel.basic_publish("", "ranked", "99")
+            must("two more bytes do not fit", False)
+        channel.basic_publish("", "ranked", "0")
+        got: list[tuple[str, bytes]] = []
+        for tag in "active", "waiting":
+            channel.basic_consume("ranked", lambda _, to, __, body: got.append((to.consumer_tag, body)), True, consumer_tag=tag)
+        until("all have come", lambda: connection.process_data_events(0.01) or len(got) == 4)
+        must("by priority, to one consumer", got == [("active", each) for each in (b"3", b"2", b"1", b"0")], got)
+    cluster.act("start", leader)
+    cluster.await_in_sync()
+
+
 def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: LocalCluster, address: str) -> None:
     channel = confirming(connect(address))
     cluster.act("pause", ZOOKEEPER)
@@ -111,6 +136,7 @@ def main() -> None:
         say("every node routes by what any node has declared")
         a_killed_leader_costs_other_clients_only_time(cluster, addresses)
         say("a killed leader loses and doubles nothing")
+        limits_and_order_outlast_their_leader(cluster, addresses)
         status, said = cluster.try_call("audit", "--json")
         must("the books balance", status == 0, said)
         edges = json.loads(said.splitlines()[-1])["edges"]

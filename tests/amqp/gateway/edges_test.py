@@ -90,6 +90,14 @@ def queues_name_their_drops(node: EdgeNode, channel: Channel) -> None:
         channel.queue_purge("left")
     with node.drops({"queue-deleted": 2}):
         channel.queue_delete("right")
+    channel.queue_declare("own", arguments={"x-max-length": 2})
+    with node.drops({"overflow": 1}):
+        for body in "123":
+            channel.basic_publish("", "own", body)
+    with node.drops({"queue-deleted": 2}):
+        next_message(channel, "own")
+        channel.basic_reject(next_message(channel, "own")[0].delivery_tag, requeue=False)
+        channel.queue_delete("own", if_empty=True)
     with node.drops({"expired": 1}):
         channel.basic_publish("", "left", "x", pika.BasicProperties(expiration="1"))
     with node.drops({"dead-letters-purged": 1}):

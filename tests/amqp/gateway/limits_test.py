@@ -186,6 +186,16 @@ def nothing_is_dropped_in_silence(node: LimitsNode, connection: Any) -> None:
         until(f"{alarm} is raised", lambda: alarm in node.waybill.try_call("alarms")[1])
 
 
+def an_operators_limit_keeps_its_dead_letters(node: LimitsNode, connection: Any) -> None:
+    channel = confirming(connection)
+    declare(channel, "kept")
+    node.waybill.call("group", "set", "kept", "queue", "--max-length", "1", "--overflow", "dead-letter")
+    nacked(channel, "kept", "1")
+    channel.basic_publish("", "kept", "2", pika.BasicProperties(expiration="100"))
+    until("the later, expired one is removed", lambda: node.books("kept")["purged"])
+    must("the one that overflowed stays", [each["why"] for each in node.letters("kept")] == ["overflow"])
+
+
 def a_transaction_is_refused_whole(_: LimitsNode, connection: Any) -> None:
     channel = connection.channel()
     declare(channel, "whole", max_length=2, overflow="reject-publish")
@@ -291,7 +301,7 @@ def main() -> None:
             run_alike(node.address)
             for scene in (nothing_is_dropped_in_silence, a_transaction_is_refused_whole, a_dead_letter_waits_for_room,
                           if_empty_protects_what_others_need, a_message_that_keeps_failing_slows_down_and_dies,
-                          native_and_http_producers_meet_the_limit):
+                          native_and_http_producers_meet_the_limit, an_operators_limit_keeps_its_dead_letters):
                 with connect(node.address) as connection:
                     scene(node, connection)
                 say(scene.__name__.replace("_", " "))

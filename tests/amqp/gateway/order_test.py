@@ -4,9 +4,11 @@
 Example: tests/amqp/gateway/order_test.py --bin build/release/apps
          tests/amqp/gateway/order_test.py --rabbitmq
 """
+import json
 import pathlib
 import sys
 import tempfile
+import urllib.request
 from typing import Any
 
 import pika  # type: ignore[import]
@@ -14,7 +16,7 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 from clients import AmqpNode, Channel, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import free_port, parse_bin  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 MIXED = [("d", None), ("c", 1), ("a", 5), ("e", 0), ("b", 9)]
@@ -148,6 +150,22 @@ def native_clients_have_priorities_too(node: AmqpNode) -> None:
     must("a group cannot be ordered as well", status != 0 and "priorities" in said, said)
 
 
+def http_clients_have_them_too(node: AmqpNode, http: str) -> None:
+    def post(path: str, body: str = "") -> Any:
+        with urllib.request.urlopen(f"http://{http}/v1/topics/mail/{path}", body.encode(), timeout=60) as answer:
+            return json.load(answer)
+
+    node.waybill.call("topic", "create", "mail", "--partitions", "1")
+    node.waybill.call("group", "set", "mail", "senders", "--priorities", "5", "--single-active")
+    for body, priority in ("later", 1), ("first", 2):
+        post(f"messages?header=priority={priority}", body)
+    taken = post("groups/senders/take")["messages"]
+    must("the highest goes first", [each["body"] for each in taken] == ["first"], taken)
+    must("nothing goes out while it is held", not post("groups/senders/take")["messages"])
+    post("groups/senders/ack", taken[0]["lease"])
+    must("and then the next", [each["body"] for each in post("groups/senders/take")["messages"]] == ["later"])
+
+
 def priorities_survive_a_crash(node: AmqpNode) -> None:
     with connect(node.address) as connection:
         filled(connection, "kept", MIXED * 20, {"x-max-priority": 5})
@@ -170,9 +188,11 @@ def main() -> None:
         if sys.argv[1:] == ["--rabbitmq"]:
             with a_rabbitmq(pathlib.Path(folder)) as address:
                 return run_alike(address)
-        with AmqpNode(parse_bin(__doc__), pathlib.Path(folder)) as node:
+        http = f"127.0.0.1:{free_port()}"
+        with AmqpNode(parse_bin(__doc__), pathlib.Path(folder), f"--http.listen={http}") as node:
             run_alike(node.address)
             native_clients_have_priorities_too(node)
+            http_clients_have_them_too(node, http)
             priorities_survive_a_crash(node)
 
 
