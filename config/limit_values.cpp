@@ -4,6 +4,7 @@
 #include "config/limits.hpp"
 #include "storage/model/assert.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -85,6 +86,36 @@ const limit_key* find_limit(std::string_view key) {
     if (each.key == key)
       return &each;
   return nullptr;
+}
+
+limits with_dependent_sizes(const limits& configured) {
+  constexpr std::uint64_t batch_least = 4u << 20, message_least = 1u << 20;
+  const auto less = [](std::uint64_t bytes, std::uint64_t by) { return std::max(bytes, by) - by; };
+  const limits defaults;
+  auto values = configured;
+  auto& net = values.net;
+  if (net.batch_bytes_max == defaults.net.batch_bytes_max) {
+    const auto memory = values.memory.bytes_max == 0 ? UINT64_MAX : values.memory.bytes_max;
+    const auto room = std::min({net.connection_bytes_max, values.storage.pending_bytes_max,
+                                less(values.links.message_bytes_max, link_overhead),
+                                memory / memory_batches_least});
+    net.batch_bytes_max = std::clamp(room, batch_least, defaults.net.batch_bytes_max);
+  }
+  if (net.message_bytes_max == defaults.net.message_bytes_max) {
+    const auto room =
+        std::min(less(net.batch_bytes_max, batch_overhead), values.delivery.credit_bytes_max);
+    net.message_bytes_max = std::clamp(room, message_least, defaults.net.message_bytes_max);
+  }
+  for (const auto& rule : order_rules) { // each comes after the rules of what it depends on
+    const auto& key = *find_limit(rule.key);
+    if (key.unit != "bytes" || key.read(configured) != key.read(defaults))
+      continue;
+    const limit_value least{std::get<std::uint64_t>(find_limit(rule.other)->read(values)) +
+                            rule.extra};
+    if (key.read(values) < least && key.in_range(least))
+      key.write(values, least);
+  }
+  return values;
 }
 
 std::optional<limit_conflict> find_conflict(const limits& values) {

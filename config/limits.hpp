@@ -19,8 +19,8 @@ namespace waybill {
 using std::chrono::milliseconds;
 
 struct net_limits {
-  std::uint64_t message_bytes_max = 1u << 20; ///< key, headers, body; 16 MiB at the most
-  std::uint64_t batch_bytes_max = 4u << 20;   ///< a serialised batch; >= message_bytes_max + 4 KiB
+  std::uint64_t message_bytes_max = 17u << 20; ///< key, headers, and a body of at most 16 MiB
+  std::uint64_t batch_bytes_max = 18u << 20;   ///< a serialised batch; >= message_bytes_max + 4 KiB
   std::uint64_t batch_messages_max = 10'000;
   std::uint64_t connections_max = 10'000;         ///< further ones are closed at once
   std::uint64_t sessions_max = 10'000;            ///< producers and subscriptions of one connection
@@ -203,6 +203,11 @@ struct limit_key {
 [[nodiscard]] std::string_view to_text(limit_alarm what);
 /// Null when there is no such limit.
 [[nodiscard]] const limit_key* find_limit(std::string_view key);
+
+/// The limits, with the sizes that are at their defaults made to fit the others. They rise to hold
+/// a size that was raised. The largest batch and message fall, to 4 MiB and 1 MiB at the least, to
+/// fit a buffer that was lowered. What does not fit then is for `find_conflict`.
+[[nodiscard]] limits with_dependent_sizes(const limits& configured);
 
 /// Two limits, each in its range, that contradict each other.
 struct limit_conflict {

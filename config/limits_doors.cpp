@@ -9,8 +9,9 @@ void add_net(keys& to) {
   constexpr auto g = &limits::net;
   using m = net_limits;
   to.push_back(count<g, &m::message_bytes_max>(
-      "net.message-bytes-max", "bytes", {kib, 16 * mib},
-      "Maximum size of one message, including key, headers and body.",
+      "net.message-bytes-max", "bytes", {kib, 17 * mib},
+      "Maximum size of one message, including key, headers and a body of at most 16 MiB; over AMQP "
+      "only the body counts.",
       "The publish is refused with message_too_large.", answered));
   to.push_back(count<g, &m::batch_bytes_max>(
       "net.batch-bytes-max", "bytes", {kib + batch_overhead, batch_bytes_most},

@@ -101,6 +101,10 @@ std::optional<std::uint64_t> available_memory(const fs::path& root) {
 limits fit_to_memory(limits configured, std::optional<std::uint64_t> available) {
   auto& bound = configured.memory.bytes_max;
   const bool is_chosen = bound != 0;
+  if (!is_chosen && available) { // a small machine has no room for the largest default batch
+    bound = std::max<std::uint64_t>(*available / 2, 1);
+    configured.net = with_dependent_sizes(configured).net;
+  }
   const auto batch = configured.net.batch_bytes_max;
   if (!is_chosen) // the other half is for the state of partitions, and for the page cache
     bound = std::max(available ? *available / 2 : memory_bytes_usual, memory_batches_least * batch);

@@ -177,6 +177,7 @@ result<void> node_config::read(std::span<const std::string> arguments,
     return done;
   if (auto done = apply(line->flags, values, set_at); !done)
     return done;
+  values.bounds = with_dependent_sizes(values.bounds);
   if (auto done = check(values, set_at); !done)
     return done;
   if (const auto why = unknown_extension(extensions_, places_of(values)))

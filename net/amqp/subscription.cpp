@@ -9,6 +9,9 @@ namespace waybill::amqp {
 namespace {
 
 constexpr std::uint64_t window_bytes_usual = 4u << 20;
+/// A message above the window goes only to a consumer that holds none. One that holds some and has
+/// got nothing for so many ticks may be waiting for such a message, so its window widens.
+constexpr std::uint32_t quiet_ticks_max = 2;
 constexpr milliseconds subscribe_again{20};
 constexpr std::size_t consumer_name_bytes = 200;
 constexpr offset_range every_offset{message_offset{}, message_offset{UINT64_MAX}};
@@ -86,6 +89,7 @@ task<verdict> subscription::open(std::uint32_t prefetch) {
 // ---- What the session says ----------------------------------------------------------------------
 
 void subscription::delivered(std::size_t new_chunks) {
+  quiet_ticks_ = 0;
   if (partitions_.empty())
     extends_at_ = bridge_.on().now() + lease_ / 3;
   const auto& waiting = source_->buffer().entries();
@@ -190,8 +194,11 @@ void subscription::extend_leases(const frontend::callback<result<settle_outcome>
 
 std::uint64_t subscription::window_bytes() const {
   const auto largest = scope_.all.bounds().net.message_bytes_max;
+  if (quiet_ticks_ == quiet_ticks_max && 4 * largest > window_bytes_usual)
+    return std::max(2 * largest, window_bytes_usual);
   const auto& pool = scope_.client.deliveries.pool();
-  return pool.used > pool.limit / 2 ? 2 * largest : std::max(window_bytes_usual, 4 * largest);
+  return pool.used > pool.limit / 2 ? std::min(2 * largest, window_bytes_usual / 2)
+                                    : window_bytes_usual;
 }
 
 subscription::credit subscription::wanted() const {
@@ -287,6 +294,10 @@ void subscription::flush() {
 }
 
 void subscription::tick(milliseconds now) {
+  if (out_ == 0 || out_ == prefetch_ || has_waiting() || !scope_.client.has_room())
+    quiet_ticks_ = 0;
+  else if (quiet_ticks_ < quiet_ticks_max && ++quiet_ticks_ == quiet_ticks_max)
+    note_news();
   if (out_ == 0 && !has_waiting() && !placeholder_)
     partitions_.clear();
   if (!is_open() || now < extends_at_)

@@ -113,6 +113,7 @@ private:
   bool is_suspended_ = false;
   std::uint64_t out_ = 0, out_bytes_ = 0;
   std::uint32_t prefetch_ = 0;
+  std::uint32_t quiet_ticks_ = 0; ///< without a delivery, while it holds messages and has room
   credit granted_;
   bool is_paused_ = false, wants_credit_ = true, is_taking_ = false, is_throttled_ = false;
   milliseconds lease_{}, extends_at_{};

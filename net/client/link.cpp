@@ -40,7 +40,7 @@ node_limits sane(wire::Limits::Reader told) {
     return std::clamp(value, least, most);
   };
   node_limits limits;
-  limits.message_bytes_max = within(told.getMessageBytesMax(), 1'024, 16u << 20);
+  limits.message_bytes_max = within(told.getMessageBytesMax(), 1'024, 17u << 20);
   limits.batch_bytes_max = within(told.getBatchBytesMax(), 8'192, 64u << 20);
   limits.batch_messages_max = within(told.getBatchMessagesMax(), 1, 1'000'000);
   limits.in_flight_max = within(told.getInFlightMax(), 1, 1'000'000);

@@ -122,6 +122,9 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
     return failure{ec::message_too_large, "a message of " + std::to_string(bytes) +
                                               " bytes is larger than the node accepts (" +
                                               std::to_string(limits_.message_bytes_max) + ")"};
+  if (m.body.size() > message_body_bytes_max)
+    return failure{ec::message_too_large, "a body of " + std::to_string(m.body.size()) +
+                                              " bytes is larger than any node accepts (16 MiB)"};
   // Otherwise the node would refuse the whole batch because of this message.
   if (m.has_times())
     if (const auto why = objection_to({m.deliver_at, m.delay, m.expires, m.time_to_live}))

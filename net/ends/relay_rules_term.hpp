@@ -29,7 +29,7 @@ struct relay_limits {
   std::size_t notes_max = 8;                 ///< open in one partition
   std::size_t batch_rows_max = 1'000;        ///< of one note
   std::uint64_t batch_bytes_max = 256 << 10; ///< of one note, unless it has one row
-  std::uint64_t row_bytes_max = 16 << 20;    ///< no node takes more, so it is not even read
+  std::uint64_t row_bytes_max = 17 << 20;    ///< no node takes more, so it is not even read
   /// Of all open notes. Each partition may have one note all the same.
   std::uint64_t under_way_bytes_max = 32 << 20;
   std::size_t page_rows_max = 1'000;     ///< read at once

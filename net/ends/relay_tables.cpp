@@ -14,7 +14,7 @@ namespace {
 
 /// Longer keys are read one by one, so that a page's size has a bound.
 constexpr std::int64_t short_key_bytes_max = 1'024;
-constexpr std::int64_t long_key_bytes_max = 16 << 20; ///< a row with more is held unread
+constexpr std::int64_t long_key_bytes_max = 17 << 20; ///< a row with more is held unread
 constexpr std::size_t page_key_bytes_max = 4 << 20;
 constexpr milliseconds server_patience_min{1'000};
 

@@ -100,11 +100,16 @@ private:
     return joined;
   }
 
+  /// Of one answer, beyond which no message is added. Hundreds of requests may hold that much.
+  [[nodiscard]] std::uint64_t bytes_max() const {
+    return std::min<std::uint64_t>(bounds_.net.batch_bytes_max, 4u << 20);
+  }
+
   /// Asks the leaders for what is ready now. @returns why one could not say
   task<std::optional<failure>> gather() {
     std::optional<milliseconds> deadline;
-    for (std::uint64_t count = 0;
-         count < request_.messages_max && delivered_bytes_ < bounds_.net.batch_bytes_max; ++count) {
+    for (std::uint64_t count = 0; count < request_.messages_max && delivered_bytes_ < bytes_max();
+         ++count) {
       if (deadline && on_.now() >= *deadline)
         break;
       const pending<result<taken_message>> answer{on_};
@@ -129,9 +134,8 @@ private:
     client_->list_as("waiting take");
     const auto credit = std::min(std::max<std::uint64_t>(request_.messages_max, partitions),
                                  bounds_.delivery.credit_messages_max);
-    subscription_->set_credit(
-        static_cast<std::uint32_t>(credit),
-        std::min(bounds_.net.batch_bytes_max, bounds_.delivery.credit_bytes_max), {});
+    subscription_->set_credit(static_cast<std::uint32_t>(credit),
+                              std::min(bytes_max(), bounds_.delivery.credit_bytes_max), {});
     while (is_empty() && !ended_ && on_.now() < wait_ends_ && !is_interrupted()) {
       changed_ = pending<bool>{on_};
       const auto timer = on_.start_timer(std::min(wait_ends_ - on_.now(), take_check_interval),
@@ -157,7 +161,7 @@ private:
     std::vector<leased_message> chosen;
     std::uint64_t bytes = 0;
     for (auto& [position, each] : all) {
-      if (chosen.size() == request_.messages_max || bytes >= bounds_.net.batch_bytes_max)
+      if (chosen.size() == request_.messages_max || bytes >= bytes_max())
         break;
       bytes += each.bytes;
       chosen.push_back(std::move(each));

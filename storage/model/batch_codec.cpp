@@ -272,6 +272,10 @@ result<checked_batch> check_batch(std::string_view batch, const batch_limits& li
                            std::to_string(bytes) +
                            " bytes of key, headers and body, and net.message-bytes-max is " +
                            std::to_string(limits.message_bytes_max)};
+      if (message.getBody().size() > message_body_bytes_max)
+        return failure{ec::message_too_large,
+                       "message " + std::to_string(place) + " of the batch's " + count +
+                           " has a body above 16 MiB, the most that net.message-bytes-max allows"};
     }
     const auto timed = check_times(root, place);
     if (!timed)

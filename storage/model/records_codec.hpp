@@ -38,6 +38,9 @@ struct message_view {
   std::vector<std::pair<std::string_view, std::string_view>> headers;
   std::string_view body;
 };
+/// Of any message, whatever the settings.
+inline constexpr std::size_t message_body_bytes_max = 16u << 20;
+
 struct batch_limits {
   std::size_t messages_max = 0;
   std::size_t message_bytes_max = 0; ///< key, headers and body together

@@ -198,7 +198,7 @@ def metrics_count_by_pattern(s: Served) -> None:
 
 
 def main(binaries: pathlib.Path) -> None:
-    with contextlib.ExitStack() as open_until_the_end, a_node(binaries) as s:
+    with contextlib.ExitStack() as open_until_the_end, a_node(binaries, f"--net.batch-bytes-max={BODY_BYTES_MAX}") as s:
         s.waybill.call("topic", "create", "orders")
         for case in (a_foreign_page_gets_nothing, a_wrong_request_says_what_is_wrong, a_large_body_is_judged_before_it_is_sent,
                      news_come_as_events, news_come_over_a_websocket, users_have_their_grants, requests_are_no_connections,

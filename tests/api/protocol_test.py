@@ -164,7 +164,7 @@ def unfinished_bodies_leave_memory_for_others(s: Served) -> None:
 
 
 def main(binaries: pathlib.Path) -> None:
-    with a_node(binaries, "--memory.bytes-max=256MiB") as s:
+    with a_node(binaries, "--memory.bytes-max=256MiB", "--net.batch-bytes-max=4MiB") as s:
         s.waybill.call("topic", "create", "orders", "--partitions", "1")
         for case in (the_connection_ends_when_the_client_says_so, a_refusal_arrives_behind_a_large_request,
                      a_malformed_request_is_refused_and_ends_its_connection, rare_forms_are_understood,

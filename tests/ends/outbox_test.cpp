@@ -191,7 +191,7 @@ TEST_CASE("the messages of two writers of one order arrive in the order of their
 TEST_CASE("one message that is too large is held, and holds back its key alone") {
   shop s{GENERATE(from_range(both))};
   auto all = with_keys(numbers(1'000), 1'000);
-  all[617].body = std::string(2 << 20, 'x');
+  all[617].body = std::string((16 << 20) + 1, 'x');
   all.push_back({.key = all[617].key, .body = "1000"});
   auto depot = connect();
   outbox till{depot, s.db, s.options()};

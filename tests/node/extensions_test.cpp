@@ -189,7 +189,7 @@ TEST_CASE("topics without an interceptor are asked about by nobody") {
 }
 
 TEST_CASE("what an interceptor makes of a batch obeys the limits, or the batch is rejected") {
-  court c;
+  court c{{"--net.message-bytes-max=1MiB"}};
   auto to = c.admin->producer("orders", impatient());
   std::string words;
   CHECK(c.send(to, "swell one", &words) == ec::rejected);

@@ -165,7 +165,7 @@ TEST_CASE("no batch overtakes a failed one of a producer that ends at a failure"
   outgoing_message bad;
   ec why = ec::none;
   SECTION("the library refuses it") {
-    bad.body.assign(2u << 20, 'x');
+    bad.body.assign((16u << 20) + 1, 'x');
     why = ec::message_too_large;
   }
   SECTION("the node refuses it") {

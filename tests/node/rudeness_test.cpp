@@ -439,7 +439,8 @@ TEST_CASE("a flood of calls whose answers nobody reads is not taken in without a
 }
 
 TEST_CASE("what is too large or malformed is refused by name, and the producer goes on") {
-  peaceful_house house{{"--net.batch-messages-max=100"}};
+  peaceful_house house{{"--net.batch-messages-max=100", "--net.message-bytes-max=1MiB",
+                        "--net.batch-bytes-max=4MiB"}};
   client{house.node().server()}.create_topic("large", 1);
   plain_session peer{house.port()};
   auto producer = peer.open("large", "large");

@@ -14,8 +14,12 @@ namespace waybill {
 
 /// The most bytes that the headers below add to a message.
 inline constexpr std::size_t redrive_headers_bytes_max = 1'024;
-/// What the AMQP gateway may have added to a stored message, beside a frame of repeated headers.
-inline constexpr std::size_t death_headers_bytes_max = 256u << 10;
+/// The room for an AMQP message's properties, exchange and routing key beyond
+/// `net.message-bytes-max`. It holds those of any frame of the default size.
+inline constexpr std::size_t amqp_properties_bytes_max = 132u << 10;
+/// What a message of the AMQP gateway may have beyond that limit, beside a frame of repeated
+/// headers: these properties, and the headers of its deaths.
+inline constexpr std::size_t death_headers_bytes_max = amqp_properties_bytes_max + (256u << 10);
 
 /// The letters' messages in this order, with four headers. `waybill-original-id` is the message's
 /// first id, and `waybill-original-log` its first place. `waybill-redrives` says how often it was

@@ -287,7 +287,8 @@ def consumers_that_share_a_prefetch_take_turns(node: AmqpNode, connection: Any) 
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
-            AmqpNode(binaries, pathlib.Path(folder), f"--delivery.timed-max={TIMED_MAX}", "--amqp.confirm-timeout=2s") as node:
+            AmqpNode(binaries, pathlib.Path(folder), f"--delivery.timed-max={TIMED_MAX}", "--amqp.confirm-timeout=2s",
+                     "--net.message-bytes-max=1MiB") as node:
         for scene in (a_group_is_not_taken_for_a_queue, no_queue_goes_with_what_others_need,
                       a_letter_reaches_each_queue_once_while_one_refuses, a_small_frame_max_buries_nothing,
                       routing_has_bounded_work, a_client_that_never_reads_leaves_its_messages_to_others,

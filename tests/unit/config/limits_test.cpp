@@ -68,8 +68,21 @@ TEST_CASE("every default lies in its range, and the defaults agree with each oth
   CHECK_FALSE(find_limit("net.message-bytes-max")->in_range(limit_value{1s})); // not its type
 }
 
-TEST_CASE("no message is ever allowed to be larger than 16 MiB", "[limits]") {
-  CHECK(std::get<std::uint64_t>(find_limit("net.message-bytes-max")->high) == 16u << 20);
+TEST_CASE("no message is ever allowed to be larger than 17 MiB", "[limits]") {
+  CHECK(std::get<std::uint64_t>(find_limit("net.message-bytes-max")->high) == 17u << 20);
+}
+
+TEST_CASE("sizes at their defaults follow those that were set", "[limits]") {
+  limits values;
+  values.links.message_bytes_max = 1u << 30;
+  CHECK(with_dependent_sizes(values).links.gathered_bytes_max == 1u << 30);
+  CHECK(with_dependent_sizes(values).net.batch_bytes_max == values.net.batch_bytes_max);
+  values.memory.bytes_max = 128u << 20;
+  CHECK(with_dependent_sizes(values).net.batch_bytes_max == 8u << 20);
+  CHECK(with_dependent_sizes(values).net.message_bytes_max == (8u << 20) - 4'096);
+  CHECK_FALSE(find_conflict(with_dependent_sizes(values)));
+  values.net.message_bytes_max = 16u << 20;
+  CHECK(find_conflict(with_dependent_sizes(values)).value().key == "memory.bytes-max");
 }
 
 TEST_CASE("limits that contradict each other are told apart by name", "[limits]") {

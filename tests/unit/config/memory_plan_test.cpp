@@ -79,6 +79,7 @@ TEST_CASE("only a memory bound that was chosen lowers a cache that was chosen") 
   configured.storage.tail_bytes_max = gibibyte;
   CHECK(fit_to_memory(configured, 4 * gibibyte).storage.tail_bytes_max == gibibyte);
   configured.memory.bytes_max = 256 * mebibyte;
+  configured = with_dependent_sizes(configured);
   CHECK(fit_to_memory(configured, 4 * gibibyte).storage.tail_bytes_max == 16 * mebibyte);
   configured.memory.bytes_max = 63 * mebibyte;
   CHECK(find_conflict(configured).value().key == "memory.bytes-max");

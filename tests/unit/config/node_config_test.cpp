@@ -149,7 +149,7 @@ TEST_CASE("without configuration a node is one for development, on loopback", "[
   CHECK(to_string(config.values().net.listen) == "127.0.0.1:7411");
   CHECK(config.values().net.listen.is_loopback());
   CHECK(config.values().node.data_dir == "waybill-data");
-  CHECK(config.bounds().net.message_bytes_max == 1u << 20);
+  CHECK(config.bounds().net.message_bytes_max == 17u << 20);
 }
 
 TEST_CASE("the arguments of main are read without the program's name", "[config]") {
@@ -299,13 +299,12 @@ TEST_CASE("a switch alone is a switch that is on", "[config]") {
 }
 
 TEST_CASE("limits that contradict each other are refused with where each was set", "[config]") {
-  const config_file file{"[net]\nmessage-bytes-max = 8MiB\n"};
+  const config_file file{"[net]\nmessage-bytes-max = 8MiB\nbatch-bytes-max = 4MiB\n"};
   const auto said = refusal({file.flag()});
   CHECK(said == "net.batch-bytes-max = 4194304 and net.message-bytes-max = 8388608 contradict each "
                 "other: the first must be at least the second + 4096, since the largest message "
-                "must fit into a batch. Set: net.batch-bytes-max (its default), "
-                "net.message-bytes-max (" +
-                    file.line(2) + ").");
+                "must fit into a batch. Set: net.batch-bytes-max (" +
+                    file.line(3) + "), net.message-bytes-max (" + file.line(2) + ").");
   node_config config;
   accept(config, {file.flag(), "--net.batch-bytes-max=9MiB"});
   CHECK(config.bounds().net.message_bytes_max == 8u << 20);
