@@ -48,7 +48,7 @@ target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_ru
 add_library(waybill_amqp_rules STATIC
   rules/amqp/arguments.cpp rules/amqp/confirm_window.cpp rules/amqp/deaths.cpp rules/amqp/envelope.cpp
   rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
-  rules/amqp/memory_frames.cpp rules/amqp/memory_queue_state.cpp
+  rules/amqp/message_fields.cpp rules/amqp/memory_frames.cpp rules/amqp/memory_queue_state.cpp
   rules/amqp/names.cpp rules/amqp/policies.cpp rules/amqp/streams.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
   rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
@@ -108,9 +108,10 @@ add_library(waybill_actors STATIC
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
-  partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp session/edge_survey.cpp)
+  partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp session/edge_survey.cpp
+  session/user_id_check.cpp)
 target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping CAF::core
-                      PRIVATE waybill_tls zookeeper::zookeeper_mt)
+                      PRIVATE waybill_amqp_rules waybill_tls zookeeper::zookeeper_mt)
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC

@@ -340,6 +340,7 @@ struct open_producer_call {
   /// How long partitions that are open wait for the others. None: the session decides.
   std::optional<std::chrono::milliseconds> wait_max{};
   std::string transaction_owner{}; ///< of what it prepares: the user who has logged in
+  std::string sender{}; ///< the only AMQP `user_id` that its messages may have; empty: any
 };
 /// What a consumer says of its group. A group that it creates gets these settings.
 struct group_settings {

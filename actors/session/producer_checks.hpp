@@ -3,6 +3,7 @@
 
 #include "actors/context.hpp"
 #include "actors/rules/cluster_version.hpp"
+#include "actors/session/user_id_check.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
 
@@ -11,14 +12,17 @@ namespace waybill {
 enum class batch_kind : std::uint8_t { plain, prepared };
 
 /// A compressed batch must meet the same limits as a plain one. The decompressed copy is dropped
-/// when this returns.
+/// when this returns. @param user as for `check_user_ids`
 [[nodiscard]] inline result<checked_batch> check_sent(std::string_view batch, batch_kind kind,
-                                                      const net_limits& limits) {
+                                                      const net_limits& limits,
+                                                      std::string_view user) {
   const auto check = [&](std::string_view plain) -> result<checked_batch> {
     auto checked = check_batch(plain, {limits.batch_messages_max, limits.message_bytes_max});
     if (checked && kind == batch_kind::prepared)
       if (const auto named = check_prepared(plain); !named)
         return named.error();
+    if (auto why = checked ? check_user_ids(plain, user) : std::nullopt)
+      return *std::move(why);
     return checked;
   };
   if (!is_compressed(batch))

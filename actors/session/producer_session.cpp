@@ -274,8 +274,8 @@ struct producer_session_state {
       why = bad_prepare(*args.node, topic_name(), confirms);
     if (why)
       return turn_away(call, *why);
-    const auto checked =
-        check_sent(batch.view(), kind, limits_of_producer(args.node->bounds, args.producer.name));
+    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
+    const auto checked = check_sent(batch.view(), kind, limits, args.producer.sender);
     if (!checked)
       return turn_away(call, checked.error());
     if (interceptor &&
@@ -441,7 +441,7 @@ struct producer_session_state {
     if (!changed)
       return not_allowed(changed.error());
     const auto kind = what.request.is_prepared ? batch_kind::prepared : batch_kind::plain;
-    if (const auto fits = check_sent(*changed, kind, limits); !fits)
+    if (const auto fits = check_sent(*changed, kind, limits, {}); !fits)
       return not_allowed(fits.error());
     if (changed->size() > limits.batch_bytes_max)
       return not_allowed({ec::batch_too_large, "more than net.batch-bytes-max allows"});

@@ -2,6 +2,7 @@
 // then go to the loop's appender.
 #include "net/frontend/client_context.hpp"
 
+#include "actors/session/user_id_check.hpp"
 #include "net/frontend/appender.hpp"
 
 namespace waybill::frontend {
@@ -42,6 +43,11 @@ public:
                                                       " bytes, more than net.message-bytes-max (" +
                                                       std::to_string(most) +
                                                       ") allows: send a smaller one"});
+    const auto& headers = made->content.headers;
+    if (const auto why =
+            check_user_id({{}, {headers.begin(), headers.end()}, {}}, client_.who().user);
+        why && !client_.administers())
+      return made->failed(*why);
     if (!made->memory.try_resize(bytes + appended_message_overhead))
       return made->failed({ec::overloaded,
                            "the messages waiting in this node's memory have reached what "

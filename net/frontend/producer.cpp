@@ -40,6 +40,7 @@ producer::producer(std::shared_ptr<client_context> client, open_producer_call re
       [client = client_.get(), request = std::move(request), options](session& to) mutable {
         request.user = options.has_node_name || client->administers() ? "" : client->who().user;
         request.transaction_owner = client->who().user;
+        request.sender = client->administers() ? "" : client->who().user;
         to.open(std::move(request));
       },
       [then = std::move(then)](client_answer&& answer) {

@@ -3,6 +3,8 @@
 
 Example: tests/amqp/gateway/users_test.py --bin build/release/apps
 """
+import base64
+import json
 import pathlib
 import re
 import ssl
@@ -13,9 +15,9 @@ from typing import Any, Callable
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, refused  # noqa: E402
+from clients import AmqpNode, bodies_of, confirming, connect, next_message, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import free_port, parse_bin, run  # noqa: E402
+from support.programs import free_port, parse_bin, run, try_run  # noqa: E402
 
 
 def is_turned_away(words: str, attempt: Callable[[], Any]) -> None:
@@ -71,6 +73,20 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
     must("the access log has the changes", "amqp exchange declare shop.events" in pathlib.Path(node.log.name).read_text())
 
 
+def a_native_producer_names_only_its_own_user(node: AmqpNode, owner: Any, token: str) -> None:
+    def status_of(user_id: str, **login: str) -> tuple[int, str]:
+        properties = b"".join(pika.BasicProperties(user_id=user_id).encode())
+        line = json.dumps({"body": user_id, "headers": [{"name": "amqp", "value_base64": base64.b64encode(properties).decode()}]})
+        return try_run(node.waybill.program, "import", "shop.orders", input=line + "\n", env=node.waybill.environment | login)
+
+    status, said = status_of("bank", WAYBILL_SECRET=token)
+    must("another user's name is refused", status != 0 and "sets user_id to 'bank'" in said, said)
+    must("its own is taken", status_of("shop", WAYBILL_SECRET=token)[0] == 0)
+    must("an administrator may name anybody", status_of("mail")[0] == 0)
+    users = [next_message(owner, "shop.orders", True)[1].user_id for _ in range(2)]
+    must("consumers see these two", users == ["shop", "mail"], users)
+
+
 def limits_and_changes_of_a_user_hold(node: AmqpNode, shop: Any, log_in: Callable[[], Any]) -> None:
     node.waybill.call("user", "set", "shop", "--limit", "partitions=1", "--limit", "connections=1")
     with refused(shop, 406, "partitions") as channel:
@@ -102,6 +118,7 @@ def main() -> None:
             shop = connect(secured, "shop", token, ssl_options=tls)
             say("TLS at both ports, and a token as the password")
             grants_bound_every_way_to_a_queue(node, shop, owner)
+            a_native_producer_names_only_its_own_user(node, owner, token)
             limits_and_changes_of_a_user_hold(node, shop, lambda: connect(node.address, "shop", token))
             say("grants and limits hold as for native clients")
 

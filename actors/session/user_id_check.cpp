@@ -1,0 +1,45 @@
+// Reads the AMQP properties of messages that have any.
+#include "actors/session/user_id_check.hpp"
+
+#include "actors/rules/amqp/names.hpp"
+#include "actors/rules/amqp/properties.hpp"
+
+#include <cstring>
+
+namespace waybill {
+
+namespace {
+
+constexpr std::string_view amqp_properties_header = "amqp";
+
+} // namespace
+
+std::optional<failure> check_user_id(const message_view& message, std::string_view user) {
+  for (const auto& [name, value] : message.headers) {
+    if (user.empty() || name != amqp_properties_header)
+      continue;
+    const auto given = amqp::properties::read(value);
+    const auto claimed = given ? (*given)[amqp::property::user_id].value_or(user) : user;
+    if (claimed != user)
+      return failure{ec::not_allowed,
+                     "a message's header amqp sets user_id to '" + amqp::escaped(claimed) +
+                         "', but the user is '" + std::string{user} +
+                         "': remove that property, or publish as an administrator"};
+  }
+  return std::nullopt;
+}
+
+std::optional<failure> check_user_ids(std::string_view batch, std::string_view user) {
+  const auto name = amqp_properties_header;
+  if (user.empty() || !memmem(batch.data(), batch.size(), name.data(), name.size()))
+    return std::nullopt; // most batches need not be parsed
+  const auto messages = read_batch(batch);
+  if (!messages)
+    return messages.error();
+  for (const auto& each : *messages)
+    if (auto why = check_user_id(each, user))
+      return why;
+  return std::nullopt;
+}
+
+} // namespace waybill
