@@ -1,6 +1,7 @@
 // Keeps the figures of leaders, alarms, peers and the disk, and copies them out for readers.
 #include "actors/figures/figures_board.hpp"
 
+#include "actors/figures/amqp_metrics.hpp"
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/rules/books/ledger.hpp"
@@ -22,7 +23,7 @@ wall_time now() {
 
 figures_board::figures_board()
     : memory{std::make_shared<node_memory>()}, edges{std::make_shared<edge_counters>()},
-      clients{std::make_shared<connection_registry>()} {}
+      clients{std::make_shared<connection_registry>()}, amqp{std::make_shared<amqp_metrics>()} {}
 
 void figures_board::confirmed(std::string_view topic, std::uint32_t partition, message_offset first,
                               microseconds took) {

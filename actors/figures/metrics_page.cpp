@@ -1,6 +1,7 @@
 // Writes each metric of a node, with its name and help text.
 #include "actors/figures/metrics_page.hpp"
 
+#include "actors/figures/amqp_metrics.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/topic_sums.hpp"
 #include "storage/model/memory_pool.hpp"
@@ -35,6 +36,7 @@ public:
     backups();
     edges();
     clients();
+    amqp_gateway();
     memory();
     limits_used();
     http();
@@ -331,6 +333,37 @@ private:
     for (std::size_t code = 0; code < board_.refused.size(); ++code)
       if (const std::uint64_t times = board_.refused[code])
         to_.add(label("code", to_string(static_cast<ec>(code))), times);
+  }
+
+  void amqp_gateway() {
+    const auto& of = *board_.amqp;
+    one("waybill_amqp_connections", gauge, "Open AMQP connections.", of.connections.load());
+    one("waybill_amqp_channels", gauge, "Open AMQP channels.", of.channels.load());
+    one("waybill_amqp_consumers", gauge, "AMQP consumers on this node.", of.consumers.load());
+    to_.begin("waybill_amqp_definitions", gauge, "What is declared in the cluster, by kind.");
+    to_.add(label("kind", "vhost"), of.vhosts);
+    to_.add(label("kind", "exchange"), of.exchanges);
+    to_.add(label("kind", "queue"), of.queues);
+    to_.add(label("kind", "binding"), of.bindings);
+    to_.add(label("kind", "policy"), of.policies);
+    one("waybill_amqp_exclusive_bytes", gauge, "Memory that this node's exclusive queues use.",
+        of.exclusive_bytes.load());
+    one("waybill_amqp_published", counter, "Messages that AMQP clients published.",
+        of.published.load());
+    one("waybill_amqp_publishes_failed", counter,
+        "Published messages that a queue refused, or did not confirm in time.", of.failed.load());
+    to_.begin("waybill_amqp_delivered", counter, "Messages sent to AMQP clients.");
+    to_.add(label("redelivered", "false"), of.delivered);
+    to_.add(label("redelivered", "true"), of.redelivered);
+    to_.begin("waybill_amqp_settled", counter, "Deliveries that AMQP clients settled, by outcome.");
+    to_.add(label("outcome", "acknowledged"), of.acknowledged);
+    to_.add(label("outcome", "requeued"), of.requeued);
+    to_.add(label("outcome", "rejected"), of.rejected);
+    to_.begin("waybill_amqp_errors", counter,
+              "Channels and connections that the node closed, by reply code.");
+    for (std::size_t code = 0; code < of.errors.size(); ++code)
+      if (const std::uint64_t times = of.errors[code])
+        to_.add(label("code", std::to_string(code)), times);
   }
 
   void memory() {

@@ -62,17 +62,20 @@ void broker::count_unroutable(std::string_view vhost, std::string_view exchange)
        "the exchange " + name + " has dropped a message for which no queue is bound"});
 }
 
-amqp_info broker::describe() const {
+std::uint64_t broker::unroutable_at(entity_id exchange) const {
   auto& shared = *first_.topology_;
+  const std::lock_guard lock{shared.guard};
+  const auto dropped = shared.unroutable.find(exchange);
+  return dropped == shared.unroutable.end() ? 0 : dropped->second;
+}
+
+amqp_info broker::describe() const {
   const auto routes = view();
   amqp_info all;
   for (const auto& [name, each] : routes->exchanges()) {
     const auto bindings = static_cast<std::uint32_t>(routes->bindings_from(each->id).size());
-    const std::lock_guard lock{shared.guard};
-    const auto dropped = shared.unroutable.find(each->id);
-    all.exchanges.push_back({each->name, each->type, bindings,
-                             dropped == shared.unroutable.end() ? 0 : dropped->second,
-                             each->vhost});
+    all.exchanges.push_back(
+        {each->name, each->type, bindings, unroutable_at(each->id), each->vhost});
   }
   for (const auto& [name, each] : routes->queues())
     all.queues.push_back(
@@ -88,6 +91,14 @@ void broker::tick() {
   if (!topology_)
     return;
   records.tick();
+  auto& counts = metrics();
+  const auto& declared = records.view();
+  counts.vhosts = declared.vhosts().size();
+  counts.exchanges = declared.exchange_count();
+  counts.queues = declared.queues().size();
+  counts.bindings = declared.binding_count();
+  counts.policies = declared.policies().size();
+  counts.exclusive_bytes = queues.memory().used_bytes();
   if (!is_stopping) {
     cleanup_->keeper.tick();
     queues.tick();

@@ -5,6 +5,7 @@
 // awaited through `at_home`.
 #pragma once
 
+#include "actors/figures/amqp_metrics.hpp"
 #include "net/amqp/admission.hpp"
 #include "net/amqp/gateway_settings.hpp"
 #include "net/amqp/queue_keeper.hpp"
@@ -25,6 +26,10 @@ public:
 
   [[nodiscard]] const limits& bounds() const { return sessions.node().bounds; }
   [[nodiscard]] node_memory& memory() const { return on().node().memory(); }
+  [[nodiscard]] amqp_metrics& metrics() const { return *sessions.node().figures->amqp; }
+  [[nodiscard]] std::uint64_t body_bytes_max() const {
+    return std::min<std::uint64_t>(bounds().net.message_bytes_max, message_body_bytes_max);
+  }
   [[nodiscard]] loop& on() const { return sessions.on(); }
   [[nodiscard]] catalog::locked_view view() const { return records.lock_view(); }
   /// As `catalog::catch_up`.
@@ -37,6 +42,8 @@ public:
   void count_unroutable(std::string_view vhost, std::string_view exchange);
   /// Any loop.
   [[nodiscard]] amqp_info describe() const;
+  /// The messages that this node has dropped at the exchange since it started.
+  [[nodiscard]] std::uint64_t unroutable_at(entity_id exchange) const;
   /// Call a few times a second.
   void tick();
 

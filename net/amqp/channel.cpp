@@ -1,6 +1,8 @@
 // The order of a channel's work, and its two ways to close.
 #include "net/amqp/channel.hpp"
 
+#include <list>
+
 namespace waybill::amqp {
 
 namespace {
@@ -19,6 +21,35 @@ bool may_give_a_way(const frame& what) {
   const auto asked = read_method(what.payload);
   const auto* const declared = std::get_if<queue_declare>(&asked);
   return declared && !declared->passive;
+}
+
+/// RabbitMQ takes CR and LF out of the names in declarations, bindings and deletions. What exists
+/// under the exact name, as the API and older nodes can declare it, stays within reach.
+/// @param kept owns the names that `what` then points to
+void clean_names(const client_scope& client, method& what, std::list<std::string>& kept) {
+  enum class kind : std::uint8_t { exchange, queue };
+  const auto clean = [&](kind of, std::string_view& name) {
+    if (name.find_first_of("\r\n") == std::string_view::npos)
+      return;
+    const auto view = client.all.view();
+    if (of == kind::queue ? view->find_queue(client.vhost, name) != nullptr
+                          : view->find_exchange(client.vhost, name) != nullptr)
+      return;
+    std::erase_if(kept.emplace_back(name), [](char each) { return each == '\r' || each == '\n'; });
+    name = kept.back();
+  };
+  if (auto* const asked = std::get_if<exchange_declare>(&what))
+    clean(kind::exchange, asked->name);
+  if (auto* const asked = std::get_if<exchange_delete>(&what))
+    clean(kind::exchange, asked->name);
+  if (auto* const asked = std::get_if<queue_declare>(&what))
+    clean(kind::queue, asked->name);
+  if (auto* const asked = std::get_if<queue_delete>(&what))
+    clean(kind::queue, asked->name);
+  if (auto* const asked = std::get_if<binding_change>(&what)) {
+    clean(kind::exchange, asked->source);
+    clean(asked->is_to_queue ? kind::queue : kind::exchange, asked->destination);
+  }
 }
 
 refusal not_transactional() { return {reply::precondition_failed, "channel is not transactional"}; }
@@ -144,7 +175,9 @@ task<> channel::serve_next() {
   backlog_.pop_front();
   const frame what{kept.type, scope_.number, kept.payload};
   if (!serve_at_once(what, kept.place, kept.admitted)) {
-    const auto asked = read_method(what.payload);
+    auto asked = read_method(what.payload);
+    std::list<std::string> names;
+    clean_names(scope_.client, asked, names);
     const auto why = co_await serve(asked);
     refuse_unless_fine(why, id_of(what));
   }
@@ -280,7 +313,7 @@ task<verdict> channel::serve_plain(method_id which) {
   if (which == id::channel_close) {
     co_await wind_up(leaving::closed);
     if (scope_.failed) // a publish has failed meanwhile, and both sides close
-      write_close(scope_.client.out(), scope_.number, scope_.failed->why, scope_.failed->cause);
+      scope_.client.write_refusal(scope_.number, *scope_.failed);
     if (!scope_.client.failed)
       scope_.answer(id::channel_close_ok);
     state_ = state::closed;
@@ -325,7 +358,7 @@ task<> channel::close_for_fault() {
   const auto what = *scope_.failed;
   unsent_.reset();
   co_await wind_up(what.consumers);
-  write_close(scope_.client.out(), scope_.number, what.why, what.cause);
+  scope_.client.write_refusal(scope_.number, what);
   state_ = state::refused;
   for (const auto& each : backlog_)
     take_while_refused({each.type, scope_.number, each.payload});

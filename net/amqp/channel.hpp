@@ -67,6 +67,7 @@ private:
   [[nodiscard]] task<> close_for_fault();
 
   channel_scope scope_;
+  counted_one counted_{scope_.all.metrics().channels};
   publishing publishing_{scope_};
   consuming consuming_{scope_};
   declaring declaring_{scope_};

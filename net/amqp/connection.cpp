@@ -64,8 +64,7 @@ bool connection::is_admitted(std::string_view input) {
   const auto next = peek_content_header(input);
   if (!next)
     return true;
-  const auto body =
-      next->body_bytes > client_.all.bounds().net.message_bytes_max ? 0 : next->body_bytes;
+  const auto body = next->body_bytes > client_.all.body_bytes_max() ? 0 : next->body_bytes;
   return admission_.request(publication_bytes + next->header_bytes + body,
                             {has_unfinished(), client_.publishing_bytes > 0});
 }
@@ -307,7 +306,7 @@ void connection::close_for_fault() {
   const auto& what = *client_.failed;
   if (what.why.code != reply::connection_forced && what.why.code != reply::access_refused)
     client_.socket->log_refusal(escaped(what.why.text()));
-  write_close(client_.out(), 0, what.why, what.cause);
+  client_.write_refusal(0, what);
   client_.is_mute = true;
   client_.room.notify();
   state_ = state::refused;

@@ -82,6 +82,7 @@ private:
   void watch_line(milliseconds now);
 
   client_scope client_;
+  counted_one counted_{client_.all.metrics().connections};
   admission admission_{client_.all.admissions, [this] { client_.wake(); }};
   state state_ = state::header;
   entity_id vhost_id_{};

@@ -86,6 +86,7 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
   if (!what.no_wait)
     scope_.write(id::basic_consume_ok).short_text(tag);
   add(consumers_[tag] = made);
+  ++scope_.all.metrics().consumers;
   is_throttled_ = is_throttled_ || is_full;
   scope_.flush_soon();
   co_return std::nullopt;
@@ -102,6 +103,7 @@ queue_ptr consuming::cancel(std::string_view tag) {
   if (found == consumers_.end())
     return nullptr;
   const auto gone = consumers_.extract(found).mapped();
+  --scope_.all.metrics().consumers;
   if (gone->out() > 0)
     gone->pause();
   else
@@ -141,6 +143,7 @@ void consuming::hear_of_end(const subscription_ptr& which, const failure& why) {
 }
 
 std::vector<queue_ptr> consuming::close(leaving how) {
+  scope_.all.metrics().consumers -= consumers_.size();
   std::vector<queue_ptr> consumed;
   std::set<std::pair<std::string, entity_id>> listed;
   for (const auto& [tag, each] : std::exchange(consumers_, {}))
@@ -197,6 +200,8 @@ bool consuming::deliver(const subscription_ptr& from, bool no_ack,
         to.u32(static_cast<std::uint32_t>(std::min<std::uint64_t>(*ready, UINT32_MAX)));
     }
     write_content(client.out(), scope_.number, what, client.frame_max);
+    auto& metrics = scope_.all.metrics();
+    ++(which.what.is_first ? metrics.delivered : metrics.redelivered);
     if (no_ack)
       return from->settle(which, settle_kind::ack);
     const auto deadline = scope_.all.on().now() + patience_of(*from);
@@ -391,6 +396,10 @@ consuming::settlement consuming::meaning_of(const basic_settle& what) const {
 
 void consuming::carry_out(const unacked& what, const settlement& as) {
   out_of_consumers_ -= what.from->terms().tag.empty() ? 0 : 1;
+  auto& metrics = scope_.all.metrics();
+  ++(as.how == settle_kind::ack    ? metrics.acknowledged
+     : as.how == settle_kind::bury ? metrics.rejected
+                                   : metrics.requeued);
   // A stream keeps its messages, so a rejection only frees the consumer's prefetch.
   const bool is_of_stream = what.from->terms().queue->terms.is_stream;
   what.from->settle(what.which, is_of_stream ? settle_kind::ack : as.how, as.reason);

@@ -2,6 +2,7 @@
 #include "net/amqp/declaring.hpp"
 
 #include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "tls/authority.hpp"
 
@@ -33,7 +34,10 @@ need need_for_letters(const queue_record& queue) {
 
 /// A group has none of a queue's terms. Passing over them would break what their owner relies on.
 verdict objection_to_group(const queue_record& wish) {
-  if (!difference({.name = wish.name, .durable = wish.durable, .vhost = wish.vhost}, wish))
+  queue_record plain{.name = wish.name, .durable = wish.durable, .vhost = wish.vhost};
+  if (find_text(wish.arguments, "x-queue-type") == "quorum")
+    plain.arguments = table_builder{}.text("x-queue-type", "quorum").bytes();
+  if (!difference(plain, wish))
     return std::nullopt;
   return refusal{reply::precondition_failed,
                  named(wish) + " is a group of a topic: declare it without " +
@@ -326,7 +330,7 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
   close_wish wish{.if_empty = what.if_empty, .if_no_letters = what.if_empty};
   if (what.if_unused)
     wish.if_unused_for = milliseconds{0};
-  if (what.if_empty)
+  if (what.if_empty && scope_.client.socket) // an administrative call holds no messages
     wish.own_consumers = scope_.client.consumer_prefix();
   auto removal =
       what.if_empty ? all_.queues.remove_if_empty(queue, wish) : all_.queues.remove(queue, wish);

@@ -3,6 +3,7 @@
 
 #include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/amqp/publish_tally.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
 
 namespace waybill::amqp {
 
@@ -72,7 +73,9 @@ private:
       return;
     if (!is_stored_ && !why_)
       found_no_queue(*scope);
-    if (!why_)
+    if (why_)
+      ++scope->all.metrics().failed;
+    else
       tally_.confirmed();
     if (why_ && confirms_)
       scope->client.socket->log_refusal("a message gets basic.nack: " + why_->detail);
@@ -129,6 +132,8 @@ verdict publishing::begin(const basic_publish& what) {
 }
 
 verdict publishing::take_header(std::string_view payload) {
+  if (is_of_other_class(payload))
+    return refusal{reply::unexpected_frame, "expected a content header of class 60, got another"};
   const auto header = read_content_header(payload);
   auto& message = current_->message;
   auto& given = current_->given;
@@ -151,16 +156,17 @@ verdict publishing::take_header(std::string_view payload) {
   }
   const auto& bounds = scope_.all.bounds().net;
   const auto beside = message.properties.size() + message.overhead();
-  if (header->body_bytes > bounds.message_bytes_max ||
-      header->body_bytes + beside > bounds.message_bytes_max)
+  const auto body_max = scope_.all.body_bytes_max();
+  if (header->body_bytes > body_max ||
+      header->body_bytes + beside > bounds.message_bytes_max + amqp_properties_bytes_max)
     return refusal{reply::precondition_failed,
                    "message size " + std::to_string(header->body_bytes) + " with " +
                        std::to_string(beside) + " bytes of properties is larger than configured " +
-                       "max size " + std::to_string(bounds.message_bytes_max) +
-                       " (net.message-bytes-max)"};
+                       "max size " + std::to_string(body_max) + " (net.message-bytes-max)"};
   current_->body_bytes = header->body_bytes;
   current_->weight = publication_bytes + beside + header->body_bytes;
-  if ((scope_.client.gathered_bytes += current_->weight) > bounds.connection_bytes_max)
+  scope_.client.gathered_bytes += current_->weight;
+  if (scope_.client.gathered_bytes > std::max(bounds.connection_bytes_max, current_->weight))
     return refusal{reply::precondition_failed,
                    "this connection's uncommitted transactions and incomplete messages are larger "
                    "than net.connection-bytes-max allows: commit more often"};
@@ -413,6 +419,7 @@ void publishing::ship(way to) {
 void publishing::start(const std::shared_ptr<publication>& what, const way& to,
                        std::uint64_t transaction) {
   scope_.client.gathered_bytes -= what->weight;
+  ++scope_.all.metrics().published;
   what->expect(to.queues.size(), confirms_);
   if (to.queues.empty())
     flush(); // its confirm follows its return, before that of the next message

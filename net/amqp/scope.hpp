@@ -51,6 +51,11 @@ public:
     return is_mute ? unheard_ : output;
   }
   void wake() const { wake_(); }
+  /// Closes that channel for an error, or with 0 the connection.
+  void write_refusal(channel_number channel, const fault& what) {
+    ++all.metrics().errors.at(static_cast<std::size_t>(what.why.code));
+    write_close(out(), channel, what.why, what.cause);
+  }
   [[nodiscard]] std::size_t unwritten_bytes() const { return output.size() + writing_bytes; }
   /// Whether a further message may be written. Beyond it messages wait in their subscriptions.
   [[nodiscard]] bool has_room() const { return is_mute || unwritten_bytes() < output_bytes_usual; }
@@ -58,9 +63,9 @@ public:
   broker& all;
   frontend::connection* const socket = nullptr;
   const queue_owner owner;
-  std::string vhost{default_vhost}; ///< it does not change once a channel is open
-  std::string user_name;            ///< as the client has named it
-  std::size_t frame_max = 2 * frame_max_least;
+  std::string vhost{default_vhost};        ///< it does not change once a channel is open
+  std::string user_name;                   ///< as the client has named it
+  std::size_t frame_max = frame_max_least; ///< until `connection.tune-ok`
   bool hears_of_cancels = false;
   bool prefetch_is_retroactive = false;   ///< `basic.qos` also changes the present consumers
   std::set<std::string> exclusive_queues; ///< in `vhost`

@@ -7,7 +7,7 @@ waybill_test(amqp_rules_test
           rules/policies_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS exclusive vhosts limits order queues pitfalls users cluster recovery memory loops filters)
+foreach(subject IN ITEMS protocol exclusive vhosts limits order queues pitfalls users cluster recovery memory loops filters)
   set(labels amqp)
   if(subject MATCHES "vhosts|limits|queues|pitfalls|loops|filters")
     list(APPEND labels sanitize-node)
@@ -24,6 +24,8 @@ if(EXISTS /usr/lib/rabbitmq/bin/rabbitmq-server)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/vhosts_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
   waybill_program_test(amqp_limits_on_rabbitmq
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/limits_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+  waybill_program_test(amqp_protocol_on_rabbitmq
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/protocol_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
   waybill_program_test(amqp_order_on_rabbitmq
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/order_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
 endif()

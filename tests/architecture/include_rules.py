@@ -64,7 +64,7 @@ PARTS = {
                               "net/watch_for_silence.hpp", "tls/", "actors/", "config/"},
     "net/amqp/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/coordination/cluster_records.hpp",
                           "actors/coordination/known_topics.hpp", "actors/figures/edge_counters.hpp",
-                          "actors/peer_board.hpp", "actors/rules/"},
+                          "actors/figures/amqp_metrics.hpp", "actors/peer_board.hpp", "actors/rules/"},
     "net/client/": MODEL | SCHEMA | BOTH_ENDS | {"net/wire_codec.hpp", "tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/frontend/loop_queue.hpp", "tls/", "config/"},

@@ -208,6 +208,8 @@ verdict read_terms(queue_record& of) {
   const auto type = given.text("x-queue-type").value_or("classic");
   if (type != "classic" && type != "quorum")
     given.object("x-queue-type", "give classic, quorum or stream");
+  if (type == "quorum" && of.owner)
+    given.object("x-queue-type", "a quorum queue cannot have the property 'exclusive-owner'");
   return given.objection();
 }
 
@@ -279,10 +281,13 @@ verdict difference(const queue_record& current, const queue_record& received) {
   const auto whose = named(current);
   auto why = flags_differ(whose, {{"durable", current.durable, received.durable},
                                   {"auto_delete", current.auto_delete, received.auto_delete}});
-  if (!why && (current.terms.is_stream || received.terms.is_stream))
-    for (const auto* const name : {"x-queue-type", "x-max-age"})
-      if (!why)
-        why = argument_differs(name, whose, current, received);
+  const auto type_of = [](const queue_record& of) {
+    return find_text(of.arguments, "x-queue-type").value_or("classic");
+  };
+  if (!why && type_of(current) != type_of(received))
+    why = argument_differs("x-queue-type", whose, current, received);
+  if (!why && current.terms.is_stream)
+    why = argument_differs("x-max-age", whose, current, received);
   for (const auto name : compared_arguments)
     if (!why)
       why = argument_differs(name, whose, current, received);

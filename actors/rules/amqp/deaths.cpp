@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <map>
+#include <utility>
 
 namespace waybill::amqp {
 
@@ -46,8 +48,27 @@ std::string first_entry(const death& what) {
   return entry.bytes();
 }
 
+/// A client may publish several entries for one queue and reason. The first stands for all, and
+/// counts them unless it has a count.
+std::vector<std::string> merged_deaths(const std::vector<std::string>& all) {
+  using cause = std::pair<std::optional<std::string_view>, std::optional<std::string_view>>;
+  const auto cause_of = [](const std::string& entry) {
+    return cause{find_text(entry, "queue"), find_text(entry, "reason")};
+  };
+  std::map<cause, std::int64_t> counts;
+  for (const auto& each : all)
+    ++counts[cause_of(each)];
+  std::vector<std::string> merged;
+  for (const auto& each : all)
+    if (const auto count = std::exchange(counts[cause_of(each)], 0); count > 0)
+      merged.push_back(find_field(each, "count")
+                           ? each
+                           : table_builder{}.integer("count", count).bytes() + each);
+  return merged;
+}
+
 std::vector<std::string> deaths_with(const death& what) {
-  auto all = deaths_in(what.given.headers());
+  auto all = merged_deaths(deaths_in(what.given.headers()));
   auto entry = first_entry(what);
   std::erase_if(all, [&](const std::string& each) {
     if (find_text(each, "queue") != what.queue || find_text(each, "reason") != what.reason)

@@ -72,6 +72,11 @@ std::optional<content_header> read_content_header(std::string_view payload) {
   return content_header{body_bytes, in.rest()};
 }
 
+bool is_of_other_class(std::string_view payload) {
+  wire_reader in{payload};
+  return in.u16() != basic_class && in.good();
+}
+
 std::optional<announced_content> peek_content_header(std::string_view input) {
   wire_reader in{input};
   if (static_cast<frame_type>(in.u8()) != frame_type::header)

@@ -62,6 +62,8 @@ struct content_header {
 };
 /// None: the payload is malformed, or of another class than `basic`.
 [[nodiscard]] std::optional<content_header> read_content_header(std::string_view payload);
+/// Whether the payload names another class than `basic`.
+[[nodiscard]] bool is_of_other_class(std::string_view payload);
 
 /// What the message weighs whose header frame begins `input`, which need not hold all of that
 /// frame.

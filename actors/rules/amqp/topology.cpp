@@ -13,8 +13,10 @@ namespace waybill::amqp {
 
 namespace {
 
+/// Programs bind to it to watch RabbitMQ's traffic. Nothing is published there.
+constexpr std::string_view trace_exchange = "amq.rabbitmq.trace";
 /// Names and types. Bindings in records name these by their place, counted from 1.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 7> predeclared{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 8> predeclared{{
     {"", "direct"},
     {topics_exchange, "direct"},
     {"amq.direct", "direct"},
@@ -22,6 +24,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 7> predeclar
     {"amq.topic", "topic"},
     {"amq.headers", "headers"},
     {"amq.match", "headers"},
+    {trace_exchange, "topic"},
 }};
 
 template <class Map, class Key>
@@ -113,6 +116,7 @@ void topology::add(const vhost_record& what) {
     add(exchange_record{.name = std::string{name},
                         .id = predeclared_id(what.name, ++place),
                         .type = std::string{type},
+                        .internal = name == trace_exchange,
                         .vhost = what.name});
 }
 

@@ -183,11 +183,14 @@ TEST_CASE("an argument that would not be kept is refused by its name") {
 }
 
 TEST_CASE("declarations differ only by what has an effect") {
-  const auto current =
-      declared_with(table_builder{}.integer("x-message-ttl", 5).text("x-queue-type", "quorum"));
+  const table_builder quorum = table_builder{}.text("x-queue-type", "quorum");
+  const auto current = declared_with(table_builder{quorum}.integer("x-message-ttl", 5));
   CHECK_FALSE(difference(
-      current, declared_with(table_builder{}.add({"x-message-ttl", 'b', "\5"}).yes("x-new"))));
-  CHECK(difference(current, declared_with({}))->words ==
+      current,
+      declared_with(table_builder{quorum}.add({"x-message-ttl", 'b', "\5"}).yes("x-new"))));
+  CHECK_FALSE(difference(declared_with({}),
+                         declared_with(table_builder{}.text("x-queue-type", "classic"))));
+  CHECK(difference(current, declared_with(quorum))->words ==
         "inequivalent arg 'x-message-ttl' for queue 'jobs' in vhost '/': received none but current "
         "is '5'");
 }
