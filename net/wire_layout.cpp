@@ -17,7 +17,7 @@ void describe_number(slot& to, capnp::schema::Value::Reader usual) {
     to.bits = bits;
     to.default_bits = bits < 64 ? value & ((std::uint64_t{1} << bits) - 1) : value;
   };
-  to.is_signed = to.is == wire_type::INT8 || to.is == wire_type::INT64;
+  to.is_signed = to.is == wire_type::INT8 || to.is == wire_type::INT32 || to.is == wire_type::INT64;
   switch (to.is) {
   case wire_type::BOOL:
     return set(1, usual.getBool() ? 1 : 0);
@@ -25,6 +25,8 @@ void describe_number(slot& to, capnp::schema::Value::Reader usual) {
     return set(8, static_cast<std::uint8_t>(usual.getInt8()));
   case wire_type::ENUM:
     return set(16, usual.getEnum());
+  case wire_type::INT32:
+    return set(32, static_cast<std::uint32_t>(usual.getInt32()));
   case wire_type::UINT32:
     return set(32, usual.getUint32());
   case wire_type::UINT64:

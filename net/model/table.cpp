@@ -18,6 +18,8 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
 std::uint64_t load_number(const type& of, const void* value) {
   if (of.bytes == 1)
     return *static_cast<const std::uint8_t*>(value);
+  if (of.bytes == 4 && of.is == kind::signed_integer)
+    return static_cast<std::uint64_t>(*static_cast<const std::int32_t*>(value));
   if (of.bytes == 4)
     return *static_cast<const std::uint32_t*>(value);
   std::uint64_t bits = 0;
@@ -29,6 +31,8 @@ void store_number(const type& of, void* value, std::uint64_t bits) {
   if (of.bytes == 1)
     *static_cast<std::uint8_t*>(value) =
         static_cast<std::uint8_t>(std::min<std::uint64_t>(bits, UINT8_MAX));
+  else if (of.bytes == 4 && of.is == kind::signed_integer)
+    *static_cast<std::int32_t*>(value) = static_cast<std::int32_t>(bits);
   else if (of.bytes == 4)
     *static_cast<std::uint32_t*>(value) =
         static_cast<std::uint32_t>(std::min<std::uint64_t>(bits, UINT32_MAX));

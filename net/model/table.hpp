@@ -145,7 +145,7 @@ struct table {
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 /// The bits of a boolean, a number, a time, a duration or an enum.
 [[nodiscard]] std::uint64_t load_number(const type& of, const void* value);
-/// A number that is too large for the type becomes its largest.
+/// A number that is too large for an unsigned type becomes its largest.
 void store_number(const type& of, void* value, std::uint64_t bits);
 
 // ---- From C++ types to `type` -------------------------------------------------------------------
@@ -223,7 +223,7 @@ constexpr type describe() {
     return {kind::boolean, 1};
   else if constexpr (std::is_unsigned_v<T> || is_tagged<T>)
     return {kind::unsigned_integer, sizeof(T)};
-  else if constexpr (std::is_same_v<T, std::int64_t>)
+  else if constexpr (std::is_same_v<T, std::int64_t> || std::is_same_v<T, std::int32_t>)
     return {kind::signed_integer, sizeof(T)};
   else if constexpr (std::is_same_v<T, double>)
     return {kind::real, sizeof(T)};
