@@ -698,6 +698,7 @@ struct AmqpDefinitions {
     arguments @5 :Data;
     vhost @6 :Text = "/";
     policy @7 :Text;              # only in lists: the one that applies
+    unroutable @8 :UInt64;        # only in lists: as of `AmqpExchange`
   }
   struct Queue {
     name @0 :Data;
@@ -775,6 +776,8 @@ struct TopicInfo {
   replicas @6 :UInt32;            # that each partition should have. Fewer in PartitionInfo.replicas: no node was
                                   # there for the others. 0: not known, the topic is older than this field
   backlog @7 :List(GroupBacklog); # of each group, by name
+  queue @8 :Data;                 # the AMQP queue that it holds, if that has another name; otherwise empty
+  vhost @9 :Data;                 # of that queue
 }
 
 struct GroupBacklog {

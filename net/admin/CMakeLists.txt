@@ -2,13 +2,14 @@
 add_library(waybill_admin STATIC
   answer_json.cpp answer_schema.cpp blocking_api.cpp duration.cpp invisible.cpp letter_id.cpp operation.cpp text.cpp when.cpp
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
-  message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
-  argument.cpp given_arguments.cpp requests.cpp
+  amqp_message.cpp message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
+  amqp.cpp amqp_requests.cpp argument.cpp given_arguments.cpp requests.cpp
   definitions/amqp_arguments.cpp definitions/apply.cpp definitions/definitions.cpp definitions/document.cpp
-  definitions/export.cpp definitions/plan.cpp definitions/plan_amqp.cpp
+  definitions/export.cpp definitions/plan.cpp definitions/plan_amqp.cpp definitions/rabbitmq.cpp
+  definitions/rabbitmq_import.cpp
   upgrading.cpp edges.cpp filters.cpp transactions.cpp)
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 target_link_libraries(waybill_admin PRIVATE waybill_amqp_rules)
 waybill_units(waybill_admin COLD definitions "^definitions/"
-  HOT messages "^(answer_json|invisible|message_json|message_record|text)[.]")
+  HOT messages "^(amqp_message|answer_json|invisible|message_json|message_record|text)[.]")

@@ -53,6 +53,7 @@ private:
 };
 
 // The answers of net/admin, by the source that writes them.
+void add_amqp_schemas(schema_set& to);
 void add_audit_schemas(schema_set& to);
 void add_cluster_schemas(schema_set& to);
 void add_definition_schemas(schema_set& to);

@@ -24,7 +24,8 @@ enum class value_type : std::uint8_t {
   duration, ///< `500ms`, `1h30m`; a bare number is seconds
   size,     ///< `4096`, `64KiB`
   when,     ///< a time or a duration
-  pairs     ///< an object in JSON, and a repeated NAME=VALUE on the command line
+  pairs,    ///< an object in JSON, and a repeated NAME=VALUE on the command line
+  object    ///< a JSON object with any values, which is stored as its text
 };
 
 /// Includes both ends.

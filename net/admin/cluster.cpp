@@ -71,8 +71,7 @@ WAYBILL_TABLE(adopted_topics, "Adoption", "",
 WAYBILL_TABLE(node_alarm, "", "", {WAYBILL_JSON(alarm, "*"), WAYBILL_JSON(node, "node")});
 
 void add_cluster_schemas(schema_set& to) {
-  to.add<amqp_exchange_info, amqp_queue_info, node_ban, forced_partition, adopted_topics,
-         backup_status>();
+  to.add<node_ban, forced_partition, adopted_topics, backup_status>();
 }
 
 json backup_json(const backup_status& backup) { return json_of(backup); }
@@ -84,8 +83,6 @@ std::vector<backup_status> list_backups(admin_api& cluster) {
 json alarm_json(const alarm_info& a, const std::string& node) {
   return json_of(node_alarm{a, node});
 }
-json exchange_json(const amqp_exchange_info& each) { return json_of(each); }
-json queue_json(const amqp_queue_info& each) { return json_of(each); }
 
 json set_standing(admin_api& depot, const std::string& node, node_standing how) {
   depot.set_node_standing(node, how);

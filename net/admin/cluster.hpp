@@ -1,4 +1,4 @@
-// A cluster's alarms, bans, leaders by force, adopted copies, and what AMQP clients have declared.
+// A cluster's alarms, bans, leaders by force, and adopted copies.
 #pragma once
 
 #include "net/admin/operation.hpp"
@@ -15,8 +15,6 @@ WAYBILL_HAS_TABLE(node_alarm);
 [[nodiscard]] std::vector<backup_status> list_backups(admin_api& cluster);
 [[nodiscard]] json backup_json(const backup_status& backup);
 [[nodiscard]] json alarm_json(const alarm_info& a, const std::string& node);
-[[nodiscard]] json exchange_json(const amqp_exchange_info& each);
-[[nodiscard]] json queue_json(const amqp_queue_info& each);
 [[nodiscard]] json set_standing(admin_api& depot, const std::string& node, node_standing how);
 
 /// What it may cost to make this node's replica the leader.

@@ -63,9 +63,12 @@ std::vector<std::string> given_arguments::values_of(const argument& row) const {
   if (row.type == value_type::real && !value->is_number())
     refuse(name, "must be a number, without quotes");
   std::vector<std::string> all;
-  if (row.type == value_type::pairs) {
-    if (!value->is_object() && !value->empty()) // PHP writes an empty map as `[]`, and Go as null
-      refuse(name, "must be an object, in braces");
+  if ((row.type == value_type::pairs || row.type == value_type::object) && !value->is_object() &&
+      !value->empty()) // PHP writes an empty map as `[]`, and Go as null
+    refuse(name, "must be an object, in braces");
+  if (row.type == value_type::object) {
+    all.push_back(value->is_object() ? value->dump() : "{}");
+  } else if (row.type == value_type::pairs) {
     for (const auto& each : value->items())
       all.push_back(each.key() + "=" +
                     text_of(name + "." + printable(each.key(), 80), each.value()));

@@ -1,6 +1,7 @@
 // The list of definitions, and the life of a call.
 #include "net/amqp/definition_handler.hpp"
 
+#include "actors/rules/amqp/field_table.hpp"
 #include "net/amqp/definition_changes.hpp"
 #include "net/amqp/scope.hpp"
 
@@ -35,8 +36,8 @@ result<model::amqp_definitions> definitions_in(const broker& all, freshness know
     }
   for (const auto& [key, each] : view->exchanges()) {
     found.exchanges.push_back({each->name, each->type, each->durable, each->auto_delete,
-                               each->internal, each->arguments, each->vhost,
-                               name_of(each->policy)});
+                               each->internal, each->arguments, each->vhost, name_of(each->policy),
+                               all.unroutable_at(each->id)});
     for (const auto& binding : view->bindings_from(each->id))
       if (const auto queue = queue_names.find(binding.destination); queue != queue_names.end())
         found.bindings.push_back({each->name, *queue->second, false, binding.routing_key,
@@ -60,7 +61,12 @@ void keep_granted(model::amqp_definitions& all, const frontend::client_context& 
   std::erase_if(all.exchanges, [&](const auto& each) { return !knows(each.vhost, each.name); });
   std::erase_if(all.queues, [&](const auto& each) { return !knows(each.vhost, each.name); });
   std::erase_if(all.bindings, [&](const auto& each) {
-    return !knows(each.vhost, each.source) || !knows(each.vhost, each.destination);
+    const auto topic = each.to_exchange && each.destination == topics_exchange
+                           ? find_text(each.arguments, topic_argument)
+                           : std::nullopt;
+    return !knows(each.vhost, each.source) ||
+           !(topic ? client.may(need{need::kind::know, plain_topic_of(each.vhost, *topic)})
+                   : knows(each.vhost, each.destination));
   });
 }
 

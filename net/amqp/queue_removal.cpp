@@ -210,7 +210,7 @@ task<result<close_verdict>> queue_desk::remove_if_empty(queue_ptr queue, close_w
     co_return co_await remove_from_memory(queue, wish);
   const count_wish looking;
   for (const auto until = bridge_.on().now() + settlement_timeout;;) {
-    if (!queue->terms.dead_letter_exchange)
+    if (!queue->terms.dead_letter_exchange && !wish.own_consumers.empty())
       wish.own_letters = co_await count_rejected(queue, wish.own_consumers);
     auto removed = co_await remove(queue, wish);
     if (!removed || *removed != close_verdict::not_empty || bridge_.on().now() >= until)

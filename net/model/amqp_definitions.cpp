@@ -25,6 +25,7 @@ WAYBILL_TABLE(exchange_definition, "", "",
                   WAYBILL_WIRE(arguments, "arguments"),
                   WAYBILL_WIRE(vhost, "vhost"),
                   WAYBILL_WIRE(policy, "policy"),
+                  WAYBILL_WIRE(unroutable, "unroutable"),
               });
 WAYBILL_TABLE(queue_definition, "", "",
               {

@@ -28,7 +28,8 @@ struct exchange_definition {
   bool durable = true, auto_delete = false, internal = false;
   std::string arguments{};
   std::string vhost{"/"};
-  std::string policy{}; ///< only in lists: the name of the one that applies; empty: none
+  std::string policy{};         ///< only in lists: the name of the one that applies; empty: none
+  std::uint64_t unroutable = 0; ///< only in lists: as of `amqp_exchange_info`
 };
 struct queue_definition {
   std::string name;

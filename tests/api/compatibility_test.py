@@ -2,6 +2,7 @@
 """Options, operations, the RPC schema, and the JSON, codes and statuses of one node keep what tests/api/pins records."""
 import json
 import pathlib
+import shlex
 import shutil
 import signal
 import sqlite3
@@ -149,12 +150,6 @@ def views(r: Recorder) -> None:
         partition describe orders 9
         node list
         cluster status
-        amqp vhost create shop
-        amqp vhost list
-        amqp policy set short ^jobs {{\\"max-length\\":5}} --vhost shop
-        amqp policy list
-        amqp policy delete short --vhost shop
-        amqp vhost delete shop
         amqp exchanges
         amqp queues
         audit
@@ -179,6 +174,41 @@ def views(r: Recorder) -> None:
         r.ask(f"GET {link}")
     r.ask("DELETE /v1/jobs/{job}")
     r.add("GET /v1/live?watch=alarms", 200, [next(r.api.frames("alarms"))])
+
+
+def amqp_definitions(r: Recorder) -> None:
+    r.values["limit"] = shlex.quote('{"max-length": 5}')
+    r.run_all("""
+        amqp vhost create shop
+        amqp vhost list
+        amqp policy set short ^jobs {limit} --vhost shop
+        amqp policy list
+        amqp declare exchange events --type topic --vhost shop
+        amqp declare queue jobs --vhost shop
+        amqp declare queue jobs --vhost shop --transient
+        amqp bind events jobs --routing-key user.* --vhost shop
+        amqp bindings
+        amqp unbind events jobs --routing-key user.* --vhost shop
+        amqp delete queue jobs --vhost shop --if-empty
+        amqp delete queue unknown --yes
+        amqp delete exchange events --vhost shop --yes
+        amqp policy delete short --vhost shop
+        amqp vhost delete shop""")
+    r.ask_all("""
+        PUT /v1/amqp/vhosts/shop
+        GET /v1/amqp/vhosts
+        PUT /v1/amqp/policies/short?vhost=shop {"pattern": "^jobs", "definition": {"max-length": 5}}
+        GET /v1/amqp/policies
+        PUT /v1/amqp/exchanges/events?vhost=shop {"type": "topic"}
+        PUT /v1/amqp/queues/jobs?vhost=shop {"arguments": {"x-max-priority": 5}}
+        POST /v1/amqp/bind?vhost=shop {"source": "events", "destination": "jobs"}
+        GET /v1/amqp/bindings
+        POST /v1/amqp/unbind?vhost=shop {"source": "events", "destination": "jobs"}
+        DELETE /v1/amqp/queues/jobs?vhost=shop
+        DELETE /v1/amqp/queues/jobs?vhost=shop&confirm=jobs
+        DELETE /v1/amqp/exchanges/events?vhost=shop&if_unused
+        DELETE /v1/amqp/policies/short?vhost=shop
+        DELETE /v1/amqp/vhosts/shop?confirm=shop""")
 
 
 def removals(r: Recorder) -> None:
@@ -346,7 +376,8 @@ def main() -> None:
         consumer = bare_amqp.Connection(amqp_port)
         consumer.declare("jobs")
         consumer.subscribe()
-        for cases in (topics, messages, views, backups, removals, users, definitions, databases, filters, transactions, tools):
+        for cases in (topics, messages, views, backups, removals, users, definitions, databases, filters, transactions,
+                      amqp_definitions, tools):
             cases(r)
         consumer.close()
         lost_messages(r, s)

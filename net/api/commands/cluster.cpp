@@ -1,5 +1,4 @@
-// Partitions and nodes over HTTP: moves, force, bans, adoption; and what AMQP clients have
-// declared.
+// Partitions and nodes over HTTP: moves, force, bans, adoption; and backups.
 #include "net/api/commands/parts.hpp"
 
 #include "net/admin/cluster.hpp"
@@ -126,10 +125,10 @@ reply finalize_cluster(jobs& work, const call& c) {
   });
 }
 
-template <class Declared>
-reply declared_list(std::vector<Declared> all, json (*write)(const Declared&)) {
-  std::ranges::sort(all, {}, &Declared::name);
-  return list_of(all, write);
+reply list_backups(call& c) {
+  auto all = admin::list_backups(c.depot());
+  std::ranges::sort(all, {}, &backup_status::name);
+  return list_of(all, admin::backup_json);
 }
 
 } // namespace
@@ -141,25 +140,17 @@ endpoints cluster_endpoints(jobs& work) {
   const auto standing = [](node_standing how) {
     return [how](call& c) -> reply { return admin::set_standing(c.depot(), c.name("node"), how); };
   };
-  return {
-      {"listPartitionsOfTopic", lane::asking, list_partitions},
-      {"describePartition", lane::asking, describe_partition},
-      {"movePartition", lane::asking, with_jobs(move_partition)},
-      {"forceLeader", lane::asking, force_leader},
-      {"drainNode", lane::asking, with_jobs(drain_node)},
-      {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
-      {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
-      {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},
-      {"banNode", lane::asking, standing(node_standing::banned)},
-      {"unbanNode", lane::asking, standing(node_standing::welcome)},
-      {"listBackups", lane::asking,
-       [](call& c) { return declared_list(admin::list_backups(c.depot()), admin::backup_json); }},
-      {"listAmqpExchanges", lane::asking,
-       [](call& c) {
-         return declared_list(c.depot().describe_amqp().exchanges, admin::exchange_json);
-       }},
-      {"listAmqpQueues", lane::asking,
-       [](call& c) { return declared_list(c.depot().describe_amqp().queues, admin::queue_json); }}};
+  return {{"listPartitionsOfTopic", lane::asking, list_partitions},
+          {"describePartition", lane::asking, describe_partition},
+          {"movePartition", lane::asking, with_jobs(move_partition)},
+          {"forceLeader", lane::asking, force_leader},
+          {"drainNode", lane::asking, with_jobs(drain_node)},
+          {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
+          {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
+          {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},
+          {"banNode", lane::asking, standing(node_standing::banned)},
+          {"unbanNode", lane::asking, standing(node_standing::welcome)},
+          {"listBackups", lane::asking, list_backups}};
 }
 
 } // namespace waybill::api::commands

@@ -12,7 +12,7 @@ area command_area(const node_parts& /*node*/) {
   for (const auto& part :
        {topic_endpoints(), group_endpoints(), letter_endpoints(*work), browse_endpoints(),
         transaction_endpoints(), proof_endpoints(*work), cluster_endpoints(*work), user_endpoints(),
-        definition_endpoints(), job_endpoints(*work)})
+        amqp_endpoints(), definition_endpoints(), job_endpoints(*work)})
     for (auto each : part) {
       each.serve = [work, serve = std::move(each.serve)](call& c) {
         try {

@@ -20,6 +20,7 @@ using endpoints = std::vector<endpoint>;
 [[nodiscard]] endpoints proof_endpoints(jobs& work);
 [[nodiscard]] endpoints cluster_endpoints(jobs& work);
 [[nodiscard]] endpoints user_endpoints();
+[[nodiscard]] endpoints amqp_endpoints();
 [[nodiscard]] endpoints definition_endpoints();
 [[nodiscard]] endpoints job_endpoints(jobs& work);
 

@@ -1,6 +1,6 @@
 # The operations' rows, and the OpenAPI document that is generated from them. It needs no node.
 add_library(waybill_openapi STATIC
-  command_operations.cpp document.cpp message_operations.cpp operation.cpp overview_operations.cpp
+  amqp_operations.cpp command_operations.cpp document.cpp message_operations.cpp operation.cpp overview_operations.cpp
   ../answers/answers.cpp ../answers/overview.cpp)
 target_link_libraries(waybill_openapi PUBLIC waybill_admin)
 waybill_units(waybill_openapi)

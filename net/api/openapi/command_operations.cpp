@@ -153,8 +153,11 @@ void add_browse_operations(operation_table& table) {
            argument{"partition", count, "Only this partition"}.within({0, UINT32_MAX}),
            {"key", text, "Only messages with this key"},
            {"text", text, "Only messages whose body contains this text"},
-           argument{"header", text, "Only messages with this header: NAME, or NAME=VALUE"}.list(
-               conditions_max),
+           argument{
+               "header", text,
+               "Only messages with this header: NAME, or NAME=VALUE. AMQP's headers count, and "
+               "so do names such as amqp.routing_key"}
+               .list(conditions_max),
            argument{"json", text,
                     "Only messages whose body is JSON with this value: /customer/id=17"}
                .list(conditions_max),
@@ -249,10 +252,6 @@ void add_cluster_operations(operation_table& table) {
       .returns_job();
   table.add("GET /v1/backups", "listBackups", "List the backups and standbys")
       .returns_list("Backup");
-  table.add("GET /v1/amqp/exchanges", "listAmqpExchanges", "List the AMQP exchanges")
-      .returns_list("AmqpExchange");
-  table.add("GET /v1/amqp/queues", "listAmqpQueues", "List the AMQP queues")
-      .returns_list("AmqpQueue");
 }
 
 void add_definition_operations(operation_table& table) {

@@ -105,6 +105,7 @@ std::vector<operation> make_operations() {
   operation_table table;
   add_message_operations(table);
   add_command_operations(table);
+  add_amqp_operations(table);
   add_overview_operations(table);
   const auto schemas = named_schemas();
   for (auto& row : table.rows) {
@@ -128,6 +129,7 @@ json type_of(const argument& row, location in) {
   case value_type::flag:
     return "boolean";
   case value_type::pairs:
+  case value_type::object:
     return "object";
   case value_type::duration:
     return or_number("number");
@@ -152,6 +154,8 @@ json schema_of(const argument& row, location in) {
   }
   if (row.type == value_type::pairs)
     schema["additionalProperties"] = with_field("type", json::array({"string", "integer"}));
+  if (row.type == value_type::object)
+    schema["additionalProperties"] = true;
   if (!row.choices.empty())
     schema["enum"] = row.choices;
   if (!row.default_value.empty())

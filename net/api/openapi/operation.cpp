@@ -18,6 +18,8 @@ argument path_variable(const std::string& name) {
     return argument{name, value_type::count, "The partition's number"}.within({0, UINT32_MAX});
   if (name == "offset")
     return {name, value_type::count, "The message's offset"};
+  if (name == "vhost" || name == "policy" || name == "exchange" || name == "queue")
+    return {name, value_type::text, "Its name, percent-encoded"};
   if (name == "job")
     return {name, value_type::text, "The job's id"};
   return {name, value_type::name, "The " + name + (name == "token" ? "'s name or id" : "'s name")};

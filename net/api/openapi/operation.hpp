@@ -71,6 +71,7 @@ public:
   std::string tag; ///< of the operations that are added next
   std::vector<operation> rows;
 };
+void add_amqp_operations(operation_table& table);
 void add_command_operations(operation_table& table);
 void add_message_operations(operation_table& table);
 void add_overview_operations(operation_table& table);
@@ -83,7 +84,7 @@ inline constexpr std::array<std::string_view, 10> topic_orders{
     "name", "worst", "waiting", "oldest", "in", "out", "dead", "held", "bytes", "partitions"};
 inline constexpr std::array<std::string_view, 6> group_orders{"oldest", "name", "waiting",
                                                               "in",     "out",  "dead"};
-/// The highest `net.message-bytes-max`.
+/// The largest body of a message.
 inline constexpr std::size_t whole_body_bytes = 16u << 20;
 inline constexpr std::size_t watched_max = 16, request_key_bytes_max = 255;
 

@@ -1,0 +1,67 @@
+// Lists, declares and deletes AMQP's virtual hosts, policies, exchanges, queues and bindings. Every
+// function blocks, and throws `client_error`. Lists have what the user has a grant on, by virtual
+// host and name. Declaring what exists in the same form succeeds; deleting what does not exist, or
+// naming an unknown virtual host, is `not_found`.
+#pragma once
+
+#include "net/admin/amqp_requests.hpp"
+#include "net/admin/operation.hpp"
+
+namespace waybill::admin {
+
+struct amqp_vhost_view {
+  std::string vhost;
+  std::uint64_t queues = 0;
+  std::string topic_prefix{};
+};
+WAYBILL_HAS_TABLE(amqp_vhost_view);
+struct amqp_policy_view {
+  std::string policy, vhost, pattern, apply_to;
+  std::int32_t priority = 0;
+  raw_json definition{};
+  std::uint64_t matches = 0; ///< the queues and exchanges that it applies to
+};
+WAYBILL_HAS_TABLE(amqp_policy_view);
+/// A binding to `waybill.topics` is shown as one to its topic.
+struct amqp_binding_view {
+  std::string source, destination, destination_type, routing_key;
+  raw_json arguments{};
+  std::string vhost{};
+};
+WAYBILL_HAS_TABLE(amqp_binding_view);
+struct amqp_declared {
+  std::string name, vhost;
+  bool created = false; ///< else it was there
+};
+WAYBILL_HAS_TABLE(amqp_declared);
+struct amqp_deleted {
+  std::string name, vhost;
+  bool deleted = true;
+};
+WAYBILL_HAS_TABLE(amqp_deleted);
+
+[[nodiscard]] std::vector<amqp_vhost_view> list_vhosts(admin_api& cluster);
+[[nodiscard]] std::vector<amqp_policy_view> list_policies(admin_api& cluster,
+                                                          const amqp_selection& only);
+/// Without a virtual host, these two need `monitor *`, and work without the coordinator.
+[[nodiscard]] std::vector<amqp_exchange_info> list_exchanges(admin_api& cluster,
+                                                             const amqp_selection& only);
+[[nodiscard]] std::vector<amqp_queue_info> list_queues(admin_api& cluster,
+                                                       const amqp_selection& only);
+[[nodiscard]] std::vector<amqp_binding_view> list_bindings(admin_api& cluster,
+                                                           const amqp_selection& only);
+
+amqp_vhost_view create_vhost(admin_api& cluster, const std::string& name);
+amqp_policy_view set_policy(admin_api& cluster, const amqp_policy_request& request);
+amqp_declared declare_exchange(admin_api& cluster, const amqp_exchange_request& request);
+amqp_declared declare_queue(admin_api& cluster, const amqp_queue_request& request);
+amqp_binding_view add_binding(admin_api& cluster, const amqp_binding_request& request);
+
+/// The name is the virtual host's.
+amqp_deleted delete_vhost(admin_api& cluster, const amqp_removal& request);
+amqp_deleted delete_policy(admin_api& cluster, const amqp_removal& request);
+amqp_deleted delete_exchange(admin_api& cluster, const amqp_removal& request);
+amqp_deleted delete_queue(admin_api& cluster, const amqp_removal& request);
+amqp_binding_view delete_binding(admin_api& cluster, const amqp_binding_request& request);
+
+} // namespace waybill::admin

@@ -1,0 +1,126 @@
+#!/usr/bin/python3
+"""What commands and HTTP requests declare is what AMQP clients meet, and deleting it never drops messages unasked."""
+import json
+import urllib.parse
+from typing import Any
+
+import pika  # type: ignore[import]
+
+from commands import same
+from nodes import Served, a_node, parse_bin
+from support.checks import must, say, until
+from support.programs import free_port
+
+QUEUE = "mail/wel come"
+QUEUE_LINK = "/v1/amqp/queues/" + urllib.parse.quote(QUEUE, safe="")
+SHOP = {"vhost": "shop"}
+
+
+def amqp(s: Served, *words: str) -> list[Any]:
+    return list(s.waybill.objects("amqp", *words, "--vhost", "shop"))
+
+
+def fails(s: Served, status: int, text: str, *words: str) -> None:
+    found, said = s.waybill.try_call("amqp", *words, "--vhost", "shop")
+    must(f"amqp {' '.join(words)} fails with `{text}`", found == status and text in said, (found, said))
+
+
+def length_of(channel: Any) -> int:
+    return int(channel.queue_declare(QUEUE, passive=True).method.message_count)
+
+
+def declarations_match_those_of_clients(s: Served, channel: Any) -> None:
+    arguments = {"x-max-priority": 5, "x-single-active-consumer": True}
+    same("the first one creates", amqp(s, "declare", "queue", QUEUE, "--arguments", json.dumps(arguments))[0]["created"], True)
+    same("the second does not", s.api.call("PUT", QUEUE_LINK, SHOP, {"arguments": arguments})["created"], False)
+    channel.queue_declare(QUEUE, durable=True, arguments=arguments)
+    s.api.call("PUT", "/v1/amqp/exchanges/events", body=SHOP | {"type": "headers", "transient": True})
+    channel.exchange_declare("events", "headers")
+    fails(s, 1, "inequivalent arg", "declare", "queue", QUEUE)
+    fails(s, 2, "must be a JSON object", "declare", "queue", "other", "--arguments", "[1]")
+    s.api.refused(400, "bad_argument", "PUT", "/v1/amqp/queues/other", SHOP, {"arguments": "x-max-length=1"})
+    s.api.refused(404, "not_found", "PUT", "/v1/amqp/queues/other", {"vhost": "shpo"})
+    same("the host / has none of it", s.api.items("/v1/amqp/queues", vhost="/"), [])
+
+
+def bindings_route_until_they_are_deleted(s: Served, channel: Any) -> None:
+    def publish() -> None:
+        channel.basic_publish("events", "k", "text", pika.BasicProperties(headers={"tenant": 7}))
+
+    s.waybill.call("topic", "create", "waybill.vhost.shop.orders", "--partitions", "2")
+    channel.queue_bind(QUEUE, "events", "", {"x-match": "all", "tenant": 7})  # pika sends 32 bits, the command 64
+    amqp(s, "bind", "events", "orders", "--destination-type", "topic")
+    publish()
+    same("the queue has it", length_of(channel), 1)
+    same("and the topic", len(s.waybill.objects("export", "waybill.vhost.shop.orders")), 1)
+    same("both are listed", [(each["destination"], each["destination_type"], each["arguments"]) for each in amqp(s, "bindings")],
+         [(QUEUE, "queue", {"tenant": 7, "x-match": "all"}), ("orders", "topic", {})])
+    same("a list can select", len(s.api.items("/v1/amqp/bindings", destination="orders")), 1)
+    for kind in "exchanges", "queues":
+        same(f"the host's {kind} are those of the whole list", amqp(s, kind),
+             [each for each in s.api.items(f"/v1/amqp/{kind}") if each["vhost"] == "shop"])
+    fails(s, 1, "in use", "delete", "exchange", "events", "--if-unused")
+    fails(s, 1, "there is no binding", "unbind", "events", QUEUE)
+    for each in amqp(s, "bindings"):
+        s.api.call("POST", "/v1/amqp/unbind", body=each)
+    publish()
+    same("nothing is routed any more", length_of(channel), 1)
+    same("and that is counted", [each["unroutable"] for each in amqp(s, "exchanges") if each["name"] == "events"], [1])
+
+
+def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
+    policy = {"pattern": "^mail", "priority": -3, "definition": {"max-length": 2}}
+    same("it applies", s.api.call("PUT", "/v1/amqp/policies/short", SHOP, policy)["matches"], 1)
+    same("it is listed as it was given", {name: amqp(s, "policy", "list")[0][name] for name in policy}, policy)
+    for body in "abc":
+        channel.basic_publish("", QUEUE, body)
+    same("the limit holds", length_of(channel), 2)
+    s.api.call("DELETE", "/v1/amqp/policies/short", SHOP)
+    s.api.refused(404, "not_found", "DELETE", "/v1/amqp/policies/short", SHOP)
+
+
+def messages_go_only_after_a_confirmation(s: Served, channel: Any) -> None:
+    fails(s, 2, "--yes", "delete", "queue", QUEUE)
+    fails(s, 1, "not empty", "delete", "queue", QUEUE, "--if-empty")
+    for link, query in (QUEUE_LINK, SHOP), ("/v1/amqp/vhosts/shop", {}), ("/v1/amqp/vhosts/shop", {"if_empty": "true"}):
+        s.api.refused(400, "bad_argument", "DELETE", link, query)
+    tags = [channel.basic_get(QUEUE)[0].delivery_tag for _ in range(2)]
+    fails(s, 1, "not empty", "delete", "queue", QUEUE, "--if-empty")
+    channel.basic_nack(tags[-1], multiple=True, requeue=False)
+    until("they are dead letters", lambda: [each for each in s.api.items("/v1/dead-letters") if each["dead"] == 2])
+    fails(s, 1, "not empty", "delete", "queue", QUEUE, "--if-empty")
+    s.api.call("DELETE", QUEUE_LINK, SHOP | {"confirm": QUEUE})
+    fails(s, 1, "there is no queue", "delete", "queue", QUEUE, "--yes")
+
+
+def a_user_manages_only_its_host(s: Served, channel: Any) -> None:
+    s.api.call("PUT", "/v1/amqp/queues/secret")
+    grants = ["manage waybill.vhost.shop.*", "publish waybill.vhost.shop.*"]
+    seller = s.api.with_token(s.api.call("PUT", "/v1/users/seller", body={"grant": grants, "token": True})["token"])
+    same("it sees its host", [each["vhost"] for each in seller.items("/v1/amqp/vhosts")], ["shop"])
+    seller.call("PUT", "/v1/amqp/queues/own", SHOP)
+    same("and its queue", [each["name"] for each in seller.items("/v1/amqp/queues", **SHOP)], ["own"])
+    binding = {"source": "events", "destination": "orders", "destination_type": "topic"}
+    seller.call("POST", "/v1/amqp/bind", SHOP, binding)
+    seller.call("POST", "/v1/amqp/unbind", SHOP, binding)
+    seller.refused(404, "not_found", "DELETE", "/v1/amqp/queues/secret", {"confirm": "secret"})
+    seller.refused(403, "not_allowed", "GET", "/v1/amqp/queues")
+    seller.refused(403, "not_allowed", "PUT", "/v1/amqp/policies/all", body={"pattern": "", "definition": {"max-length": 0}})
+    seller.refused(403, "not_allowed", "DELETE", "/v1/amqp/vhosts/shop", {"confirm": "shop"})
+
+
+def main() -> None:
+    port = free_port()
+    with a_node(parse_bin(__doc__), f"--amqp.listen=127.0.0.1:{port}") as s:
+        s.api.call("PUT", "/v1/amqp/vhosts/shop")
+        connection = pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port, "shop"))
+        channel = connection.channel()
+        channel.confirm_delivery()
+        for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
+                     messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
+            test(s, channel)
+            say(f"ok: {test.__name__}")
+
+
+if __name__ == "__main__":
+    main()
