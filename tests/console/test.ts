@@ -1,6 +1,7 @@
 // Runs the tests of the console on one cluster.
 import assert from "node:assert/strict";
 import path from "node:path";
+import { amqpScreens } from "./amqp";
 import { awkwardTexts } from "./awkward_texts";
 import { desk, launch, mishaps, newPage, open } from "./browser";
 import { optionsOf, programsByDefault, root, run } from "./command";
@@ -52,7 +53,7 @@ await run(async () => {
   };
   await Promise.all([
     inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts }),
-    inTurn({ ...doors, ...dailyAlone, ...messageKinds }),
+    inTurn({ ...doors, ...dailyAlone, ...messageKinds, ...amqpScreens }),
   ]);
   await inTurn(failure);
   assert.ok(passed > 0 && failed === 0, `${failed} of ${passed + failed} tests have failed`);

@@ -36,9 +36,11 @@ export function lacks(need: Need, place: Place = {}): string | undefined {
   return `${session.value?.user} lacks the grant “${special[need] ?? `${need} ${topic}`}”.`;
 }
 
+export const whyReadOnly = () =>
+  session.value?.access === "look" ? "This node is read-only (http.access=read-only)." : undefined;
+
 /** Why a change cannot be made here; none if it can. */
-export const whyNot = (need: Need, place?: Place) =>
-  session.value?.access === "look" ? "This node is read-only (http.access=read-only)." : lacks(need, place);
+export const whyNot = (need: Need, place?: Place) => whyReadOnly() ?? lacks(need, place);
 
 /** Why keys, headers and bodies are not shown; none if they are. */
 export const whyNoBodies = (topic: string) =>

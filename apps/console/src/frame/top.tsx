@@ -17,6 +17,7 @@ export const sections: { words: string; key: string; screens: [ScreenName, ...Sc
   { words: "Overview", key: "o", screens: ["overview"] },
   { words: "Topics", key: "t", screens: ["topics", "topic", "messages", "message", "publish", "transactions"] },
   { words: "Groups", key: "g", screens: ["groups", "group"] },
+  { words: "AMQP", key: "q", screens: ["queues", "exchanges", "bindings", "policies", "vhosts"] },
   { words: "Consumers", key: "c", screens: ["consumers"] },
   { words: "Dead letters", key: "d", screens: ["deadLetters", "letters"] },
   { words: "Alerts", key: "a", screens: ["alarms"] },

@@ -15,6 +15,17 @@ export function Field({ label, ...input }: { label: string } & InputHTMLAttribut
   );
 }
 
+export const SelectField = (props: { label: string; name: string; of: string[]; chosen?: string }) => (
+  <label class="field">
+    <span>{props.label}</span>
+    <select name={props.name}>
+      {props.of.map((each) => (
+        <option selected={each === props.chosen}>{each}</option>
+      ))}
+    </select>
+  </label>
+);
+
 /** A field whose text is an argument of the address, letter by letter. */
 export function Filter({ name, label }: { name: string; label: string }) {
   const value = useQuery()[name] ?? "";

@@ -1,4 +1,6 @@
 // The screens that are fetched when one of them is first opened, so that the daily ones load sooner.
+export { Bindings, Exchanges, Queues } from "./amqp_routes";
+export { Policies, Vhosts } from "./amqp_vhosts";
 export { Books } from "./books";
 export { Letters } from "./letters";
 export { Message } from "./message";

@@ -5,10 +5,10 @@ import { at, read, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
 import { skippedUndecided } from "../parts/figures";
-import { Action, Button, Field, numberIn, useWork, type Entered } from "../parts/forms";
+import { Action, Button, Field, numberIn, SelectField, useWork, type Entered } from "../parts/forms";
 import { Card, Facts, Trouble, When } from "../parts/layout";
 import { Foreign, State } from "../parts/text";
-import { counted, number, span, sum } from "../text/units";
+import { counted, number, size, span, sum } from "../text/units";
 
 type Place = Pick<Schema["GroupRow"], "topic" | "group">;
 
@@ -74,13 +74,18 @@ function ChangeFilter(props: Place & { filter: string; changed: (trial?: Schema[
 }
 
 function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPolicy"] }) {
-  const { filter, expires_ms } = policy;
+  const { filter, expires_ms, max_length, max_bytes, fail_for_ms } = policy;
+  const limits = [max_length != null && counted(max_length, "message"), max_bytes != null && size(max_bytes)];
   return (
     <Facts
       of={{
         "Lease duration": span(policy.lease_ms),
         Attempts: number(policy.attempts),
         "Retry delay": `${span(policy.delay_ms)}, times ${policy.factor}, up to ${span(policy.max_delay_ms)}`,
+        "Retried for at least": !!fail_for_ms && span(fail_for_ms),
+        "Length limit": limits.some(Boolean) && `${limits.filter(Boolean).join(" or ")}; then ${policy.overflow}`,
+        Priorities: !!policy.priorities && `up to ${policy.priorities}`,
+        "Active consumers": policy.single_active && "one for each partition",
         Ordering: policy.ordered ? "by key" : "none",
         Filter: filter ? (
           <a href={linkTo("messages", { topic, filter })}>
@@ -99,12 +104,17 @@ function Policy({ topic, group }: Place) {
   const [round, setRound] = useState(0);
   const [trial, setTrial] = useState<Schema["FilterTrial"]>();
   const known = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), { round });
-  const change = async ({ attempts, ...rest }: Entered) => {
+  const change = async ({ attempts, priorities, active, ...rest }: Entered) => {
     await send(
       "patch",
       "/v1/topics/{topic}/groups/{group}",
       { topic, group },
-      { attempts: numberIn(attempts), ...rest },
+      {
+        attempts: numberIn(attempts),
+        priorities: numberIn(priorities),
+        single_active: active ? active === "one" : undefined,
+        ...rest,
+      },
     );
     setRound(round + 1);
   };
@@ -121,6 +131,12 @@ function Policy({ topic, group }: Place) {
       <Field label="Attempts" name="attempts" type="number" min={0} />
       <Field label="First retry delay" name="delay" placeholder="such as 2s" />
       <Field label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
+      <Field label="Keep retrying for at least" name="fail_for" placeholder="1h; 0 is off" />
+      <Field label="Length limit in messages" name="max_length" placeholder="a number, or none" />
+      <Field label="Length limit in bytes" name="max_bytes" placeholder="such as 2GiB, or none" />
+      <SelectField label="At a limit" name="overflow" of={["", "refuse", "dead-letter", "refuse-and-dead-letter"]} />
+      <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
+      <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
       <Field label="Delete the group after this long without a consumer" name="expires" placeholder="1h; 0 is never" />
     </Action>
   );
