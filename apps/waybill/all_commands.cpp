@@ -4,6 +4,7 @@
 #include "apps/waybill/common/advice.hpp"
 #include "apps/waybill/common/help.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/text.hpp"
 
 namespace waybill::cli {
@@ -97,6 +98,8 @@ void add_help_command(command_spec& app, context& c) {
 
 status run_command(context& c, const CLI::App& app) {
   try {
+    if (c.named_topic)
+      *c.named_topic = topic_meant(c, *c.named_topic);
     return c.run();
   } catch (const client_error& e) {
     const auto meant = what_was_meant(c, app, e.code());

@@ -29,6 +29,9 @@ struct context {
   std::string ledger;                  ///< as in `client_options`
   console err{console::style::text};
   std::function<status()> run; ///< the chosen command, set by its callback
+  /// Of common/queue_names.hpp: `--vhost`, and the argument that may hold a queue's name.
+  std::optional<std::string> queue_vhost{};
+  std::string* named_topic = nullptr;
 
   /// @throws client_error `unreachable`, at once, when all servers are on this machine and nothing
   ///   listens there. Not if a node was just started, or `timeout` is given

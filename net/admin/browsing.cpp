@@ -25,6 +25,10 @@ failure not_there(admin_api& depot, const message_place& at, const browsed_page&
   return {ec::not_found, text};
 }
 
+const amqp_view* browsed_amqp_fields(const browsed_view& of) {
+  return of.message.amqp_fields ? &*of.message.amqp_fields : nullptr;
+}
+
 } // namespace
 
 std::string gap_text(const std::string& topic, const browse_gap& gap) {
@@ -53,7 +57,7 @@ WAYBILL_TABLE(browsed_view, "", "",
               {
                   WAYBILL_JSON(message, "*").only("id key"),
                   model::computed<&browsed_view::message>("*").only("headers").or_absent(),
-                  model::computed<&browsed_view::message>("*").except("id key headers"),
+                  model::computed<&browsed_view::message>("*").except("id key headers amqp"),
                   WAYBILL_JSON(settled, "settled", "Settled by every group"),
                   WAYBILL_JSON(transaction, "transaction",
                                "Absent for a plain or committed message")
@@ -62,6 +66,7 @@ WAYBILL_TABLE(browsed_view, "", "",
                   WAYBILL_JSON(filter_error, "filter_error",
                                "Why the filter cannot be evaluated for this message")
                       .or_absent(),
+                  model::computed<browsed_amqp_fields>("amqp").or_absent(),
               });
 
 json browsed_json(const std::string& topic, const browsed_message& m) {

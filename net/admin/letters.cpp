@@ -56,6 +56,7 @@ WAYBILL_TABLE(dead_letter_view, "DeadLetter", contents_help,
                   WAYBILL_JSON(letter, "*"),
                   WAYBILL_JSON(headers, "headers").or_absent(),
                   WAYBILL_JSON(body, "body").as_bytes().or_absent(),
+                  WAYBILL_JSON(amqp_fields, "amqp").or_absent(),
               });
 
 json letter_json(const std::string& topic, const dead_letter_info& d) {
@@ -64,7 +65,7 @@ json letter_json(const std::string& topic, const dead_letter_info& d) {
 
 json whole_letter_json(const std::string& topic, const dead_letter_info& d) {
   return json_of(dead_letter_view{message_id(topic, d.partition, d.offset), &d,
-                                  header_views(d.headers), d.body});
+                                  header_views(d.headers), d.body, amqp_view_of(d.headers)});
 }
 
 } // namespace waybill::admin

@@ -26,6 +26,7 @@ WAYBILL_TABLE(message_view, "", "",
                   WAYBILL_JSON(deliver_at, "deliver_at").or_absent(),
                   WAYBILL_JSON(expires, "expires").or_absent(),
                   WAYBILL_JSON(body, "body").as_bytes().or_absent(),
+                  WAYBILL_JSON(amqp_fields, "amqp").or_absent(),
               });
 
 std::vector<header_view> header_views(const headers& all) {
@@ -39,7 +40,7 @@ std::vector<header_view> header_views(const headers& all) {
 message_view view_of(const message& m) {
   return {m.id(),      m.key(),       header_views(m.headers()),
           m.attempt(), m.published(), m.deliver_at(),
-          m.expires(), m.body()};
+          m.expires(), m.body(),      amqp_view_of(m.headers())};
 }
 
 message_view view_of(const std::string& topic, const browsed_message& m) {
@@ -50,7 +51,8 @@ message_view view_of(const std::string& topic, const browsed_message& m) {
           m.published,
           m.deliver_at,
           m.expires,
-          m.body};
+          m.body,
+          amqp_view_of(m.headers)};
 }
 
 std::string envelope_text(const message& m) {

@@ -1,6 +1,7 @@
 // A message as `consume`, `browse` and `export` write it.
 #pragma once
 
+#include "net/admin/amqp_message.hpp"
 #include "net/admin/answer_json.hpp"
 #include "net/client/client.hpp"
 
@@ -25,6 +26,7 @@ struct message_view {
   std::uint32_t attempt = 0; ///< 0: it was not delivered
   wall_time published{}, deliver_at{}, expires{};
   std::optional<std::string_view> body;
+  std::optional<amqp_view> amqp_fields{};
 };
 WAYBILL_HAS_TABLE(message_view);
 [[nodiscard]] message_view view_of(const message& m);

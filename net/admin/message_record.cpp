@@ -1,6 +1,7 @@
 // Parses a line of JSON into a message.
 #include "net/admin/message_record.hpp"
 
+#include "net/admin/amqp_message.hpp"
 #include "net/admin/json.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/when.hpp"
@@ -20,7 +21,8 @@ struct bad_record : std::runtime_error {
 constexpr std::array known_fields{
     "id",        "key",         "key_base64",   "headers",           "attempt",
     "published", "deliver_at",  "expires",      "settled",           "groups",
-    "body",      "body_base64", "filter_error", "transaction_group", "transaction_id"};
+    "body",      "body_base64", "filter_error", "transaction_group", "transaction_id",
+    "amqp"};
 
 std::string in_marks(std::string_view name) { return "`" + printable(name, 40) + "`"; }
 
@@ -136,6 +138,9 @@ result<outgoing_message> parse_message(std::string_view line, import_as how) {
       throw bad_record{"it has no `body`"};
     if (object.contains("headers"))
       m.headers = read_headers(object.at("headers"));
+    if (object.contains("amqp") && !amqp_view_of(m.headers))
+      throw bad_record{"its field `amqp` only shows what the header `amqp` holds, and that header "
+                       "is missing: keep `headers` as exported, or remove the field"};
     const auto published = read_time(object, "published");
     const auto deliver_at = read_time(object, "deliver_at"), expires = read_time(object, "expires");
     if (how == import_as::new_message)

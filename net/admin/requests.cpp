@@ -254,6 +254,13 @@ argument_list seek_arguments(seek_wish& r) {
 
 argument_list letter_filter_arguments(letter_choice& r) {
   using type = value_type;
+  const auto parse_filter = [&r](const std::string& text) {
+    auto parsed = filter_expression::parse(text);
+    if (!parsed) // it names the column, which "must be …" could not
+      throw client_error{parsed.error()};
+    r.filter = *std::move(parsed);
+    return true;
+  };
   return {
       argument{"why", type::text, "Only dead letters with this cause", &r.why}
           .one_of(std::vector<std::string>(letter_whys.begin(), letter_whys.end()))
@@ -270,7 +277,11 @@ argument_list letter_filter_arguments(letter_choice& r) {
       {"since", type::when, "Only those dead-lettered since this time, or within this duration",
        &r.since},
       argument{"key", type::text, "Only those with this message key", &r.key}.not_empty().as_option(
-          "-k,--key")};
+          "-k,--key"),
+      argument{"filter", type::text, "Only those whose key and headers match this SQL condition"}
+          .not_empty()
+          .parsed_by(parse_filter, "a filter")
+          .as_option("--filter", "EXPRESSION")};
 }
 
 argument_list list_letters_arguments(letter_wish& r) {

@@ -19,6 +19,10 @@ public:
     if (!first) {
       first = &all_;
       on.node().describe_amqp = [this] { return all_.describe(); };
+      on.node().queue_of_topic = [this](std::string_view topic) {
+        const auto found = may_rename_queue(topic) ? all_.view()->queue_of_topic(topic) : nullptr;
+        return found ? frontend::queue_name{found->name, found->vhost} : frontend::queue_name{};
+      };
     }
     on.node().amqp_definitions.push_back(&definitions_);
     on.after(tick_every, [this] { tick(); });

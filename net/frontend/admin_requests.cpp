@@ -256,6 +256,28 @@ void ask_session(const route& by, client_context& client, const model::any_reque
   });
 }
 
+void name_queue(const node_services& node, topic_info& topic) {
+  auto found = node.queue_of_topic(topic.name);
+  topic.queue = std::move(found.queue);
+  topic.vhost = std::move(found.vhost);
+}
+
+void name_queue(const node_services& node, std::vector<topic_info>& topics) {
+  for (auto& each : topics)
+    name_queue(node, each);
+}
+
+/// The actors know topics only, so the names of queues are added here.
+template <class Request>
+void ask_with_queues(const route& by, client_context& client, const model::any_request& request,
+                     const model::answer_handler& then) {
+  ask_session(by, client, request, [&node = client.node(), then](model::any_answer answer) {
+    if (answer)
+      name_queue(node, *static_cast<typename Request::answer*>((*answer).get()));
+    then(std::move(answer));
+  });
+}
+
 /// Bodies are for those who may consume them.
 void list_dead_letters(const route& by, client_context& client, const model::any_request& request,
                        const model::answer_handler& then) {
@@ -347,8 +369,8 @@ constexpr route routes[]{
     by_session<model::list_undecided_request>(),
     by_session<model::create_topic_request>(),
     by_session<model::set_topic_request>(),
-    by_session<model::list_topics_request>(),
-    by_session<model::describe_topic_request>(),
+    by_session<model::list_topics_request>(ask_with_queues<model::list_topics_request>),
+    by_session<model::describe_topic_request>(ask_with_queues<model::describe_topic_request>),
     by_session<model::delete_topic_request>(),
     by_session<model::find_leaders_request>(),
     by_session<model::purge_topic_request>(),

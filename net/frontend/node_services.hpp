@@ -19,6 +19,11 @@ using callback = std::function<void(T)>;
 
 class client_context;
 
+/// As in `topic_info`.
+struct queue_name {
+  std::string queue{}, vhost{};
+};
+
 /// AMQP's definitions, for the clients of any protocol. All calls check the client's grants.
 class amqp_definition_calls {
 public:
@@ -87,6 +92,10 @@ public:
   user_accounts accounts;
   /// Set by the AMQP gateway before the first client is served. To be called on a loop.
   std::function<amqp_info()> describe_amqp = [] { return amqp_info{}; };
+  /// Likewise.
+  std::function<queue_name(std::string_view topic)> queue_of_topic = [](std::string_view) {
+    return queue_name{};
+  };
   /// Likewise, one for each loop, in their order.
   std::vector<amqp_definition_calls*> amqp_definitions;
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr milliseconds metrics_timeout{5'000};
 constexpr milliseconds grant_timeout{3'000};
+constexpr milliseconds queue_names_timeout{500};
 
 template <class Answer, class... Request>
 result<Answer> ask_metrics_actor(caf::actor_system& system, const Request&... request) {
@@ -137,6 +138,22 @@ result<picture_ptr> request_dispatcher::cluster_metrics(milliseconds age_max) co
 result<group_parts> request_dispatcher::ask_nodes(group_wish request) const {
   return ask_metrics_actor<group_parts>(impl_->system, atom::find_v,
                                         std::make_shared<const group_wish>(std::move(request)));
+}
+
+queues_by_topic request_dispatcher::queues_of(std::vector<std::string> topics) const {
+  if (topics.empty() || impl_->is_stopping)
+    return {};
+  const auto known = std::make_shared<std::promise<queues_by_topic>>();
+  auto answer = known->get_future();
+  impl_->post([known, topics = std::move(topics)](request_scope& scope) {
+    queues_by_topic all;
+    for (const auto& topic : topics)
+      if (auto found = scope.on.node().queue_of_topic(topic); !found.queue.empty())
+        all.try_emplace(topic, std::move(found.queue), std::move(found.vhost));
+    known->set_value(std::move(all));
+  });
+  const bool is_ready = answer.wait_for(queue_names_timeout) == std::future_status::ready;
+  return is_ready ? answer.get() : queues_by_topic{};
 }
 
 void request_dispatcher::stop() { impl_->is_stopping = true; }

@@ -11,6 +11,9 @@ namespace waybill::frontend {
 
 class server;
 
+/// By topic: the name of its AMQP queue, and the queue's virtual host.
+using queues_by_topic = std::map<std::string, std::pair<std::string, std::string>>;
+
 /// Any thread but a loop's. A handler is called once, on a loop, unless the server ends first.
 class request_dispatcher {
 public:
@@ -39,10 +42,13 @@ public:
   /// seems to lack.
   void confirm_grant(client_login login, need grant);
 
-  // These two block for half a second at most, unless the node is overloaded. They check no grants.
+  // These three block for half a second at most, unless the node is overloaded. They check no
+  // grants.
   /// The metrics of all nodes, requested no longer ago than `age_max`.
   [[nodiscard]] result<picture_ptr> cluster_metrics(milliseconds age_max) const;
   [[nodiscard]] result<group_parts> ask_nodes(group_wish request) const;
+  /// Has only topics whose queue has another name, and none if the node does not answer in time.
+  [[nodiscard]] queues_by_topic queues_of(std::vector<std::string> topics) const;
 
   /// The node is stopping: requests that wait or would be repeated fail soon.
   void stop();

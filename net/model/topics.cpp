@@ -84,21 +84,25 @@ WAYBILL_TABLE(
                       "Of ready, those that the filter has not seen yet"),
     });
 
-WAYBILL_TABLE(topic_info, "TopicDetails", "",
-              {
-                  WAYBILL_FIELD(name, "name", "topic"),
-                  WAYBILL_FIELD(id, "id", "id", model::large_id_help),
-                  model::computed<topic_id_text>("id_text"),
-                  WAYBILL_FIELD(created, "created", "created"),
-                  model::computed<model::held_messages>("held_messages"),
-                  WAYBILL_FIELD(retention, "retention", "retention"),
-                  WAYBILL_WIRE(local, "local"),
-                  model::computed<durability_of>("durability").one_of("replicated local"),
-                  WAYBILL_FIELD(replicas, "replicas", "replicas",
-                                "Wanted for each partition; 0 if unknown"),
-                  WAYBILL_FIELD(partitions, "partitions", "partitions"),
-                  WAYBILL_FIELD(backlog, "backlog", "backlog"),
-              });
+WAYBILL_TABLE(
+    topic_info, "TopicDetails", "",
+    {
+        WAYBILL_FIELD(name, "name", "topic"),
+        WAYBILL_FIELD(id, "id", "id", model::large_id_help),
+        model::computed<topic_id_text>("id_text"),
+        WAYBILL_FIELD(created, "created", "created"),
+        model::computed<model::held_messages>("held_messages"),
+        WAYBILL_FIELD(retention, "retention", "retention"),
+        WAYBILL_WIRE(local, "local"),
+        model::computed<durability_of>("durability").one_of("replicated local"),
+        WAYBILL_FIELD(replicas, "replicas", "replicas", "Wanted for each partition; 0 if unknown"),
+        WAYBILL_FIELD(partitions, "partitions", "partitions"),
+        WAYBILL_FIELD(backlog, "backlog", "backlog"),
+        WAYBILL_FIELD(queue, "queue", "queue",
+                      "The AMQP queue that it holds, if that has another name")
+            .or_absent(),
+        WAYBILL_FIELD(vhost, "vhost", "vhost", "The virtual host of that queue").or_absent(),
+    });
 
 WAYBILL_TABLE(
     purged::part, "", "",

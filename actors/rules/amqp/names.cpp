@@ -59,6 +59,10 @@ std::string topic_of(std::string_view vhost, std::string_view name) {
          digest_text(name).substr(0, hash_digits);
 }
 
+bool may_rename_queue(std::string_view topic) {
+  return topic.starts_with(hashed_prefix) || topic.starts_with(vhost_topics);
+}
+
 std::string plain_topic_of(std::string_view vhost, std::string_view topic) {
   return topic_prefix_of(vhost).append(topic);
 }

@@ -8,6 +8,8 @@
 
 namespace waybill::amqp {
 
+/// The version of RabbitMQ whose behaviour is spoken. Frameworks choose their ways by it.
+inline constexpr std::string_view emulated_version = "3.13.0";
 /// The virtual host that always exists.
 inline constexpr std::string_view default_vhost = "/";
 /// The one group of a queue's topic.
@@ -31,6 +33,8 @@ using scoped_name = std::pair<std::string_view, std::string_view>;
 /// The host's prefix, and then the name itself if a topic may have it; otherwise `amqp.`, its
 /// letters and digits, and a hash. Grants name a queue or an exchange by this.
 [[nodiscard]] std::string topic_of(std::string_view vhost, std::string_view name);
+/// Whether `topic_of` can give this topic for a queue of another name.
+[[nodiscard]] bool may_rename_queue(std::string_view topic);
 /// The topic that a client of the host means in `TOPIC/GROUP`, or with `waybill.topics`.
 [[nodiscard]] std::string plain_topic_of(std::string_view vhost, std::string_view topic);
 /// The producer under which a node publishes for all of its clients.

@@ -1,8 +1,6 @@
 // Writes AMQP's typed values as the text that a native producer would have sent.
 #include "actors/rules/filter/header_reader.hpp"
 
-#include "actors/rules/amqp/properties.hpp"
-
 #include <bit>
 #include <charconv>
 #include <cstdlib>
@@ -14,6 +12,12 @@ header_value header_reader::key() const {
 }
 
 header_value header_reader::find(std::string_view name) {
+  constexpr std::string_view prefix = "amqp.";
+  // Before the headers, so that none of them can pass for `user_id`.
+  if (const auto fields = name.starts_with(prefix) ? amqp_fields() : std::nullopt) {
+    const auto found = fields->find(name.substr(prefix.size()));
+    return found ? value_of(*found) : header_value{};
+  }
   if (const auto plain = find_plain(name))
     return {header_kind::text, *plain};
   const auto field = amqp::find_field(amqp_table(), name);
@@ -27,12 +31,16 @@ std::optional<std::string_view> header_reader::find_plain(std::string_view name)
   return std::nullopt;
 }
 
+std::optional<amqp::message_fields> header_reader::amqp_fields() const {
+  return amqp::message_fields::read(find_plain(amqp::message_fields::properties_name),
+                                    find_plain(amqp::message_fields::address_name));
+}
+
 /// Any producer may set the header `amqp` (envelope.hpp). If it is malformed, it has no table.
 std::string_view header_reader::amqp_table() {
   if (!amqp_table_) {
-    const auto bytes = find_plain("amqp");
-    const auto properties = bytes ? amqp::properties::read(*bytes) : std::nullopt;
-    amqp_table_ = properties ? properties->headers() : std::string_view{};
+    const auto fields = amqp_fields();
+    amqp_table_ = fields ? fields->given.headers() : std::string_view{};
   }
   return *amqp_table_;
 }

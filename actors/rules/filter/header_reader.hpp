@@ -1,7 +1,7 @@
 // A message's headers as a filter sees them: its own, then those that an AMQP client gave it.
 #pragma once
 
-#include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/message_fields.hpp"
 #include "storage/model/records_codec.hpp"
 
 #include <array>
@@ -29,11 +29,13 @@ public:
 
   /// An empty key is missing.
   [[nodiscard]] header_value key() const;
-  /// The first header of this name. Its text is valid until the next call.
+  /// The first header of this name; `amqp.NAME` is an AMQP message's exchange, routing key or
+  /// property. Its text is valid until the next call.
   [[nodiscard]] header_value find(std::string_view name);
 
 private:
   [[nodiscard]] std::optional<std::string_view> find_plain(std::string_view name) const;
+  [[nodiscard]] std::optional<amqp::message_fields> amqp_fields() const;
   [[nodiscard]] std::string_view amqp_table();
   [[nodiscard]] header_value value_of(const amqp::field& field);
   template <class Number>

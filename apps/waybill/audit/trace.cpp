@@ -1,8 +1,11 @@
 // `waybill trace`: what happened to a message?
+#include "actors/rules/amqp/names.hpp"
 #include "apps/waybill/audit/trace_text.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/browsing.hpp"
 #include "net/admin/letter_id.hpp"
 
 namespace waybill::cli {
@@ -28,6 +31,9 @@ in the part of the log that had to be read.
 select for the key. If there is no match, it searches the others, because a producer may choose the
 partition itself.
 
+A message from an AMQP client is followed by its exchange, routing key, properties and headers, if
+you may read it.
+
 With --json, each message is one object per line, with its "steps" in chronological order.
 Exit status: 0 success; 1 there is no such message, or the node is unreachable.)";
 
@@ -37,10 +43,30 @@ struct trace_settings {
   std::uint32_t most = 10;
 };
 
+/// Of a message that may have come over AMQP. None if the user may not read it, or it has gone.
+headers traced_headers(client& depot, const admin::message_place& of, const message_trace& story) {
+  if (!story.is_there ||
+      (!story.producer.starts_with(amqp::producer_prefix) && story.came_from.empty()))
+    return {};
+  try {
+    return std::move(look_at(depot, of).messages.front().headers);
+  } catch (const client_error&) { // the history is told all the same
+    return {};
+  }
+}
+
 void show(const context& c, client& depot, const admin::message_place& of) {
   const auto story = depot.trace(of.topic, of.id.partition, of.id.offset);
-  print(c.json_wanted ? json_line(trace_json(of.topic, of.id.partition, story))
-                      : trace_text(of.topic, of.id.partition, story));
+  const auto stored = traced_headers(depot, of, story);
+  auto object = trace_json(of.topic, of.id.partition, story);
+  auto text = trace_text(of.topic, of.id.partition, story);
+  if (const auto queue = queue_text(depot, of.topic); !queue.empty())
+    text += "Queue       " + queue + "\n";
+  if (const auto fields = amqp_view_of(stored)) {
+    object["amqp"] = json_of(*fields);
+    text += header_rows{stored}.text(12);
+  }
+  answer(c, object, text);
 }
 
 status trace_key(context& c, client& depot, const trace_settings& s) {
@@ -66,11 +92,13 @@ status trace_key(context& c, client& depot, const trace_settings& s) {
   return status::failed;
 }
 
-status trace(context& c, const trace_settings& s) {
+status trace(context& c, trace_settings s) {
   const auto place = admin::parse_place(s.what);
-  if (s.key ? !is_valid_name(s.what) : !place)
+  if (s.key.has_value() == place.has_value())
     throw usage_error{s.key ? "With --key, specify a topic."
                             : "Specify a message as TOPIC/PARTITION/OFFSET, or a topic and --key."};
+  if (s.key)
+    s.what = topic_meant(c, s.what);
   client depot = c.connect();
   if (s.key)
     return trace_key(c, depot, s);
@@ -83,8 +111,10 @@ status trace(context& c, const trace_settings& s) {
 void add_trace_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("trace", "Show the history of a message");
   auto s = std::make_shared<trace_settings>();
-  command->add_option("MESSAGE", s->what, "TOPIC/PARTITION/OFFSET, or with --key a topic")
+  command
+      ->add_option("MESSAGE", s->what, "TOPIC/PARTITION/OFFSET, or with --key a topic or a queue")
       ->required();
+  add_queue_vhost_option(*command, c);
   command->add_option("-k,--key", s->key, "Trace the newest messages with this key")
       ->type_name("KEY");
   command->add_option("-n,--max,--most", s->most, "With --key, trace at most N messages")

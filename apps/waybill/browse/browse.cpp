@@ -2,6 +2,7 @@
 #include "apps/waybill/browse/browse_text.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/filters.hpp"
@@ -35,6 +36,9 @@ it. Messages that every group has settled are shown while they are still in the 
 
 --filter and --tag select messages as a group's filter does. A message for which the filter cannot
 be evaluated is shown too, with the reason ("filter_error" in JSON).
+
+A message from an AMQP client is shown with its exchange and routing key, and in full also with its
+properties and headers ("amqp" in JSON). A filter can name them: amqp.routing_key = 'user.created'.
 
 A prepared message that is not committed is marked `undecided` or `rolled back` ("transaction" in
 JSON). With --follow or --format raw, only committed messages are written, and with --follow a
@@ -227,22 +231,26 @@ status show_one(context& c, const browse_settings& s, const admin::message_place
     print(json_line(object));
   } else {
     print_bytes(s.format == "raw" ? for_stdout(found.body)
-                                  : visible(whole_text(at.topic, found, page.groups)));
+                                  : visible(whole_text(at.topic, found, page.groups,
+                                                       queue_text(depot, at.topic))));
   }
   return status::done;
 }
 
-status browse(context& c, const browse_settings& s) {
+status browse(context& c, browse_settings s) {
   if (const auto one = admin::parse_place(s.what)) {
     if (!s.from.empty() || s.last || s.max || s.partition || s.key || s.follow ||
         admin::filter_of(s.filter))
       throw usage_error{"A message id selects exactly one message: omit the filter options."};
     return show_one(c, s, *one);
   }
-  if (!is_valid_name(s.what))
+  try {
+    s.what = topic_meant(c, s.what);
+  } catch (const usage_error&) {
     throw usage_error{"`" + printable(s.what, 200) +
-                      "` is neither a topic nor a message id (TOPIC/PARTITION/OFFSET)."};
-  return browse_run{c, s}.run();
+                      "` is neither a topic, a queue nor a message id (TOPIC/PARTITION/OFFSET)."};
+  }
+  return browse_run{c, std::move(s)}.run();
 }
 
 } // namespace
@@ -250,8 +258,11 @@ status browse(context& c, const browse_settings& s) {
 void add_browse_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("browse", "Show messages without consuming them");
   auto s = std::make_shared<browse_settings>();
-  command->add_option("TOPIC", s->what, "A topic, or one message: TOPIC/PARTITION/OFFSET")
+  command
+      ->add_option("TOPIC", s->what,
+                   "A topic, an AMQP queue, or one message: TOPIC/PARTITION/OFFSET")
       ->required();
+  add_queue_vhost_option(*command, c);
   auto* last = command->add_option("--last", s->last, "Show the newest N messages (10)")
                    ->type_name("N")
                    ->check(whole_number(1, newest_max));

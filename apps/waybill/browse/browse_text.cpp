@@ -14,19 +14,19 @@ constexpr std::size_t key_max = 30; ///< in the short form
 constexpr std::size_t words_max = 1'000;
 constexpr std::size_t line_max = 1'000'000;
 
-std::string shown_row(std::string title, const std::string& value) {
-  title.resize(11, ' ');
-  return title + value + "\n";
-}
-
 } // namespace
 
 std::string short_text(const std::string& topic, const browsed_message& m, std::size_t body_max) {
   std::string text = message_id(topic, m.partition, m.offset) + "  " + iso_time(m.published);
   if (!m.key.empty())
     text += "  key " + printable(m.key, key_max);
-  if (!m.headers.empty())
-    text += "  " + counted(m.headers.size(), "header");
+  const header_rows rows{m.headers};
+  if (rows.exchange)
+    text += "  exchange " + *rows.exchange;
+  if (rows.routing_key && !rows.routing_key->empty())
+    text += "  routing key " + *rows.routing_key;
+  if (!rows.fields.empty())
+    text += "  " + counted(rows.fields.size(), "header");
   if (m.transaction != transaction_state::committed)
     text += "  " + admin::transaction_text(m.transaction);
   else if (m.settled)
@@ -37,13 +37,20 @@ std::string short_text(const std::string& topic, const browsed_message& m, std::
 }
 
 std::string whole_text(const std::string& topic, const browsed_message& m,
-                       const std::vector<group_standing>& groups) {
-  auto text = shown_row("Message", message_id(topic, m.partition, m.offset)) +
-              shown_row("Published", iso_time(m.published));
+                       const std::vector<group_standing>& groups, std::string_view queue) {
+  const header_rows rows{m.headers};
+  const std::size_t column = rows.exchange ? 12 : 11;
+  const auto shown_row = [column](std::string title, const std::string& value) {
+    title.resize(column, ' ');
+    return title + value + "\n";
+  };
+  auto text = shown_row("Message", message_id(topic, m.partition, m.offset));
+  if (!queue.empty())
+    text += shown_row("Queue", std::string{queue});
+  text += shown_row("Published", iso_time(m.published));
   if (!m.key.empty())
     text += shown_row("Key", printable(m.key, words_max));
-  for (const auto& [name, value] : m.headers)
-    text += shown_row("Header", printable(name, words_max) + " = " + printable(value, words_max));
+  text += rows.text(column);
   if (m.deliver_at != wall_time{})
     text += shown_row("Not before", iso_time(m.deliver_at));
   if (m.expires != wall_time{})

@@ -14,9 +14,10 @@ namespace waybill::cli {
 /// The second has the body, cut to the given number of characters.
 [[nodiscard]] std::string short_text(const std::string& topic, const browsed_message& m,
                                      std::size_t body_max);
-/// Everything known of the message, and its whole body.
+/// Everything known of the message, and its whole body. @param queue as `queue_text` gives it
 [[nodiscard]] std::string whole_text(const std::string& topic, const browsed_message& m,
-                                     const std::vector<group_standing>& groups);
+                                     const std::vector<group_standing>& groups,
+                                     std::string_view queue = {});
 
 /// For a reader of the log that has stopped at an undecided message.
 [[nodiscard]] std::string undecided_text(const std::string& topic, std::uint32_t partition,

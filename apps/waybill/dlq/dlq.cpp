@@ -3,6 +3,7 @@
 
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
@@ -105,31 +106,45 @@ status list(context& c, const settings& s) {
   return stop_signal::requested() ? status::failed : status::done;
 }
 
-std::string letter_text(const settings& s, const dead_letter_info& d) {
-  std::string text = "Message   " + message_id(s.topic, d.partition, d.offset) + "\n" +
-                     "Cause     " + d.why + ", after " + counted(d.attempts, "attempt") + "\n" +
-                     "Reason    " + printable(d.reason, 10'000) + "\n" + "Consumer  " +
-                     printable(d.consumer, 200) + "\n" + "Published " + iso_time(d.published) +
-                     "\n" + "First     " + iso_time(d.first_delivered) + "\n" + "Dead at   " +
-                     iso_time(d.died) + "\n" + "Key       " + printable(d.key, 1'000) + "\n";
+std::string letter_text(const settings& s, const std::string& queue, const dead_letter_info& d) {
+  const header_rows rows{d.headers};
+  const std::size_t column = rows.exchange ? 12 : 10;
+  std::string text;
+  const auto add_row = [&](std::string title, const std::string& value) {
+    title.resize(column, ' ');
+    text += title + value + "\n";
+  };
+  add_row("Message", message_id(s.topic, d.partition, d.offset));
+  if (!queue.empty())
+    add_row("Queue", queue);
+  add_row("Cause", d.why + ", after " + counted(d.attempts, "attempt"));
+  add_row("Reason", printable(d.reason, 10'000));
+  add_row("Consumer", printable(d.consumer, 200));
+  add_row("Published", iso_time(d.published));
+  add_row("First", iso_time(d.first_delivered));
+  add_row("Dead at", iso_time(d.died));
+  add_row("Key", printable(d.key, 1'000));
   if (!d.transfer.empty())
-    text += "Transfer  " + transfer_text(d) +
-            (d.transfer_why.empty() ? "" : ": " + printable(d.transfer_why, 1'000)) + "\n";
-  for (const auto& [name, value] : d.headers)
-    text += "Header    " + printable(name, 200) + " = " + printable(value, 1'000) + "\n";
-  return text + "Bytes     " + grouped(d.body.size()) + "\n\n" + printable(d.body, 100'000) + "\n";
+    add_row("Transfer",
+            transfer_text(d) +
+                (d.transfer_why.empty() ? "" : ": " + printable(d.transfer_why, 1'000)));
+  text += rows.text(column);
+  add_row("Bytes", grouped(d.body.size()));
+  return text + "\n" + printable(d.body, 100'000) + "\n";
 }
 
-void show_one(const context& c, const settings& s, const dead_letter_info& d) {
-  answer(c, whole_letter_json(s.topic, d), letter_text(s, d));
+void show_one(const context& c, const settings& s, const std::string& queue,
+              const dead_letter_info& d) {
+  answer(c, whole_letter_json(s.topic, d), letter_text(s, queue, d));
 }
 
 status show_chosen(context& c, client& depot, const settings& s) {
+  const auto queue = queue_text(depot, s.topic);
   std::uint64_t count = 0;
   for_each_letter(depot, s, true, [&](const dead_letter_info& d) {
     if (count++ > 0 && !c.json_wanted)
       print("\n");
-    show_one(c, s, d);
+    show_one(c, s, queue, d);
     return !stop_signal::requested();
   });
   if (count == 0) {
@@ -142,8 +157,9 @@ status show_chosen(context& c, client& depot, const settings& s) {
 
 void check_choice(const settings& s) {
   if (!s.chooses_once())
-    throw usage_error{"Give the ids of the dead letters, filter them with --why, --reason, --since "
-                      "or --key, or use --all."};
+    throw usage_error{
+        "Give the ids of the dead letters, filter them with --why, --reason, --since, "
+        "--key or --filter, or use --all."};
 }
 
 status show(context& c, const settings& s) {
@@ -152,11 +168,12 @@ status show(context& c, const settings& s) {
   tell_since(c, s.choice);
   if (s.ids.empty())
     return show_chosen(c, depot, s);
+  const auto queue = queue_text(depot, s.topic);
   std::size_t missing = 0;
   const auto chosen = chosen_ids(s);
   for (const auto& id : chosen) {
     if (const auto found = find_letter(depot, s, id, with_bodies::yes)) {
-      show_one(c, s, *found);
+      show_one(c, s, queue, *found);
       continue;
     }
     if (missing++ == 0)
@@ -208,10 +225,10 @@ void add_moving(command_spec& command, settings& s, const argument_list& table) 
                argument{"id", value_type::text, "The same as ID", &s.ids}.as_option("--id", "ID"));
 }
 
-command_spec* add(command_spec& dlq, const std::string& name, const std::string& about,
+command_spec* add(command_spec& dlq, context& c, const std::string& name, const std::string& about,
                   settings& s) {
   auto* command = dlq.add_subcommand(name, about);
-  command->add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
+  add_topic_argument(*command, c, s.topic, "The topic")->required();
   command->add_option("-g,--group", s.group, "The group that the dead letters belong to")
       ->type_name("GROUP")
       ->required()
@@ -227,7 +244,7 @@ void add_dlq_commands(command_spec& app, context& c) {
   dlq->footer("Example: waybill dlq list orders --group billing");
   auto s = std::make_shared<settings>();
 
-  auto* all = add(*dlq, "list", "List the dead letters of a group, without their bodies", *s);
+  auto* all = add(*dlq, c, "list", "List the dead letters of a group, without their bodies", *s);
   all->add_option("-n,--max,--limit", s->limit, "List at most N")
       ->type_name("N")
       ->check(whole_number(0, std::numeric_limits<std::uint64_t>::max()));
@@ -239,14 +256,15 @@ void add_dlq_commands(command_spec& app, context& c) {
       "          waybill dlq list orders --group billing --why expired --since 1h");
   all->callback([s, &c] { c.run = [s, &c] { return list(c, *s); }; });
 
-  auto* one = add(*dlq, "show", "Show dead letters in full", *s);
+  auto* one = add(*dlq, c, "show", "Show dead letters in full", *s);
   add_arguments(*one, select_letters_arguments(*s));
   one->footer("Examples: waybill dlq show orders --group billing orders/0/17\n"
-              "          waybill dlq show orders --group billing --key order-17");
+              "          waybill dlq show orders --group billing --key order-17\n"
+              "          waybill dlq show mail:welcome --group queue --filter \"tenant = 'acme'\"");
   one->callback([s, &c] { c.run = [s, &c] { return show(c, *s); }; });
 
   auto* back =
-      add(*dlq, "redrive",
+      add(*dlq, c, "redrive",
           "Send dead letters back to their group or to another topic, and print their new ids", *s);
   add_moving(*back, *s, redrive_arguments(*s));
   back->add_flag("--give-up", s->give_up,
@@ -266,7 +284,7 @@ void add_dlq_commands(command_spec& app, context& c) {
       "          waybill dlq redrive orders --group billing --why expired --to late-orders");
   back->callback([s, &c] { c.run = [s, &c] { return redrive(c, *s); }; });
 
-  auto* gone = add(*dlq, "purge", "Permanently delete dead letters, after confirmation", *s);
+  auto* gone = add(*dlq, c, "purge", "Permanently delete dead letters, after confirmation", *s);
   add_moving(*gone, *s, move_letters_arguments(*s));
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   gone->footer("Example: waybill dlq purge orders --group billing orders/0/17 --yes");

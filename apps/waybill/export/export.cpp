@@ -2,6 +2,7 @@
 #include "apps/waybill/browse/browse_text.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/export/export_file.hpp"
@@ -241,9 +242,7 @@ private:
 void add_export_command(command_spec& app, context& c) {
   auto* command = app.add_subcommand("export", "Write messages to a file without consuming them");
   auto s = std::make_shared<export_settings>();
-  command->add_option("TOPIC", s->topic, "The topic to export")
-      ->required()
-      ->check(name_of_something());
+  add_topic_argument(*command, c, s->topic, "The topic to export")->required();
   command->add_option("FILE", s->file, "The output file; - or omitted for standard output");
   command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
   command->add_option("-k,--key", s->key, "Only messages with this key");

@@ -27,7 +27,8 @@ constexpr const char* import_explanation =
 Each message is a line of JSON, as written by `waybill export` and `consume --format json`. It has
 "body", and optionally "key", "headers" (a list of names and values, or an object), "deliver_at" and
 "expires". Binary data goes in "body_base64", "key_base64" and "value_base64". The input may also be
-one JSON array of such messages. Messages with the same key keep their order.
+one JSON array of such messages. Messages with the same key keep their order. The field "amqp" is
+not read: an AMQP message is restored from its "headers".
 
 To move messages from one topic to another, use `waybill copy`, which acknowledges a message only
 after the target has confirmed it.
@@ -44,8 +45,8 @@ the same file continues without duplicates. Without it, a second run sends every
 Exit status: 0 every message was confirmed; 3 all messages were read, but some were not confirmed; 1
 any other failure, so not every message was read.)";
 
-/// 16 MiB, the most that any node takes, each byte as \u00XX.
-constexpr std::size_t record_bytes_max = 100u << 20;
+/// 17 MiB, the most that any node takes, each byte as \u00XX.
+constexpr std::size_t record_bytes_max = 106u << 20;
 
 struct import_settings {
   std::string topic, file = "-", producer, unconfirmed;

@@ -3,11 +3,13 @@
 
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 namespace waybill::cli {
 
@@ -62,9 +64,12 @@ std::string lag_text(const group_backlog& group) {
 status list_backlog(context& c) {
   client depot = c.connect();
   std::vector<backlog_line> all;
-  for (const auto& topic : depot.list_topics())
+  std::map<std::string, std::string> queues;
+  for (const auto& topic : depot.list_topics()) {
+    queues[topic.name] = queue_text(topic);
     for (auto& group : backlog_of(depot, topic))
       all.push_back({topic.name, std::move(group)});
+  }
   sort_backlog(all);
   table t{{{"TOPIC"},
            {"GROUP"},
@@ -77,8 +82,9 @@ status list_backlog(context& c) {
   for (const auto& each : all) {
     const auto& g = each.group;
     lines += json_line(backlog_json(each));
-    t.add({each.topic, g.group, lag_text(g), age_text(g.oldest), grouped(g.with_consumers),
-           grouped(g.dead), grouped(g.undecided)});
+    const auto& queue = queues[each.topic];
+    t.add({queue.empty() ? each.topic : "queue " + queue, g.group, lag_text(g), age_text(g.oldest),
+           grouped(g.with_consumers), grouped(g.dead), grouped(g.undecided)});
   }
   print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : t.text());
   return status::done;

@@ -1,6 +1,7 @@
 // `waybill group`: list, describe, set, seen, delete; `seek` has a file of its own.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/group/backlog.hpp"
@@ -246,15 +247,15 @@ status remove(context& c, const group_settings& s) {
   return status::done;
 }
 
-void add_names(command_spec& command, group_settings& s) {
-  command.add_option("TOPIC", s.topic, "The topic")->required()->check(name_of_something());
+void add_names(command_spec& command, context& c, group_settings& s) {
+  add_topic_argument(command, c, s.topic, "The topic")->required();
   command.add_option("GROUP", s.group, "The group")->required()->check(name_of_something());
 }
 
 void add_set_command(command_spec& group, context& c, const std::shared_ptr<group_settings>& s) {
   auto* change =
       group.add_subcommand("set", "Set a group's delivery policy; creates the group if needed");
-  add_names(*change, *s);
+  add_names(*change, c, *s);
   add_arguments(*change, set_group_arguments(*s));
   change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes("--ordered");
   change->add_flag("--no-filter", s->no_filter, "Remove the filter")
@@ -283,8 +284,7 @@ void add_group_commands(command_spec& app, context& c) {
   auto s = std::make_shared<group_settings>();
 
   auto* all = group->add_subcommand("list", "List groups with their lag");
-  all->add_option("TOPIC", s->topic, "Only this topic (default: all topics)")
-      ->check(name_of_something());
+  add_topic_argument(*all, c, s->topic, "Only this topic");
   all->footer("Without a topic, all groups are listed, starting with the one whose oldest message "
               "has waited longest. LAG counts the messages that are ready for a consumer. UNACKED "
               "counts those that are delivered but not yet acknowledged. A lag of `at most N` "
@@ -295,12 +295,12 @@ void add_group_commands(command_spec& app, context& c) {
 
   auto* one = group->add_subcommand(
       "describe", "Show a group's lag, unacked, delayed and dead messages per partition");
-  add_names(*one, *s);
+  add_names(*one, c, *s);
   one->footer("Example: waybill group describe orders billing");
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
   auto* reason = group->add_subcommand("why", "Explain why a group is stuck, and what to do");
-  add_names(*reason, *s);
+  add_names(*reason, c, *s);
   reason->footer("For each partition, the first cause that applies is shown: it has no leader; it "
                  "is waiting for replicas; there is no consumer; consumers hold messages without "
                  "acknowledging any; messages keep failing for the same reason; messages are "
@@ -314,7 +314,7 @@ void add_group_commands(command_spec& app, context& c) {
 
   auto* known =
       group->add_subcommand("seen", "Clear the alarm about unread messages that retention deleted");
-  add_names(*known, *s);
+  add_names(*known, c, *s);
   known->footer("The alarm unread-dropped stays active until you run this, and is raised again if "
                 "more unread messages are deleted.\n"
                 "Example: waybill group seen orders billing");
@@ -322,7 +322,7 @@ void add_group_commands(command_spec& app, context& c) {
 
   auto* gone = group->add_subcommand(
       "delete", "Delete a group with its offsets and dead letters, after confirmation");
-  add_names(*gone, *s);
+  add_names(*gone, c, *s);
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   gone->footer("The messages remain for other groups. A consumer that uses the name again creates "
                "a new group.\n"

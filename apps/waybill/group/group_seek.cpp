@@ -3,6 +3,7 @@
 // place at which a new group begins.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/groups.hpp"
@@ -159,7 +160,7 @@ void add_seek_command(command_spec& group, context& c) {
   auto s = std::make_shared<seek_settings>();
   auto* command =
       group.add_subcommand("seek", "Reset a group's offsets, to replay or skip messages");
-  command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
+  add_topic_argument(*command, c, s->topic, "The topic")->required();
   command->add_option("GROUP", s->group, "The group")->required()->check(name_of_something());
   add_arguments(*command, seek_arguments(*s));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");

@@ -1,6 +1,7 @@
 // `waybill topic`: create, set, list, describe, delete; `purge` has a file of its own.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/group/backlog.hpp"
@@ -157,9 +158,10 @@ status list(context& c) {
     std::uint32_t groups = 0;
     for (const auto& p : topic.partitions)
       groups = std::max(groups, p.groups);
-    t.add({topic.name, grouped(topic.partitions.size()), grouped(held_messages(topic)),
-           ready_text(topic), grouped(groups),
-           replicas_text(topic) + (topic.local ? ", local" : ""), serving_text(topic)});
+    t.add({topic.queue.empty() ? topic.name : "queue " + queue_text(topic),
+           grouped(topic.partitions.size()), grouped(held_messages(topic)), ready_text(topic),
+           grouped(groups), replicas_text(topic) + (topic.local ? ", local" : ""),
+           serving_text(topic)});
   }
   print(c.json_wanted ? lines : t.empty() ? "No topics.\n" : t.text());
   return status::done;
@@ -213,6 +215,9 @@ status describe(context& c, const topic_settings& s) {
   answer(c, topic_json(topic),
          paragraph("Topic " + topic.name + ", created " + iso_time(topic.created) + ", has " +
                    counted(held_messages(topic), "message") + " stored.") +
+             (topic.queue.empty()
+                  ? ""
+                  : paragraph("It holds the AMQP queue " + queue_text(topic) + ".")) +
              (least_replicas(topic) < topic.replicas
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
@@ -297,7 +302,7 @@ void add_topic_commands(command_spec& app, context& c) {
 
   auto* one =
       topic->add_subcommand("describe", "Show a topic's partitions with their leaders and offsets");
-  one->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
+  add_topic_argument(*one, c, s->name, "The topic")->required();
   one->footer("Example: waybill topic describe orders");
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 

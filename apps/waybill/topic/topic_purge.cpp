@@ -2,6 +2,7 @@
 // go, and removes no more than those.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
@@ -75,7 +76,7 @@ void add_purge_command(command_spec& topic, context& c) {
   auto s = std::make_shared<purge_settings>();
   auto* command =
       topic.add_subcommand("purge", "Delete a topic's pending messages, after confirmation");
-  command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
+  add_topic_argument(*command, c, s->topic, "The topic")->required();
   add_arguments(*command, purge_arguments(*s));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(purge_explanation);

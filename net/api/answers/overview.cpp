@@ -33,7 +33,7 @@ WAYBILL_TABLE(rates, "", "",
 WAYBILL_TABLE(
     topic_row, "TopicRow", "The fields of `waybill topic list --json`, plus those from `ready` on",
     {
-        WAYBILL_JSON(topic, "*"),
+        WAYBILL_JSON(topic, "*").except("queue vhost"),
         WAYBILL_JSON(ready, "ready", "The lag of the group that is furthest behind"),
         WAYBILL_JSON(oldest, "oldest", "The oldest over all groups").or_null(),
         WAYBILL_JSON(dead, "dead", "Dead letters of all groups"),
@@ -46,6 +46,8 @@ WAYBILL_TABLE(
         WAYBILL_JSON(unexamined, "unexamined",
                      "Of ready, those that the group's filter has not seen yet"),
         WAYBILL_JSON(undecided, "undecided", "Prepared, and neither committed nor rolled back"),
+        // Last, so that the released CSV columns keep their positions.
+        model::computed<&topic_row::topic>("*").only("queue vhost"),
     });
 WAYBILL_TABLE(
     group_row, "GroupRow", "The fields of `waybill group list --json`, plus rates and totals",
@@ -64,6 +66,9 @@ WAYBILL_TABLE(
         model::computed<&group_row::backlog>("*").only("undecided unexamined"),
         WAYBILL_JSON(filtered, "filtered", "Messages that did not match the group's filter, ever"),
         WAYBILL_JSON(rolled_back, "rolled_back", "Prepared messages that were rolled back, ever"),
+        WAYBILL_JSON(queue, "queue", "The topic's AMQP queue, if that has another name")
+            .or_absent(),
+        WAYBILL_JSON(vhost, "vhost", "The virtual host of that queue").or_absent(),
     });
 WAYBILL_TABLE(partition_backlog, "", "",
               {WAYBILL_JSON(group, "*"), WAYBILL_JSON(out_per_s, "out_per_s")});

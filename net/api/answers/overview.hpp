@@ -54,6 +54,7 @@ struct group_row {
   bool held_back = false;
   staleness late;
   std::uint64_t filtered = 0, rolled_back = 0;
+  std::string queue{}, vhost{}; ///< as in `topic_info`
 };
 WAYBILL_HAS_TABLE(group_row);
 struct partition_backlog {

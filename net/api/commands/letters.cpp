@@ -20,7 +20,7 @@ constexpr milliseconds letter_job_patience{60'000};
 admin::letter_wish read_letters(const call& c, argument_list (*table_of)(admin::letter_wish&)) {
   admin::letter_wish request{c.name("topic"), c.name("group")};
   c.read(table_of(request));
-  if (request.choice.key)
+  if (request.choice.wants_bodies())
     expect_contents(c);
   return request;
 }
@@ -61,7 +61,7 @@ private:
       if (!next_ && p.number >= first.partition && may_have_letters(group, p))
         c_.depot().list_dead_letters(s_.topic, s_.group, p.number,
                                      p.number == first.partition ? first.offset : message_offset{},
-                                     with_bodies_, [this](const dead_letter_info& d) {
+                                     reads_bodies_, [this](const dead_letter_info& d) {
                                        if (ends_before({d.partition, d.offset}))
                                          return false;
                                        add(d);
@@ -79,7 +79,7 @@ private:
                            http::shown(text) + "`");
       ids.insert(*id);
     }
-    const auto how = with_bodies_ ? admin::with_bodies::yes : admin::with_bodies::no;
+    const auto how = reads_bodies_ ? admin::with_bodies::yes : admin::with_bodies::no;
     for (auto id = ids.lower_bound(first); id != ids.end() && !ends_before(*id); ++id)
       if (const auto found = admin::find_letter(c_.depot(), s_, *id, how))
         add(*found);
@@ -105,6 +105,7 @@ private:
   const call& c_;
   const admin::letter_wish s_;
   const bool with_bodies_ = is_on(c_, "bodies");
+  const bool reads_bodies_ = with_bodies_ || s_.choice.filter;
   const std::size_t limit_ = c_.limit();
   const wall_time now_ = admin::this_moment();
   const std::chrono::steady_clock::time_point until_ =
@@ -134,7 +135,7 @@ admin::letter_wish letter_wish_of(const call& c, letter_action what) {
   s.give_up = what == letter_action::release;
   if (!s.chooses_once())
     throw bad_argument("choose the dead letters in exactly one way: by `ids`; by `why`, `reason`, "
-                       "`pattern`, `since` and `key`; or by `all`");
+                       "`pattern`, `since`, `key` and `filter`; or by `all`");
   static_cast<void>(admin::chosen_ids(s)); // refuses a wrong id before there is a job
   return s;
 }

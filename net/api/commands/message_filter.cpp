@@ -1,6 +1,7 @@
 // Reads the filters of a search, and holds messages against them.
 #include "net/api/commands/message_filter.hpp"
 
+#include "actors/rules/filter/header_reader.hpp"
 #include "net/api/problem.hpp"
 
 #include <algorithm>
@@ -12,6 +13,16 @@ namespace {
 
 /// The ordered kind takes quadratic time for an object with many members.
 using body_json = nlohmann::json;
+
+/// As a group's filter sees it, so with the headers and fields of an AMQP message.
+bool has_decoded_header(const browsed_message& m, const std::string& name,
+                        const std::optional<std::string>& value) {
+  const waybill::message_view view{m.key, {m.headers.begin(), m.headers.end()}, {}};
+  filtering::header_reader reader{view};
+  const auto found = reader.find(name);
+  return value ? found.kind == filtering::header_kind::text && found.text == *value
+               : found.kind != filtering::header_kind::missing;
+}
 
 } // namespace
 
@@ -56,9 +67,11 @@ bool message_filter::has_values(const std::string& body) const {
 
 bool message_filter::matches(const browsed_message& m) const {
   const auto has_header = [&m](const condition& wanted) {
-    return std::ranges::any_of(m.headers, [&wanted](const auto& each) {
+    const auto is_wanted = [&wanted](const auto& each) {
       return each.first == wanted.name && (!wanted.value || each.second == wanted.value);
-    });
+    };
+    return std::ranges::any_of(m.headers, is_wanted) ||
+           has_decoded_header(m, wanted.name, wanted.value);
   };
   // `memmem` takes linear time, whatever the text is.
   return ::memmem(m.body.data(), m.body.size(), text_.data(), text_.size()) != nullptr &&

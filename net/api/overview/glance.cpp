@@ -1,10 +1,10 @@
 // Asks the frontend for the metrics, and checks what the request names.
 #include "net/api/overview/glance.hpp"
 
+#include "actors/rules/amqp/names.hpp"
 #include "config/placement.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/overview/rows.hpp"
-#include "net/frontend/request_dispatcher.hpp"
 
 namespace waybill::api {
 
@@ -22,8 +22,10 @@ const pictured_group* group_in(const pictured_topic& topic, const std::string& n
 
 glance::glance(const call& c, need::kind what)
     : node_{c.node()}, pattern_{c.text("match").value_or("")} {
-  if (!pattern_.empty() && pattern_.find('*') == std::string::npos)
-    pattern_ = "*" + pattern_ + "*";
+  if (!pattern_.empty() && pattern_.find('*') == std::string::npos) {
+    part_ = pattern_;
+    pattern_ = "*" + part_ + "*";
+  }
   if (c.text("topic"))
     only_ = c.name("topic");
   if (what == need::kind::see_group)
@@ -69,6 +71,25 @@ std::vector<const pictured_topic*> glance::topics() const {
 
 bool glance::fits(std::string_view name) const {
   return pattern_.empty() || matches(pattern_, name);
+}
+
+bool glance::fits(const pictured_topic& topic) const {
+  return fits(topic.topic->name) ||
+         (!part_.empty() && queue_of(topic).first.find(part_) != std::string::npos);
+}
+
+std::pair<std::string, std::string> glance::queue_of(const pictured_topic& topic) const {
+  if (!amqp::may_rename_queue(topic.topic->name))
+    return {};
+  if (!queues_) {
+    std::vector<std::string> names;
+    for (const auto* each : topics())
+      if (amqp::may_rename_queue(each->topic->name))
+        names.push_back(each->topic->name);
+    queues_ = node_.requests->queues_of(std::move(names));
+  }
+  const auto found = queues_->find(topic.topic->name);
+  return found == queues_->end() ? std::pair<std::string, std::string>{} : found->second;
 }
 
 const pictured_group& glance::group() const {

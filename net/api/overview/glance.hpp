@@ -4,6 +4,7 @@
 
 #include "actors/figures/cluster_picture.hpp"
 #include "net/api/endpoint.hpp"
+#include "net/frontend/request_dispatcher.hpp"
 
 namespace waybill::api {
 
@@ -24,6 +25,10 @@ public:
   [[nodiscard]] std::vector<const pictured_topic*> topics() const;
   /// Whether the argument `match` takes this name.
   [[nodiscard]] bool fits(std::string_view name) const;
+  /// Likewise for a topic. Without a `*`, its queue's name counts too.
+  [[nodiscard]] bool fits(const pictured_topic& topic) const;
+  /// The name and virtual host of a topic's AMQP queue, as in `topic_info`.
+  [[nodiscard]] std::pair<std::string, std::string> queue_of(const pictured_topic& topic) const;
 
   /// The group that the path names. @pre the need was `see_group`
   [[nodiscard]] const pictured_topic& topic() const { return *picture_->find(*only_); }
@@ -48,7 +53,9 @@ private:
   std::vector<grant> grants_;
   std::optional<std::string> only_, group_;
   std::string pattern_; ///< empty: every name
+  std::string part_;    ///< the argument `match`, unless it has a `*`
   picture_ptr picture_;
+  mutable std::optional<frontend::queues_by_topic> queues_; ///< asked for when first needed
   std::map<std::string, wall_time> silent_; ///< nodes that were asked for a part in vain
   std::vector<std::string> older_;
 };

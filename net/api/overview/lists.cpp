@@ -43,7 +43,7 @@ void each_audited(
     const glance& by,
     const std::function<void(const pictured_topic&, const pictured_partition&)>& visit) {
   for (const auto* topic : by.topics())
-    if (by.fits(topic->topic->name) && by.may({need::kind::look, topic->topic->name}))
+    if (by.fits(*topic) && by.may({need::kind::look, topic->topic->name}))
       for (const auto& each : topic->partitions)
         visit(*topic, each);
 }
@@ -55,7 +55,7 @@ reply topics_from_board(call& c) {
   const glance by{c};
   listing all;
   for (const auto* each : by.topics())
-    if (by.fits(each->topic->name))
+    if (by.fits(*each))
       all.add({ranks_of(*each, topic_totals{by, *each})[order], each->topic->name},
               [&by, each] { return topic_row(by, *each); });
   return by.dated(all.page(c));
@@ -66,10 +66,10 @@ listing groups_listed(const glance& by, const std::string& order, const group_ch
   listing all;
   for (const auto* topic : by.topics())
     for (const auto& group : topic->groups)
-      if (by.sees(*topic, group.name) && (by.fits(topic->topic->name) || by.fits(group.name)) &&
+      if (by.sees(*topic, group.name) && (by.fits(*topic) || by.fits(group.name)) &&
           takes(*topic, group))
         all.add({ranks_of(*topic, group)[which], topic->topic->name, 0, group.name},
-                [topic, &group] { return group_row(*topic, group); });
+                [&by, topic, &group] { return group_row(by, *topic, group); });
   return all;
 }
 

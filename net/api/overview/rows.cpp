@@ -135,6 +135,7 @@ last_audit::last_audit(const disputes& standing, const pictured_topic& topic,
 
 json topic_row(const glance& by, const pictured_topic& topic) {
   auto info = frontend::to_model(*topic.topic);
+  std::tie(info.queue, info.vhost) = by.queue_of(topic);
   for (const auto& each : topic.partitions)
     info.partitions.push_back(partition_from(by, topic, each.report->view));
   for (const auto& each : topic.groups)
@@ -155,7 +156,8 @@ json topic_row(const glance& by, const pictured_topic& topic) {
                                   .undecided = sum.undecided});
 }
 
-json group_row(const pictured_topic& topic, const pictured_group& group) {
+json group_row(const glance& by, const pictured_topic& topic, const pictured_group& group) {
+  const auto [queue, vhost] = by.queue_of(topic);
   const auto left = static_cast<double>(group.ready + group.leased);
   const auto gain = shown_rate(group.rates.out + group.rates.dead - topic.in);
   std::optional<std::int64_t> empty_in_s;
@@ -168,7 +170,9 @@ json group_row(const pictured_topic& topic, const pictured_group& group) {
                                   group.is_held_back,
                                   staleness_of(topic.late),
                                   group.filtered,
-                                  group.rolled_back});
+                                  group.rolled_back,
+                                  queue,
+                                  vhost});
 }
 
 json partition_row(const glance& by, const pictured_topic& topic,

@@ -45,7 +45,8 @@ struct last_audit {
 };
 
 [[nodiscard]] json topic_row(const glance& by, const pictured_topic& topic);
-[[nodiscard]] json group_row(const pictured_topic& topic, const pictured_group& group);
+[[nodiscard]] json group_row(const glance& by, const pictured_topic& topic,
+                             const pictured_group& group);
 [[nodiscard]] json partition_row(const glance& by, const pictured_topic& topic,
                                  const pictured_partition& partition);
 [[nodiscard]] json books_row(const disputes& standing, const pictured_topic& topic,

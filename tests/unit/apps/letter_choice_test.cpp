@@ -11,6 +11,7 @@ struct letter {
   std::string why = "nack", reason = "card declined: limit";
   wall_time died{1'000s};
   std::string key = "order-17";
+  std::vector<std::pair<std::string, std::string>> headers{{"n", "7"}};
 };
 
 constexpr wall_time now{1'060s};
@@ -36,6 +37,16 @@ TEST_CASE("all that a choice says must be true", "[dlq]") {
   CHECK_FALSE(chooses(c, {.reason = "timeout"}));
   CHECK_FALSE(chooses(c, {.died = wall_time{999s}}));
   CHECK_FALSE(chooses(c, {.key = "order-1"}));
+}
+
+TEST_CASE("a filter chooses only the dead letters that it matches", "[dlq]") {
+  letter_choice c;
+  c.filter = *filter_expression::parse("n > 5");
+  CHECK(c.is_set());
+  CHECK(c.wants_bodies());
+  CHECK(chooses(c));
+  CHECK_FALSE(chooses(c, {.headers = {{"n", "5"}}}));
+  CHECK_FALSE(chooses(c, {.headers = {{"n", "many"}}}));
 }
 
 TEST_CASE("since a span is so long ago", "[dlq]") {

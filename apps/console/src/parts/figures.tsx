@@ -1,18 +1,27 @@
 // What several screens show alike: figures that are late, backlogs, alarms, nodes.
 import type { ComponentChildren } from "preact";
 import { linkTo } from "../data/address";
-import type { Schema } from "../data/api";
+import { at, type Schema } from "../data/api";
 import { useCell } from "../data/cell";
+import { useAsked } from "../data/live";
 import { command } from "../text/foreign";
 import { counted, rate, sentence, span } from "../text/units";
 import { Empty, Notice } from "./layout";
 import { Table, type Column } from "./table";
 import { Count, Foreign, msOf, None, now, State, Time, type Children, type Tone } from "./text";
 
-export const toTopic = (topic: string) => [
-  ["Topics", linkTo("topics")] as const,
-  [topic, linkTo("topic", { topic })] as const,
-];
+/** The name of the topic's AMQP queue, where that differs, and otherwise its own. */
+export const nameOf = ({ topic, queue, vhost = "/" }: { topic: string; queue?: string; vhost?: string }) =>
+  queue === undefined ? topic : vhost === "/" ? queue : `${queue} in ${vhost}`;
+
+export function useTopicCrumbs(topic: string) {
+  const mayBeQueue = /^(amqp|waybill\.vhost)\./.test(topic);
+  const { data } = useAsked(mayBeQueue ? at("/v1/topics/{topic}", { topic }) : undefined);
+  return [
+    ["Topics", linkTo("topics")] as const,
+    [nameOf(data?.topic === topic ? data : { topic }), linkTo("topic", { topic })] as const,
+  ];
+}
 
 /** Names the nodes whose figures an answer lacks. */
 export function Missing({ of }: { of: { missing: Schema["MissingNodes"] } | undefined }) {
@@ -139,7 +148,7 @@ export function groupColumn(screen: "group" | "letters"): Column<Schema["GroupRo
     cell: (row) => (
       <>
         <a href={linkTo(screen, { topic: row.topic, group: row.group })}>
-          {row.topic} / {row.group}
+          <Foreign text={nameOf(row)} /> / {row.group}
         </a>{" "}
         {row.held_back && <span class="badge">throttled</span>} <AsOf row={row} />
       </>

@@ -20,7 +20,9 @@ export function Screen(props: { title: string; within?: Linked[]; actions?: Comp
           {within.length > 0 && (
             <nav aria-label="Breadcrumbs" class="crumbs">
               {within.map(([words, link]) => (
-                <a href={link}>{words}</a>
+                <a href={link}>
+                  <Foreign text={words} />
+                </a>
               ))}
             </nav>
           )}

@@ -12,7 +12,7 @@ import {
   Missing,
   NodeLink,
   NotKnown,
-  toTopic,
+  useTopicCrumbs,
   undecidedFigure,
 } from "../parts/figures";
 import { charts, History } from "../parts/history";
@@ -94,7 +94,7 @@ export function Group({ topic, group }: Names) {
   return (
     <Screen
       title={group}
-      within={toTopic(topic)}
+      within={useTopicCrumbs(topic)}
       actions={
         <a class="button" href={linkTo("messages", { topic })}>
           Messages

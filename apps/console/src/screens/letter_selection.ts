@@ -4,7 +4,7 @@ import { address, change, useQuery } from "../data/address";
 import type { Asking } from "../data/api";
 
 export const letterList = "/v1/topics/{topic}/groups/{group}/dead-letters";
-export type LetterFilter = Pick<Asking<typeof letterList, "get">, "why" | "reason" | "pattern" | "since" | "key">;
+export type LetterFilter = Pick<Asking<typeof letterList, "get">, "why" | "reason" | "pattern" | "since" | "key" | "filter">;
 
 export interface Selection {
   filter: LetterFilter;
@@ -15,12 +15,12 @@ export interface Selection {
 }
 
 export function useSelection(): Selection {
-  const { why, reason, key, since, select } = useQuery();
+  const { why, reason, key, since, select, filter: condition } = useQuery();
   const { searchParams } = address.value;
   // Links from 0.1.0 say `shape`.
   const patterns = [...searchParams.getAll("pattern"), ...searchParams.getAll("shape")];
   const ids = searchParams.getAll("id");
-  const filter = { why, reason, key, since, pattern: patterns.length > 0 ? patterns : undefined } as LetterFilter;
+  const filter = { why, reason, key, since, filter: condition, pattern: patterns.length > 0 ? patterns : undefined } as LetterFilter;
   return { filter, all: select === "all" && ids.length === 0, ids };
 }
 

@@ -4,7 +4,7 @@ import { change, linkTo, linkWith, useQuery, type Names } from "../data/address"
 import { at, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
 import { Bytes, bytesIn } from "../parts/bytes";
-import { AsOf, Missing, NoMatch, toTopic } from "../parts/figures";
+import { AsOf, Missing, NoMatch, useTopicCrumbs } from "../parts/figures";
 import { Button, enteredIn, Field } from "../parts/forms";
 import { JobCard } from "../parts/job";
 import { Card, Empty, Facts, Notice, Screen, When } from "../parts/layout";
@@ -74,12 +74,12 @@ function reasonColumns({ filter, all }: Selection, rows: Reason[]): Column<Reaso
 
 function Filters({ filter }: { filter: LetterFilter }) {
   const submit = (event: Event) => {
-    const { why, reason, key, since } = enteredIn(event);
-    change({ ...unselected, why, reason, key, since: since && pointOf(since), after: null });
+    const { why, reason, key, since, filter: condition } = enteredIn(event);
+    change({ ...unselected, why, reason, key, since: since && pointOf(since), filter: condition, after: null });
   };
   return (
     <form
-      key={[filter.why, filter.reason, filter.key, filter.since].join()}
+      key={[filter.why, filter.reason, filter.key, filter.since, filter.filter].join()}
       class="row fields"
       aria-label="Filter dead letters"
       onSubmit={submit}
@@ -98,6 +98,7 @@ function Filters({ filter }: { filter: LetterFilter }) {
       <Field label="Reason contains" name="reason" defaultValue={filter.reason} />
       <Field label="Key" name="key" defaultValue={filter.key} />
       <Field label="Failed since" name="since" placeholder="2h, or a time" defaultValue={filter.since} />
+      <Field label="SQL filter" name="filter" placeholder="tenant = 'acme'" defaultValue={filter.filter} />
       <Button>Filter</Button>
     </form>
   );
@@ -132,8 +133,8 @@ function Reasons({ page, selection }: { page: Schema["ReasonRows"]; selection: S
 }
 
 /** How many dead letters pass a filter; none where the counts by reason cannot tell. */
-function countOf({ why, pattern, reason, key, since }: LetterFilter, page?: Schema["ReasonRows"]): number | undefined {
-  if (!page || reason || key || since || page.missing.length > 0) return undefined;
+function countOf({ why, pattern, reason, key, since, filter }: LetterFilter, page?: Schema["ReasonRows"]): number | undefined {
+  if (!page || reason || key || since || filter || page.missing.length > 0) return undefined;
   if (!why && !pattern) return page.letters;
   if (page.next || page.counting || page.counted === null || page.items.some((row) => row.shape === null))
     return undefined;
@@ -237,7 +238,7 @@ export function Letters(place: Names) {
   const row = useLive(at("/v1/groups", { topic, group })).data?.items[0];
   const clear = isFiltered(selection.filter) && <a href={linkTo("letters", { topic, group })}>Clear the filter</a>;
   return (
-    <Screen title="Dead letters" within={[...toTopic(topic), [group, linkTo("group", { topic, group })]]}>
+    <Screen title="Dead letters" within={[...useTopicCrumbs(topic), [group, linkTo("group", { topic, group })]]}>
       <Missing of={reasons.data} />
       {row && (
         <Facts

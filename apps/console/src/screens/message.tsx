@@ -4,7 +4,7 @@ import { go, linkTo, linkToMessage, linkWith, useQuery, type Names } from "../da
 import { at, request, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
 import { Bytes, bytesIn } from "../parts/bytes";
-import { Said, toTopic, transactionWords } from "../parts/figures";
+import { Said, useTopicCrumbs, transactionWords } from "../parts/figures";
 import { Action, Button, useWork } from "../parts/forms";
 import { Card, Choice, Empty, Facts, Notice, Screen, Trouble, When } from "../parts/layout";
 import { Life, Proof, useTrace } from "../parts/life";
@@ -121,13 +121,27 @@ function Body({ place, message }: { place: Names; message: Content }) {
   );
 }
 
+/** AMQP's properties or headers. Values that are not text keep their JSON form. */
+function listed(fields: Record<string, unknown> = {}) {
+  return Object.entries(fields).map(([name, value]) => (
+    <p>
+      <Foreign text={name} />: <Foreign text={typeof value === "string" ? value : JSON.stringify(value)} most={4096} />
+    </p>
+  ));
+}
+
 function About({ trace }: { trace: Schema["MessageTrace"] }) {
   const { message } = trace;
+  const amqp = message?.amqp;
+  const isDecoded = ({ name }: Schema["ShownHeader"]) =>
+    amqp && (name === "amqp" || name === "amqp-to" || Object.keys(amqp.headers).includes(name));
   const header = (each: Schema["ShownHeader"]) => (
     <p>
       <Bytes of={bytesIn(each, "name")} />: <Bytes of={bytesIn(each, "value")} most={4096} />
     </p>
   );
+  const properties = listed(amqp?.properties);
+  const headers = [...listed(amqp?.headers), ...(message?.headers ?? []).filter((each) => !isDecoded(each)).map(header)];
   return (
     <Card title="Properties">
       <Facts
@@ -153,7 +167,10 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
             </>
           ),
           "Redriven from": trace.came_from && <MessageLink id={trace.came_from} />,
-          Headers: message?.headers?.length ? message.headers.map(header) : undefined,
+          Exchange: amqp && (amqp.exchange === "" ? "(default)" : <Bytes of={bytesIn(amqp, "exchange")} most={255} />),
+          "Routing key": amqp && <Bytes of={bytesIn(amqp, "routing_key")} most={255} />,
+          "AMQP properties": properties.length > 0 && properties,
+          Headers: headers.length > 0 && headers,
         }}
       />
     </Card>
@@ -181,7 +198,7 @@ export function Message(place: Names) {
     </>
   );
   return (
-    <Screen title={id} within={[...toTopic(topic), ["Messages", linkTo("messages", { topic })]]} actions={actions}>
+    <Screen title={id} within={[...useTopicCrumbs(topic), ["Messages", linkTo("messages", { topic })]]} actions={actions}>
       <div class="columns">
         {receipt && (
           <Card title={receipt === given ? "Your receipt" : "Receipt"} aside={<Copy text={receipt} />}>

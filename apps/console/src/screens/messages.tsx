@@ -6,7 +6,7 @@ import { useCell } from "../data/cell";
 import { zone } from "../data/choices";
 import { useAsked, type Known } from "../data/live";
 import { Bytes, bytesIn } from "../parts/bytes";
-import { Said, toTopic, transactionWords } from "../parts/figures";
+import { Said, useTopicCrumbs, transactionWords } from "../parts/figures";
 import { Button, enteredIn, Field, numberIn } from "../parts/forms";
 import { Empty, Notice, Screen, Trouble, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
@@ -46,6 +46,16 @@ export const messageColumns: Column<Row>[] = [
   { title: "Size", look: "number", cell: (row) => <Size bytes={row.body_bytes} /> },
   { title: "Done by all groups", cell: (row) => (row.settled ? "yes" : <None>no</None>) },
 ];
+
+const routingKeyColumn: Column<Row> = {
+  title: "Routing key",
+  cell: (row) => <Bytes of={row.amqp && bytesIn(row.amqp, "routing_key")} most={40} />,
+};
+
+const columnsFor = (rows: Row[]) =>
+  rows.some((row) => row.amqp)
+    ? [...messageColumns.slice(0, 2), routingKeyColumn, ...messageColumns.slice(2)]
+    : messageColumns;
 
 /** While `follows`: what is published after the look, the newest first. Where that cannot keep up, it is behind. */
 function useNewer(first: Link<Page> | null | undefined, follows: boolean): Known<Row[]> {
@@ -179,7 +189,7 @@ function Found({ topic, page, filtered }: { topic: string; page: Page; filtered:
           Partition {partition} is unavailable. <Said text={detail} />
         </Notice>
       ))}
-      <Table caption="Messages" columns={messageColumns} rows={rows} keyOf={(row) => row.id} empty={empty} />
+      <Table caption="Messages" columns={columnsFor(rows)} rows={rows} keyOf={(row) => row.id} empty={empty} />
       {page.gaps.map(({ partition, first, last, says }) => (
         <p class="quiet">
           Partition {partition}, {number(first)}–{number(last)}: <Said text={says} />
@@ -215,7 +225,7 @@ export function Messages({ topic }: Names) {
     </>
   );
   return (
-    <Screen title="Messages" within={toTopic(topic)} actions={actions}>
+    <Screen title="Messages" within={useTopicCrumbs(topic)} actions={actions}>
       <div class="card">
         <Filters />
         {filter && <WrongColumn filter={filter} problem={known.problem} />}

@@ -3,7 +3,7 @@ import { useRef } from "preact/hooks";
 import { change, useQuery, type Names } from "../data/address";
 import { Refusal, send, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
-import { toTopic } from "../parts/figures";
+import { useTopicCrumbs } from "../parts/figures";
 import { Button, enteredIn, Field, useWork } from "../parts/forms";
 import { Card, Screen, Trouble } from "../parts/layout";
 import { Followed, Proof } from "../parts/life";
@@ -45,7 +45,7 @@ export function Publish({ topic }: Names) {
     });
   };
   return (
-    <Screen title="Publish" within={toTopic(topic)}>
+    <Screen title="Publish" within={useTopicCrumbs(topic)}>
       <div class="columns">
         <Card title={`A message to ${topic}`}>
           <form class="stack" onSubmit={submit}>

@@ -3,9 +3,10 @@ import { linkTo, linkWith, useQuery } from "../data/address";
 import { at } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNoBodies } from "../data/rights";
-import { GroupTable } from "../parts/figures";
+import { GroupTable, nameOf } from "../parts/figures";
 import { Card, Empty, Screen, When } from "../parts/layout";
 import { Table } from "../parts/table";
+import { Foreign } from "../parts/text";
 import { counted } from "../text/units";
 import { messageColumns, pageOfMessages } from "./messages";
 
@@ -61,7 +62,7 @@ function Keys({ text, within }: { text: string; within?: string }) {
 
 export function Search() {
   const { q = "", in: within } = useQuery();
-  const match = /^[\w.*-]{1,200}$/.test(q.trim()) ? q.trim() : undefined;
+  const match = /^.{1,255}$/.test(q.trim()) ? q.trim() : undefined;
   const topics = useAsked(match ? at("/v1/topics", { match, sort: "name", limit: 20 }) : undefined).data;
   const groups = useAsked(match ? at("/v1/groups", { match, limit: 20 }) : undefined).data;
   const all = (screen: "topics" | "groups", total: number) => <a href={linkTo(screen, { match })}>All {total} ›</a>;
@@ -70,9 +71,11 @@ export function Search() {
       {topics && topics.total > 0 && (
         <Card title="Topics" aside={topics.next && all("topics", topics.total)}>
           <ul class="list">
-            {topics.items.map(({ topic }) => (
+            {topics.items.map((row) => (
               <li>
-                <a href={linkTo("topic", { topic })}>{topic}</a>
+                <a href={linkTo("topic", { topic: row.topic })}>
+                  <Foreign text={nameOf(row)} />
+                </a>
               </li>
             ))}
           </ul>

@@ -11,6 +11,7 @@ import {
   inColumn,
   isStale,
   Missing,
+  nameOf,
   NodeLink,
   NoGroups,
   NotKnown,
@@ -229,8 +230,10 @@ export function Topic({ topic }: Names) {
   const none = (
     <Empty commands={[command("topic create", [topic])]}>There is no such topic that you may see. To create it:</Empty>
   );
+  const found = known.data?.items.find((row) => row.topic === topic);
   return (
-    <Screen title={topic} within={[["Topics", linkTo("topics")]]} actions={actions}>
+    <Screen title={nameOf(found ?? { topic })} within={[["Topics", linkTo("topics")]]} actions={actions}>
+      {found?.queue !== undefined && <p class="quiet">This AMQP queue is stored in the topic {topic}.</p>}
       <Missing of={known.data} />
       <When known={known}>{({ items: [row] }) => (row?.topic === topic ? <Whole row={row} /> : none)}</When>
     </Screen>

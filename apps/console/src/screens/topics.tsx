@@ -2,12 +2,12 @@
 import { go, linkTo, useQuery } from "../data/address";
 import { at, send, session, type Asking, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
-import { AsOf, backlogColumns, inColumn, isStale, NoTopics } from "../parts/figures";
+import { AsOf, backlogColumns, inColumn, isStale, nameOf, NoTopics } from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { Screen } from "../parts/layout";
 import { List } from "../parts/list";
 import { Table, type Column } from "../parts/table";
-import { Count, None, Size, State } from "../parts/text";
+import { Count, Foreign, None, Size, State } from "../parts/text";
 
 type Row = Schema["TopicRow"];
 
@@ -28,7 +28,10 @@ const columns: Column<Row>[] = [
     sort: ["name", "ascending"],
     cell: (row) => (
       <>
-        <a href={linkTo("topic", { topic: row.topic })}>{row.topic}</a> <AsOf row={row} />
+        <a href={linkTo("topic", { topic: row.topic })}>
+          <Foreign text={nameOf(row)} />
+        </a>{" "}
+        {row.queue !== undefined && <span class="badge">queue</span>} <AsOf row={row} />
       </>
     ),
   },

@@ -5,7 +5,7 @@ import { at, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
 import { Bytes, bytesIn } from "../parts/bytes";
-import { Said, toTopic } from "../parts/figures";
+import { Said, useTopicCrumbs } from "../parts/figures";
 import { Action, Filter } from "../parts/forms";
 import { Empty, Facts, Notice, Screen, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
@@ -83,7 +83,7 @@ export function Transactions({ topic }: Names) {
   return (
     <Screen
       title="Undecided transactions"
-      within={toTopic(topic)}
+      within={useTopicCrumbs(topic)}
       actions={<Save link={link({ format: "csv" })} name={`${topic}-transactions.csv`} />}
     >
       <div class="card">

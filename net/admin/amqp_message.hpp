@@ -1,0 +1,30 @@
+// The exchange, routing key, properties and headers of a message that was published over AMQP.
+#pragma once
+
+#include "net/admin/answer_json.hpp"
+#include "net/client/client.hpp"
+
+namespace waybill::admin {
+
+/// Points into the message.
+struct amqp_view {
+  std::optional<std::string_view> exchange{}, routing_key{};
+  raw_json properties{}, table{}; ///< objects; the second has the headers
+};
+WAYBILL_HAS_TABLE(amqp_view);
+/// None: no AMQP client has published the message.
+[[nodiscard]] std::optional<amqp_view> amqp_view_of(const headers& all);
+
+/// For people, in printable text.
+struct header_rows {
+  explicit header_rows(const headers& all);
+
+  std::optional<std::string> exchange{}, routing_key{};
+  /// Each is `name = value`. `fields` has AMQP's headers in place of those that encode them.
+  std::vector<std::string> properties{}, fields{};
+
+  /// A line for each, with the values from that column on.
+  [[nodiscard]] std::string text(std::size_t column) const;
+};
+
+} // namespace waybill::admin
