@@ -4,15 +4,7 @@ import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
 import { whyNot, whyReadOnly } from "../data/rights";
-import {
-  AmqpScreen,
-  CheckField,
-  Optional,
-  TableField,
-  tableIn,
-  tableText,
-  useVhost,
-} from "../parts/amqp";
+import { AmqpScreen, CheckField, Optional, TableField, tableIn, tableText, useVhost } from "../parts/amqp";
 import { Dead } from "../parts/figures";
 import { Action, Field, SelectField, type Entered } from "../parts/forms";
 import type { Column } from "../parts/table";
@@ -95,7 +87,9 @@ export function Queues() {
     { title: "Action", look: "number", cell: (row) => <DeleteQueue row={row} changed={changed} /> },
   ];
   const action = <NewQueue vhost={host.vhost} changed={changed} />;
-  return <AmqpScreen screen="queues" noun="queue" namesOf={(row) => [row.name]} {...{ host, known, columns, action }} />;
+  return (
+    <AmqpScreen screen="queues" noun="queue" namesOf={(row) => [row.name]} {...{ host, known, columns, action }} />
+  );
 }
 
 function NewExchange({ vhost, changed }: { vhost?: string; changed: Changed }) {

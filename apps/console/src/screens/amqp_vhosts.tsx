@@ -4,14 +4,7 @@ import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot, whyReadOnly } from "../data/rights";
-import {
-  AmqpScreen,
-  Optional,
-  TableField,
-  tableIn,
-  tableText,
-  useVhost,
-} from "../parts/amqp";
+import { AmqpScreen, Optional, TableField, tableIn, tableText, useVhost } from "../parts/amqp";
 import { Action, Field, SelectField, type Entered } from "../parts/forms";
 import type { Column } from "../parts/table";
 import { Count, Foreign, None } from "../parts/text";
@@ -126,5 +119,7 @@ export function Vhosts() {
       <Field label="Name" name="vhost" required />
     </Action>
   );
-  return <AmqpScreen screen="vhosts" noun="virtual host" namesOf={(row) => [row.vhost]} {...{ known, columns, action }} />;
+  return (
+    <AmqpScreen screen="vhosts" noun="virtual host" namesOf={(row) => [row.vhost]} {...{ known, columns, action }} />
+  );
 }
