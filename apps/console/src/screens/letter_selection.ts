@@ -4,7 +4,10 @@ import { address, change, useQuery } from "../data/address";
 import type { Asking } from "../data/api";
 
 export const letterList = "/v1/topics/{topic}/groups/{group}/dead-letters";
-export type LetterFilter = Pick<Asking<typeof letterList, "get">, "why" | "reason" | "pattern" | "since" | "key" | "filter">;
+export type LetterFilter = Pick<
+  Asking<typeof letterList, "get">,
+  "why" | "reason" | "pattern" | "since" | "key" | "filter"
+>;
 
 export interface Selection {
   filter: LetterFilter;
@@ -20,7 +23,14 @@ export function useSelection(): Selection {
   // Links from 0.1.0 say `shape`.
   const patterns = [...searchParams.getAll("pattern"), ...searchParams.getAll("shape")];
   const ids = searchParams.getAll("id");
-  const filter = { why, reason, key, since, filter: condition, pattern: patterns.length > 0 ? patterns : undefined } as LetterFilter;
+  const filter = {
+    why,
+    reason,
+    key,
+    since,
+    filter: condition,
+    pattern: patterns.length > 0 ? patterns : undefined,
+  } as LetterFilter;
   return { filter, all: select === "all" && ids.length === 0, ids };
 }
 

@@ -133,7 +133,10 @@ function Reasons({ page, selection }: { page: Schema["ReasonRows"]; selection: S
 }
 
 /** How many dead letters pass a filter; none where the counts by reason cannot tell. */
-function countOf({ why, pattern, reason, key, since, filter }: LetterFilter, page?: Schema["ReasonRows"]): number | undefined {
+function countOf(
+  { why, pattern, reason, key, since, filter }: LetterFilter,
+  page?: Schema["ReasonRows"],
+): number | undefined {
   if (!page || reason || key || since || filter || page.missing.length > 0) return undefined;
   if (!why && !pattern) return page.letters;
   if (page.next || page.counting || page.counted === null || page.items.some((row) => row.shape === null))

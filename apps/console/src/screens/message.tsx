@@ -141,7 +141,10 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
     </p>
   );
   const properties = listed(amqp?.properties);
-  const headers = [...listed(amqp?.headers), ...(message?.headers ?? []).filter((each) => !isDecoded(each)).map(header)];
+  const headers = [
+    ...listed(amqp?.headers),
+    ...(message?.headers ?? []).filter((each) => !isDecoded(each)).map(header),
+  ];
   return (
     <Card title="Properties">
       <Facts
@@ -198,7 +201,11 @@ export function Message(place: Names) {
     </>
   );
   return (
-    <Screen title={id} within={[...useTopicCrumbs(topic), ["Messages", linkTo("messages", { topic })]]} actions={actions}>
+    <Screen
+      title={id}
+      within={[...useTopicCrumbs(topic), ["Messages", linkTo("messages", { topic })]]}
+      actions={actions}
+    >
       <div class="columns">
         {receipt && (
           <Card title={receipt === given ? "Your receipt" : "Receipt"} aside={<Copy text={receipt} />}>
