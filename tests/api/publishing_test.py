@@ -210,7 +210,8 @@ def outcomes_hold_when_the_node_stops(served: Served) -> None:
 
 
 def main() -> None:
-    with a_node(parse_bin(__doc__), "--delivery.timed-max=2", "--net.message-bytes-max=1MiB", "--net.batch-bytes-max=4MiB") as served:
+    sizes = "--net.message-bytes-max=1MiB", "--net.batch-bytes-max=4MiB"
+    with a_node(parse_bin(__doc__), "--delivery.timed-max=2", *sizes) as served:
         for story in (the_manual_works, bodies_arrive_as_they_were_sent, bad_requests_take_nothing,
                       repeats_get_the_first_receipts, a_trace_context_is_passed_on, blank_lines_are_noted,
                       a_refusing_partition_is_told, a_replaced_topic_gets_the_next_message, users_are_kept_apart,

@@ -25,6 +25,34 @@ std::string table_of_every_type() {
   return all.table("F", inner).array("A", 'F', {inner, inner}).bytes();
 }
 
+std::string arguments_of_a_queue() {
+  table_builder all;
+  for (const auto* const name : {"x-message-ttl", "x-expires", "x-delivery-limit", "x-max-length",
+                                 "x-max-length-bytes", "x-max-priority", "x-priority"})
+    all.integer(name, 5);
+  return all.text("x-overflow", "reject-publish-dlx")
+      .text("x-dead-letter-exchange", "failed")
+      .text("hash-property", "message_id")
+      .yes("x-single-active-consumer")
+      .bytes();
+}
+
+std::string arguments_of_a_stream() {
+  return table_builder{}
+      .text("x-queue-type", "stream")
+      .text("x-max-age", "7D")
+      .text("x-stream-offset", "2h")
+      .bytes();
+}
+
+std::string headers_with_deaths() {
+  const auto death = table_builder{}.text("queue", "jobs").text("reason", "rejected").bytes();
+  return table_builder{}
+      .array("x-death", 'F', {death, table_builder{death}.integer("count", 2).bytes()})
+      .array("CC", 'S', {"x"})
+      .bytes();
+}
+
 std::string message_with_every_property(const std::string& table) {
   properties all;
   for (auto each = 0; each <= static_cast<int>(property::cluster_id); ++each)
@@ -43,7 +71,8 @@ std::string message_with_every_property(const std::string& table) {
 std::vector<std::string> frame_seeds() {
   using namespace std::string_view_literals;
   const auto table = table_of_every_type();
-  std::deque<std::string> all{message_with_every_property(table)};
+  std::deque<std::string> all{message_with_every_property(table),
+                              message_with_every_property(headers_with_deaths())};
   const auto seed = [&all](method_id which) { return frame_writer{all.emplace_back(), 1, which}; };
   const auto login = table_builder{}.text("LOGIN", "shop").text("PASSWORD", "secret").bytes();
   for (const auto& [mechanism, response] :
@@ -70,7 +99,8 @@ std::vector<std::string> frame_seeds() {
   for (const auto which : {id::exchange_bind, id::exchange_unbind, id::queue_bind})
     seed(which).u16(0).short_text("a").short_text("b").short_text("#").u8(0).long_text(table);
   seed(id::queue_unbind).u16(0).short_text("a").short_text("b").short_text("#").long_text(table);
-  seed(id::queue_declare).u16(0).short_text("jobs").u8(2).long_text(table);
+  for (const auto& each : {table, arguments_of_a_queue(), arguments_of_a_stream()})
+    seed(id::queue_declare).u16(0).short_text("jobs").u8(2).long_text(each);
   seed(id::basic_qos).u32(0).u16(10).u8(0);
   seed(id::basic_cancel).short_text("tag").u8(0);
   for (const auto which : {id::basic_ack, id::basic_reject, id::basic_nack})

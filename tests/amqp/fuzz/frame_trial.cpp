@@ -1,9 +1,12 @@
 // Reads frames as a connection does, and checks that what was read can be written again.
 #include "tests/amqp/fuzz/frame_trial.hpp"
 
+#include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/deaths.hpp"
 #include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/amqp/methods.hpp"
 #include "actors/rules/amqp/properties.hpp"
+#include "actors/rules/amqp/streams.hpp"
 
 namespace waybill::test {
 
@@ -57,8 +60,10 @@ private:
   void take_method(const Method& what) {
     if constexpr (std::is_same_v<Method, refusal>)
       refuse(what);
-    if constexpr (requires { what.arguments; })
+    if constexpr (requires { what.arguments; }) {
       take_table(what.arguments);
+      take_arguments(what.arguments);
+    }
     if constexpr (std::is_same_v<Method, connection_start_ok>) {
       take_table(what.client_properties);
       if (const auto given = credentials_of(what))
@@ -71,10 +76,39 @@ private:
     const auto header = read_content_header(payload);
     const auto found = header ? properties::read(header->properties) : std::nullopt;
     told_.is_refused = !found;
+    demand(!header || !is_of_other_class(payload), "a content header is of the class basic");
     if (!found)
       return;
     demand(found->write() == header->properties, "properties are written as they were read");
     take_table(found->headers());
+    take_properties(header->properties);
+  }
+
+  /// As those of a queue, an exchange and a consumer.
+  void take_arguments(std::string_view table) {
+    queue_record queue{.name = "jobs", .arguments = std::string{table}};
+    exchange_record exchange{
+        .name = "shop", .id = {}, .type = "x-consistent-hash", .arguments = std::string{table}};
+    stream_start start;
+    std::int32_t priority = 0;
+    for (const auto& why :
+         {read_terms(queue), read_terms(exchange), read_consumer_priority(table, priority),
+          read_stream_start(table, queue, wall_time{}, start)})
+      demand(!why || !why->closes_connection(), "a wrong argument closes only its channel");
+    demand(!difference(queue, queue), "a declaration equals itself");
+  }
+
+  /// As the node changes them for a stream's consumer, and for a dead letter.
+  void take_properties(std::string_view given) {
+    demand(properties::read(with_stream_offset(given, message_offset{7})).has_value(),
+           "properties stay well-formed with an offset");
+    envelope message{"shop", "a.b"};
+    message.properties = given;
+    queue_record from{.name = "jobs"};
+    from.terms.dead_letter_exchange = "failed";
+    demand(properties::read(dead_lettered({}, message.stored_by_binding(), from).properties)
+               .has_value(),
+           "properties stay well-formed with a death");
   }
 
   void take_table(std::string_view table) {
