@@ -6,6 +6,7 @@
 #pragma once
 
 #include "actors/figures/amqp_metrics.hpp"
+#include "actors/rules/amqp/ack_pacer.hpp"
 #include "net/amqp/admission.hpp"
 #include "net/amqp/gateway_settings.hpp"
 #include "net/amqp/queue_keeper.hpp"
@@ -62,6 +63,7 @@ public:
   vhost_handler vhosts{first_.sessions, records, exchanges, queues};
   admission_queue admissions;
   publisher out;
+  ack_pacer acks;
   std::uint64_t last_transaction = 0;
   bool is_stopping = false; ///< auto-delete queues then stay for clients that go to another node
 

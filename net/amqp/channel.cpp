@@ -188,7 +188,7 @@ task<> channel::serve_next() {
 }
 
 task<> channel::drain() {
-  consuming_.flush_settlements();
+  consuming_.flush_acks();
   const auto acks = scope_.acks.mark();
   co_await drain_but_acks();
   co_await scope_.acks.ended_before(acks);

@@ -93,7 +93,7 @@ task<verdict> consuming::consume(basic_consume what, queue_ptr queue) {
 }
 
 void consuming::end_credit(std::string_view tag) {
-  flush_settlements(); // earlier acks still bring their messages
+  flush_acks(); // earlier acks still bring their messages
   if (const auto found = consumers_.find(tag); found != consumers_.end())
     found->second->end_credit();
 }
@@ -320,7 +320,23 @@ void consuming::flush() {
   flush_settlements();
 }
 
-void consuming::flush_settlements() {
+bool consuming::defer_acks(const subscription& of) {
+  auto& all = scope_.all;
+  if (!of.may_defer_acks() || !all.acks.defers(all.on().now()))
+    return false;
+  deferred_.insert(of.number());
+  if (!ack_timer_)
+    ack_timer_ = all.on().start_timer(all.acks.time_left(all.on().now()), [this] { flush_acks(); });
+  return true;
+}
+
+void consuming::flush_acks() {
+  ack_timer_.reset();
+  news_.merge(std::exchange(deferred_, {}));
+  send_settlements(ack_timing::now);
+}
+
+void consuming::send_settlements(ack_timing when) {
   for (const auto number : std::exchange(news_, {})) {
     const auto each = find(number);
     if (!each)
@@ -331,7 +347,8 @@ void consuming::flush_settlements() {
     const auto found = consumers_.find(tag);
     if (!tag.empty() && each->out() == 0 && (found == consumers_.end() || found->second != each))
       each->close(leaving::closed);
-    each->flush();
+    if (when == ack_timing::now || !defer_acks(*each))
+      each->flush();
     if (each->is_open())
       line_up(*each);
     else

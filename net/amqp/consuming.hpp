@@ -30,8 +30,10 @@ public:
   // ---- The channel
   /// Writes waiting messages while there is room, and sends settlements and credit.
   void flush();
-  /// The second half of `flush` alone.
-  void flush_settlements();
+  /// The second half of `flush` alone. Acks may wait, as `ack_pacer` decides.
+  void flush_settlements() { send_settlements(ack_timing::paced); }
+  /// Likewise, but no ack waits any longer.
+  void flush_acks();
   /// A message waits for room in the output alone.
   [[nodiscard]] bool waits_for_room() const { return waits_for_room_; }
   void tick(milliseconds now);
@@ -50,6 +52,7 @@ private:
     std::string_view reason{};
   };
   using by_tag = std::map<std::uint64_t, unacked>;
+  enum class ack_timing : std::uint8_t { paced, now };
 
   [[nodiscard]] std::uint32_t credit(const subscription& of) const;
   void add(const subscription_ptr& made);
@@ -66,6 +69,9 @@ private:
   void suspend_beyond_memory();
   std::uint64_t resume_next();
   void resume_suspended();
+  void send_settlements(ack_timing when);
+  /// @returns whether the subscription's acks wait for `ack_timer_`
+  [[nodiscard]] bool defer_acks(const subscription& of);
   void watch_for_stall(milliseconds now);
   [[nodiscard]] settlement meaning_of(const basic_settle& what) const;
   void carry_out(const unacked& what, const settlement& as);
@@ -83,6 +89,8 @@ private:
   std::map<subscription_id, subscription_ptr> open_; ///< also cancelled ones that have messages out
   std::map<std::string, subscription_ptr, std::less<>> consumers_;           ///< by tag
   std::map<std::string, std::pair<subscription_ptr, milliseconds>> getters_; ///< by queue; last use
+  std::set<subscription_id> deferred_;                                       ///< whose acks wait
+  std::shared_ptr<void> ack_timer_; ///< runs while there are any
   by_tag unacked_;
   std::vector<std::pair<by_tag::node_type, settlement>> uncommitted_;
   std::uint64_t last_tag_ = 0;

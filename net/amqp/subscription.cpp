@@ -121,7 +121,7 @@ void subscription::pop(
   source_->pop([&](const chunk& from, const chunk::message& which, const message_view& stored) {
     ++out_;
     out_bytes_ += which.bytes;
-    write({from.partition, which}, stored);
+    write({from.partition, which, !stored.key.empty()}, stored);
   });
 }
 
@@ -153,6 +153,10 @@ void subscription::settle(const held_delivery& which, settle_kind how, std::stri
   news_.insert(id_);
   --out_;
   out_bytes_ -= which.what.bytes;
+  if (how == settle_kind::ack) {
+    acked_ = {acked_.messages + 1, acked_.bytes + which.what.bytes};
+    has_acked_key_ = has_acked_key_ || which.has_key;
+  }
   if (!is_open())
     scope_.incomplete = {ec::lease_lost, "the consumer had been cancelled"};
   else if (how == settle_kind::ack || how == settle_kind::give_back)
@@ -278,9 +282,24 @@ void subscription::end_credit() {
     source_->pause(counted_call());
 }
 
+/// The partitions of a topic share a consumer's credit, so only a queue's leader has all of it.
+bool subscription::may_defer_acks() const {
+  const auto& queue = *terms_.queue;
+  if (!is_open() || !queue.is_declared() || queue.in_memory || has_acked_key_ || has_waiting() ||
+      acked_.messages == 0 || acked_.messages >= ack_pacer::waiting_messages_max ||
+      gathered_.size() > 1)
+    return false;
+  return terms_.tag.empty() || // `basic.get` needs no credit
+         (wanted().messages == granted_.messages &&
+          ack_pacer::leaves_room({out_ + acked_.messages, out_bytes_ + acked_.bytes},
+                                 {granted_.messages, granted_.bytes}));
+}
+
 void subscription::flush() {
   if (!is_open())
     return;
+  acked_ = {};
+  has_acked_key_ = false;
   for (const auto& [which, offsets] : std::exchange(gathered_, {}))
     send(which.first, {0, {}, which.second, offsets.ranges(), {}, {}});
   const auto next = wanted();

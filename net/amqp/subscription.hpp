@@ -20,6 +20,7 @@ struct subscription_terms {
 struct held_delivery {
   std::uint32_t partition = 0;
   chunk::message what;
+  bool has_key = false;
 };
 
 class subscription final : private frontend::subscription_listener {
@@ -74,6 +75,8 @@ public:
   /// Bytes that may come beyond what the client has. So a client that never reads costs no more.
   [[nodiscard]] std::uint64_t window_bytes() const;
   [[nodiscard]] bool is_paused() const { return is_paused_; }
+  /// All that `flush` would send is acks, and no delivery waits for them.
+  [[nodiscard]] bool may_defer_acks() const;
   void flush();
   void tick(milliseconds now);
   void close(leaving how);
@@ -112,6 +115,8 @@ private:
   std::weak_ptr<bool> leaders_awaited_;
   bool is_suspended_ = false;
   std::uint64_t out_ = 0, out_bytes_ = 0;
+  message_load acked_;         ///< the acks among `gathered_`
+  bool has_acked_key_ = false; ///< in an ordered group, the key's next message waits for that ack
   std::uint32_t prefetch_ = 0;
   std::uint32_t quiet_ticks_ = 0; ///< without a delivery, while it holds messages and has room
   credit granted_;

@@ -130,6 +130,7 @@ void subscription::pause(callback<result<void>> then) {
 }
 
 void subscription::take(callback<result<taken_message>> then) {
+  const lent_thread here{0};
   session_->take(expecting<taken_message>(std::move(then)));
 }
 

@@ -3,7 +3,7 @@
 waybill_test(amqp_rules_test
   SOURCES rules/codec_test.cpp rules/deaths_test.cpp rules/publishing_test.cpp rules/routing_test.cpp
           fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/topology_sync_test.cpp rules/headers_test.cpp
-          rules/memory_queue_test.cpp
+          rules/memory_queue_test.cpp rules/ack_pacer_test.cpp
           rules/policies_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
@@ -28,6 +28,15 @@ if(EXISTS /usr/lib/rabbitmq/bin/rabbitmq-server)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/protocol_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
   waybill_program_test(amqp_order_on_rabbitmq
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/order_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+  # The package also has rabbitmqadmin.
+  waybill_program_test(amqp_management
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --bin ${PROJECT_BINARY_DIR}/apps
+    PROGRAMS waybilld waybill LABELS amqp sanitize-node)
+  waybill_program_test(amqp_management_on_rabbitmq
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+  waybill_program_test(amqp_move
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/move_test.py --bin ${PROJECT_BINARY_DIR}/apps
+    PROGRAMS waybilld waybill LABELS amqp)
 endif()
 
 waybill_program_test(amqp_queues_four_loops

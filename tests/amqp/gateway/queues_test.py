@@ -74,6 +74,42 @@ def a_client_that_vanishes_counts_an_attempt(node: AmqpNode, connection: Any) ->
     until("the exclusive queue is gone", lambda: not exists(connection, own))
 
 
+def gathered_acks_reach_their_queues(node: AmqpNode, connection: Any) -> None:
+    """One ack for 100 queues is more calls than a loop sends at once."""
+    queues = [f"wide-{number}" for number in range(100)]
+    channel, reader = confirming(connection), connect(node.address)
+    reading, got = reader.channel(), []
+    for queue in queues:
+        channel.queue_declare(queue)
+        channel.queue_bind(queue, "amq.fanout")
+        reading.basic_consume(queue, lambda _, delivery, *rest: got.append(delivery))
+
+    def acknowledge_one_in_each() -> None:
+        got.clear()
+        channel.basic_publish("amq.fanout", "", "x")
+        until("each queue delivers", lambda: reader.process_data_events(0.01) or len(got) == len(queues))
+        reading.basic_ack(multiple=True)
+        reading.basic_qos()  # a round trip that waits for no ack
+    acknowledge_one_in_each()
+    for queue in queues[50:]:
+        until("a silent client's ack is committed", lambda: is_deleted_if_empty(connection, queue))
+    del queues[50:]
+    for _ in range(3):
+        acknowledge_one_in_each()
+    reader._impl._transport._sock.shutdown(socket.SHUT_RDWR)
+    for queue in queues:
+        until("and so is that of a client that vanishes", lambda: is_deleted_if_empty(connection, queue))
+
+
+def is_deleted_if_empty(connection: Any, queue: str) -> bool:
+    try:
+        with connection.channel() as channel:
+            channel.queue_delete(queue, if_empty=True)
+    except pika.exceptions.ChannelClosedByBroker:
+        return False
+    return True
+
+
 def dead_letters_go_round_a_retry_queue(node: AmqpNode, connection: Any) -> None:
     channel = confirming(connection)
     channel.exchange_declare("failed", "fanout")
@@ -221,7 +257,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
         for scene in (topics_are_open_to_both_sides, attempts_end_in_a_dead_letter, a_client_that_vanishes_counts_an_attempt,
                       dead_letters_go_round_a_retry_queue, what_expires_is_counted, queues_go_only_as_their_owner_said,
-                      a_transaction_takes_effect_at_its_commit, prefetch_follows_at_once):
+                      a_transaction_takes_effect_at_its_commit, prefetch_follows_at_once, gathered_acks_reach_their_queues):
             with connect(node.address) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))
