@@ -7,8 +7,6 @@ namespace waybill::amqp {
 
 namespace {
 
-/// The version of RabbitMQ whose behaviour is spoken. Frameworks choose their ways by it.
-constexpr std::string_view spoken_version = "3.13.0";
 constexpr std::size_t client_name_bytes = 100;
 
 std::string server_properties(const broker& all) {
@@ -25,7 +23,7 @@ std::string server_properties(const broker& all) {
       .text("information", "Licensed under the Apache License 2.0")
       .text("platform", "C++")
       .text("product", all.settings.product)
-      .text("version", spoken_version)
+      .text("version", emulated_version)
       .text("waybill_version", WAYBILL_VERSION)
       .bytes();
 }

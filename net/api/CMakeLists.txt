@@ -15,6 +15,7 @@ waybill_api_sources(core call.cpp credentials.cpp description.cpp encodings.cpp 
                     principal.cpp problem.cpp service.cpp session.cpp)
 waybill_api_sources(pages pages.cpp)
 add_subdirectory(commands)
+add_subdirectory(management)
 add_subdirectory(messages)
 add_subdirectory(openapi)
 add_subdirectory(overview)

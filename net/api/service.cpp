@@ -4,6 +4,7 @@
 #include "net/api/credentials.hpp"
 #include "net/api/export.hpp"
 #include "net/api/live.hpp"
+#include "net/api/management/management.hpp"
 #include "net/api/pages.hpp"
 #include "net/frontend/request_dispatcher.hpp"
 #include "storage/job_queue.hpp"
@@ -163,6 +164,29 @@ struct service::impl {
     };
     if (where.to->is_open)
       return go_on(std::nullopt);
+    log_in(what, then, go_on);
+  }
+
+  /// As `admit`, for the management API.
+  void admit_management(const request_ptr& what, const http::answerer& then) const {
+    check_line(node, *what);
+    log_in(what, then, [way = way, what, then](const client_login& as) {
+      if (!way->add(lane::asking, [what, then, as](impl& i) { then(i.run_management(*what, as)); }))
+        then(no_room().answer());
+    });
+  }
+
+  [[nodiscard]] http::answer run_management(const http::request& what,
+                                            const client_login& as) const {
+    try {
+      return management::serve(node, what, *principal_of(as));
+    } catch (const std::exception&) {
+      return current_problem().answer();
+    }
+  }
+
+  void log_in(const request_ptr& what, const http::answerer& then,
+              const std::function<void(const client_login&)>& go_on) const {
     node.logins.log_in(login_of(*what), [what, then, go_on](const login_outcome& outcome) {
       if (const auto* who = std::get_if<identity>(&outcome))
         go_on(client_login{*who, what->from.address, what->from.has_tls});
@@ -341,7 +365,7 @@ std::optional<http::answer> answer_at_door(const http::request& what) {
   if (what.path.starts_with(errors))
     if (auto page = error_page(std::string_view{what.path}.substr(errors.size())))
       return http::answer{200, shared_bytes{*std::move(page)}};
-  if (what.path != "/v1" && !what.path.starts_with("/v1/"))
+  if (what.path != "/v1" && !what.path.starts_with("/v1/") && !management::has_path(what.path))
     return page_for(what);
   if (is_foreign(what))
     return problem{
@@ -364,6 +388,12 @@ service::~service() { stop(); }
 
 void service::serve(std::shared_ptr<const http::request> what, http::answerer then) {
   try {
+    if (management::has_path(what->path)) {
+      static const std::string route = "/api";
+      then = [told = route_answerer{std::move(then), route, !is_from_browser(*what)}](
+                 http::answer made) { told(management::in_rabbitmq_form(std::move(made))); };
+      return impl_->admit_management(what, then);
+    }
     const auto found = route_of(*what);
     const auto* where = std::get_if<routed>(&found);
     if (!where)

@@ -39,6 +39,7 @@ std::string_view words_of(unsigned status) {
                                                           {200, "OK"},
                                                           {201, "Created"},
                                                           {202, "Accepted"},
+                                                          {204, "No Content"},
                                                           {304, "Not Modified"},
                                                           {400, "Bad Request"},
                                                           {401, "Unauthorized"},

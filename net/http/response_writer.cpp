@@ -70,7 +70,7 @@ std::string response_writer::head_text() const {
   }
   if (framing_ == framing::chunks)
     add_header(text, "Transfer-Encoding", "chunked");
-  if (framing_ == framing::length && status != 304)
+  if (framing_ == framing::length && status != 204 && status != 304)
     add_header(text, "Content-Length", std::to_string(what_.body.size()));
   add_header(text, "Content-Type", what_.type);
   text += security_headers;

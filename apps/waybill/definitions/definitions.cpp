@@ -2,6 +2,7 @@
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "net/admin/definitions/apply.hpp"
+#include "net/admin/definitions/rabbitmq.hpp"
 
 namespace waybill::cli {
 
@@ -11,7 +12,8 @@ constexpr std::size_t unlisted_shown_max = 50;
 
 struct apply_options {
   std::string file;
-  bool dry_run = false, yes = false;
+  std::string vhost;
+  bool dry_run = false, yes = false, from_rabbitmq = false;
 };
 
 status print_definitions(context& c) {
@@ -45,8 +47,26 @@ std::string plan_summary(const definitions_plan& plan, const apply_options& opti
   return text;
 }
 
+std::string skipped_summary(const std::vector<skipped_object>& all) {
+  std::string text = all.empty() ? "" : "\nNot taken from RabbitMQ:\n";
+  for (const auto& each : all)
+    text += "  " + skipped_text(each) + "\n";
+  return text;
+}
+
+rabbitmq_import read_file_to_apply(const apply_options& options) {
+  if (!options.from_rabbitmq)
+    return {read_definitions(options.file), {}};
+  rabbitmq_import file;
+  parse_file(options.file, [&](std::string_view bytes) {
+    file = parse_rabbitmq_definitions(bytes, options.vhost.empty() ? std::nullopt
+                                                                   : std::optional{options.vhost});
+  });
+  return file;
+}
+
 status apply_file(context& c, const apply_options& options) {
-  const auto wanted = read_definitions(options.file);
+  const auto [wanted, skipped] = read_file_to_apply(options);
   client cluster = c.connect();
   const auto plan = make_plan(cluster, wanted, plan_scope::everything);
   check_conflicts(plan);
@@ -62,8 +82,10 @@ status apply_file(context& c, const apply_options& options) {
       check_harmless(plan, "To continue, add --yes.");
     apply_plan(cluster, plan, show);
   }
-  answer(c, plan_json(plan, options.dry_run ? plan_state::shown : plan_state::applied),
-         plan_summary(plan, options));
+  auto report = plan_json(plan, options.dry_run ? plan_state::shown : plan_state::applied);
+  if (options.from_rabbitmq)
+    report["skipped"] = skipped_json(skipped);
+  answer(c, report, plan_summary(plan, options) + skipped_summary(skipped));
   return options.dry_run && !plan.changes.empty() ? status::failed : status::done;
 }
 
@@ -87,6 +109,11 @@ void add_definition_commands(command_spec& app, context& c) {
       ->required();
   command->add_flag("--dry-run", options->dry_run, "Show the differences, and change nothing");
   command->add_flag("-y,--yes", options->yes, "Allow changes that can drop messages");
+  auto* from_rabbitmq =
+      command->add_flag("--from-rabbitmq", options->from_rabbitmq,
+                        "FILE has RabbitMQ's definitions; lists what cannot be taken");
+  command->add_option("--vhost", options->vhost, "Where RabbitMQ's export of one virtual host goes")
+      ->needs(from_rabbitmq);
   command->footer(
       "Nothing is ever deleted: what the cluster has beyond the file is listed. The whole file is "
       "checked before the first change. If the command fails midway, run it again. docs/cli.md "

@@ -137,7 +137,7 @@ void send_change(admin_api& cluster, const planned_change& change) {
     else
       cluster.set_user(who->name, who->settings);
   } else {
-    ask(cluster, model::declare_amqp_request{std::get<model::amqp_definitions>(request)});
+    declare_amqp(cluster, std::get<model::amqp_definitions>(request));
   }
 }
 
@@ -229,6 +229,18 @@ void apply_plan(admin_api& cluster, const definitions_plan& plan,
     if (applied)
       applied(each);
   }
+}
+
+model::amqp_definitions granted_amqp(admin_api& cluster) {
+  return ask(cluster, model::list_amqp_definitions_request{.only_granted = true});
+}
+
+void declare_amqp(admin_api& cluster, model::amqp_definitions wanted) {
+  ask(cluster, model::declare_amqp_request{std::move(wanted)});
+}
+
+void delete_amqp(admin_api& cluster, model::delete_amqp_request request) {
+  ask(cluster, std::move(request));
 }
 
 json plan_json(const definitions_plan& plan, plan_state state) {

@@ -24,6 +24,12 @@ void apply_change(admin_api& cluster, const planned_change& change);
 void apply_plan(admin_api& cluster, const definitions_plan& plan,
                 const std::function<void(const planned_change&)>& applied = {});
 
+// AMQP's definitions, without a plan. @throws client_error
+/// What the caller has a grant on.
+[[nodiscard]] model::amqp_definitions granted_amqp(admin_api& cluster);
+void declare_amqp(admin_api& cluster, model::amqp_definitions wanted);
+void delete_amqp(admin_api& cluster, model::delete_amqp_request request);
+
 enum class plan_state : std::uint8_t { shown, applied };
 [[nodiscard]] json plan_json(const definitions_plan& plan, plan_state state);
 /// `create topic orders (3 partitions, group billing)`, safe for a terminal.

@@ -252,12 +252,19 @@ void read_list(const json& parent, const std::string& path, std::vector<Definiti
   });
 }
 
-definitions parse_lists(std::string_view bytes) {
+void check_size(std::string_view bytes) {
   if (bytes.size() > definitions_bytes_max)
     throw client_error{{ec::limit_reached, "the definitions have more than " +
                                                human_bytes(definitions_bytes_max) +
                                                ": split them, and apply each part"}};
+}
+
+definitions parse_lists(std::string_view bytes) {
+  check_size(bytes);
   const auto document = parse_document(bytes);
+  if (document.contains("rabbit_version"))
+    throw client_error{{ec::bad_argument, "these are RabbitMQ's definitions: give them to "
+                                          "`waybill apply --from-rabbitmq`"}};
   check_fields(document, {"topics", "groups", "users", "amqp"}, "");
   definitions all;
   read_list(document, "topics", all.topics);
@@ -337,19 +344,28 @@ definitions parse_definitions(std::string_view bytes) {
   return all;
 }
 
-definitions read_definitions(const std::filesystem::path& file) {
+void parse_file(const std::filesystem::path& file,
+                const std::function<void(std::string_view)>& parse) {
   try {
     const auto bytes = file_start(file == "-" ? "/dev/stdin" : file, definitions_bytes_max);
     if (!bytes)
       throw client_error{bytes.error()};
-    auto all = parse_lists(*bytes);
-    for (std::size_t i = 0; i < all.users.size(); ++i)
-      read_password(all.users[i], file.parent_path(), "users[" + std::to_string(i) + "]");
-    return all;
+    check_size(*bytes);
+    parse(*bytes);
   } catch (const client_error& e) {
     const auto name = file == "-" ? "standard input" : printable(file.string(), 200);
     throw client_error{{e.code(), name + ": " + e.what()}};
   }
+}
+
+definitions read_definitions(const std::filesystem::path& file) {
+  definitions all;
+  parse_file(file, [&](std::string_view bytes) {
+    all = parse_lists(bytes);
+    for (std::size_t i = 0; i < all.users.size(); ++i)
+      read_password(all.users[i], file.parent_path(), "users[" + std::to_string(i) + "]");
+  });
+  return all;
 }
 
 std::string name_of(const group_definition& group) { return group.topic + "/" + group.name; }

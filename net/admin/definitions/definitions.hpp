@@ -47,6 +47,10 @@ struct definition_table {
 /// For a request's body, which may not name the node's files.
 /// @throws client_error `bad_argument` or `bad_name`, with the path of the field
 [[nodiscard]] definitions parse_definitions(std::string_view bytes);
+/// Passes the file's bytes on. `-` is standard input.
+/// @throws client_error, also of `parse`, which begins with the file's name
+void parse_file(const std::filesystem::path& file,
+                const std::function<void(std::string_view)>& parse);
 /// Also reads each `password_file`, relative to the file's folder. `-` is standard input.
 /// @throws client_error, which begins with the file's name
 [[nodiscard]] definitions read_definitions(const std::filesystem::path& file);

@@ -1,0 +1,114 @@
+// Filters, sorts and pages a list as RabbitMQ does. A dot in a column names a nested field.
+#include "net/api/management/selection.hpp"
+
+#include "actors/rules/amqp/policies.hpp"
+#include "net/admin/definitions/amqp_arguments.hpp"
+
+#include <charconv>
+
+namespace waybill::api::management {
+
+namespace {
+
+constexpr std::size_t page_size_default = 100, page_size_max = 500;
+
+/// Null: the item has no such field.
+const json& column_of(const json& item, std::string_view column) {
+  static const json absent;
+  const json* at = &item;
+  for (const auto part : parts_of(column, '.')) {
+    const auto found = at->find(std::string{part});
+    if (found == at->end())
+      return absent;
+    at = &*found;
+  }
+  return *at;
+}
+
+json with_columns(const json& item, std::string_view columns) {
+  auto kept = json::object();
+  for (const auto column : parts_of(columns, ',')) {
+    const auto& value = column_of(item, column);
+    if (value.is_null())
+      continue;
+    json* at = &kept;
+    for (const auto part : parts_of(column, '.'))
+      at = &(*at)[std::string{part}];
+    *at = value;
+  }
+  return kept;
+}
+
+std::size_t page_parameter(const request& asked, const std::string& key, std::size_t most) {
+  const auto text = asked.parameter(key);
+  std::size_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc{} || end != text.data() + text.size() || number == 0 || number > most)
+    throw bad_argument("`" + key + "` must be a whole number from 1 to " + std::to_string(most));
+  return number;
+}
+
+void keep_named(json::array_t& items, const request& asked) {
+  const auto wanted = asked.parameter("name");
+  std::function<bool(const std::string&)> fits = [&wanted](const std::string& name) {
+    return name.find(wanted) != std::string::npos;
+  };
+  if (asked.parameter("use_regex") == "true") { // a policy's matcher cannot be made to backtrack
+    const amqp::policy_record policy{.name = "name",
+                                     .pattern = wanted,
+                                     .definition =
+                                         admin::arguments_table({{"ha-mode", "all"}}, "")};
+    if (amqp::check_policy(policy))
+      throw bad_argument("`name` must be a regular expression of at most 1,024 bytes, without "
+                         "back-references and look-behind");
+    fits = [matcher = amqp::policy_matcher{std::make_shared<const amqp::policy_record>(policy)}](
+               const std::string& name) {
+      return matcher.applies_to(amqp::queue_record{.name = name});
+    };
+  }
+  std::erase_if(items, [&fits](const json& each) { return !fits(each.value("name", "")); });
+}
+
+/// Leaves the page's items in the list. @returns the other fields of the page
+json cut_to_page(json::array_t& items, const request& asked) {
+  const auto total = items.size();
+  keep_named(items, asked);
+  const auto matching = items.size();
+  const auto page = page_parameter(asked, "page", UINT32_MAX);
+  const auto size = asked.parameter("page_size").empty()
+                        ? page_size_default
+                        : page_parameter(asked, "page_size", page_size_max);
+  const auto first = (page - 1) * size;
+  if (page > 1 && first >= matching)
+    throw bad_argument("page_out_of_range");
+  items.resize(std::min(matching, first + size));
+  items.erase(items.begin(), items.begin() + static_cast<std::ptrdiff_t>(first));
+  return {{"total_count", total},       {"filtered_count", matching},
+          {"item_count", items.size()}, {"page", page},
+          {"page_size", size},          {"page_count", (matching + size - 1) / size}};
+}
+
+} // namespace
+
+json selected(json answer, const request& asked) {
+  const auto columns = asked.parameter("columns");
+  if (!answer.is_array())
+    return columns.empty() ? std::move(answer) : with_columns(answer, columns);
+  auto& items = answer.get_ref<json::array_t&>();
+  if (const auto column = asked.parameter("sort"); !column.empty())
+    std::stable_sort(items.begin(), items.end(), [&column](const json& one, const json& other) {
+      return column_of(one, column) < column_of(other, column);
+    });
+  if (asked.parameter("sort_reverse") == "true")
+    std::reverse(items.begin(), items.end());
+  auto page = asked.parameter("page").empty() ? json() : cut_to_page(items, asked);
+  if (!columns.empty())
+    for (auto& each : items)
+      each = with_columns(each, columns);
+  if (page.is_null())
+    return answer;
+  page["items"] = std::move(answer);
+  return page;
+}
+
+} // namespace waybill::api::management
