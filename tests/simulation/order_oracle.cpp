@@ -45,6 +45,8 @@ void draw_order(scene& s, policy_update& into) {
     into.priorities = static_cast<std::uint32_t>(s.time.below(5));
   if (s.how.single_active)
     into.single_active = s.time.chance(800);
+  if ((s.how.priorities || s.how.single_active) && s.time.chance(400))
+    into.delay = milliseconds{0}; // only then does a failed message keep its place
 }
 
 void add_priority(const scene& s, message_view& into) {

@@ -206,6 +206,10 @@ settling dispatch::nack(const group& g, gathering& out, consumer_id who, message
   const auto one = just(offset);
   auto answer = take_all(who, {&one, 1}, [&](consumer& c, offset_range piece, const lease& of) {
     last = fail(g, out, piece, of, {failed_because::nack, reason, c.name, delay, then}, now, drawn);
+    if (requeuing_.contains(offset)) {
+      c.requeued.add(piece);
+      requeued_by_.emplace(offset, who);
+    }
   });
   answer.answered_by = last;
   return answer;

@@ -234,12 +234,15 @@ private:
     taking takes = taking::no;
     std::int32_t priority = 0;
     std::uint64_t place_in_line = 0; ///< to become the single active consumer; the lowest is next
+    /// It has failed these without a delay. They keep their room until that is committed, so that
+    /// no later message passes them.
+    offset_set requeued{};
 
     /// How many more messages the consumer may get, whatever their size.
     [[nodiscard]] std::uint64_t room() const {
       if (takes == taking::one && reserved == 0)
         return 1;
-      return credit_messages - std::min(credit_messages, held + reserved);
+      return credit_messages - std::min(credit_messages, held + reserved + requeued.count());
     }
     [[nodiscard]] bool takes_any_size() const { return held == 0 || takes == taking::one; }
   };
@@ -431,6 +434,7 @@ private:
   std::optional<consumer_id> active_;
   std::uint64_t last_in_line_ = 0;
   offset_set requeuing_; ///< of `settling_`: failed, and due again as soon as that is committed
+  std::map<message_offset, consumer_id> requeued_by_; ///< of `requeuing_`: the nacks
   std::map<consumer_id, offset_set> awaited_; ///< by a take: what was `requeuing_` when it came
 
   std::string filter_;        ///< that the verdicts are of

@@ -72,12 +72,18 @@ void dispatch::choose_active(const group& g) {
   }
 }
 
-// ---- takes --------------------------------------------------------------------------------------
+// ---- requeued messages --------------------------------------------------------------------------
 
 /// These messages are back in their places, or settled.
 void dispatch::end_requeuing(offset_range range) {
   if (requeuing_.empty() || requeuing_.remove(range) == 0)
     return;
+  for (auto at = requeued_by_.lower_bound(range.first);
+       at != requeued_by_.end() && at->first < range.end; at = requeued_by_.erase(at))
+    if (const auto by = consumers_.find(at->second); by != consumers_.end()) {
+      by->second.requeued.remove(range);
+      refresh(by->first, by->second);
+    }
   for (auto at = awaited_.begin(); at != awaited_.end();) {
     at->second.remove(range);
     if (!at->second.empty()) {

@@ -87,6 +87,17 @@ def requeued_messages_keep_their_order(connection: Any) -> None:
     must("rejected ones do not pass those of a closed channel", bodies_of(channel, "again") == list("123456"))
 
 
+def a_consumer_gets_its_requeued_message_next(connection: Any) -> None:
+    for queue, arguments in ("next", {}), ("next-ranked", {"x-max-priority": 5}):
+        filled(connection, queue, plain("123"), arguments)
+        worker = Consumer(connection, queue, 1)
+        worker.expect("1")
+        worker.channel.basic_nack(1)
+        worker.expect("11")
+        worker.ack_all()
+        worker.expect("112")
+
+
 def one_consumer_is_active(connection: Any) -> None:
     single = {"x-single-active-consumer": True}
     channel = filled(connection, "single", [], single)
@@ -133,7 +144,8 @@ def wrong_arguments_are_refused(connection: Any) -> None:
 
 
 ALIKE = (the_highest_priority_goes_first, a_requeued_message_keeps_its_priority, requeued_messages_keep_their_order,
-         one_consumer_is_active, a_standby_gets_what_is_left, wrong_arguments_are_refused)
+         a_consumer_gets_its_requeued_message_next, one_consumer_is_active, a_standby_gets_what_is_left,
+         wrong_arguments_are_refused)
 
 # ---- On Waybill
 

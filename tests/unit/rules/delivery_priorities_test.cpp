@@ -116,6 +116,17 @@ TEST_CASE("without its priorities a group delivers the rest in order", "[deliver
   CHECK(ranked_turn(d, "015") == offset_list{0, 1, 2});
 }
 
+TEST_CASE("no later message takes the room of one that is requeued", "[delivery]") {
+  depot d;
+  d.create("g", with_priorities(0));
+  d.publish(2);
+  d.join(ann, "g", 1);
+  CHECK(in_sequence(d.turn()) == offset_list{0});
+  d.nack(ann, 0);
+  CHECK(d.deliver().empty());
+  CHECK(in_sequence(d.turn()) == offset_list{0});
+}
+
 TEST_CASE("a take waits for messages that were requeued before it", "[delivery][take]") {
   depot d;
   d.create("g", with_priorities(0));
