@@ -309,6 +309,7 @@ def definitions(r: Recorder) -> None:
     r.run("apply - --dry-run", json.dumps(wanted))
     r.run("apply -", json.dumps(wanted))
     r.run("apply -", '{"unknown": []}', "with an unknown field")
+    r.run("apply - --from-rabbitmq --vhost moved --dry-run", '{"queues": [{"name": "jobs"}], "users": [{"name": "anna"}]}')
     r.ask("PUT /v1/definitions", {"topics": [{"topic": "refunds", "keep": "1h"}]})
 
 

@@ -41,6 +41,8 @@ waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment
 waybill_long_run(orders_mariadb HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
           --kills 50 --database mariadb --seed ${seed})
+waybill_long_run(move HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/amqp/gateway/move_test.py --bin ${apps} --messages 100000)
 waybill_long_run(python_client HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/long/python_client_test.py --bin ${apps})
 waybill_long_run(relay HOURS 1 PROGRAMS relay_test ENVIRONMENT WAYBILL_RELAY_HISTORIES=20000

@@ -20,12 +20,15 @@ def is_listening(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def a_rabbitmq(work: Path, *plugins: str, definitions: str = "") -> Iterator[str]:
+def a_rabbitmq(work: Path, *plugins: str, definitions: str = "", management_port: int = 0) -> Iterator[str]:
     """`definitions`: JSON, which replaces the default user and host. @returns its AMQP address, as HOST:PORT"""
     port, epmd_port = free_port(), free_port()
     work.mkdir(parents=True, exist_ok=True)
-    (work / "plugins").write_text(f"[{','.join(plugins)}].\n")
     settings = f"listeners.tcp.1 = 127.0.0.1:{port}\n"
+    if management_port:
+        plugins += ("rabbitmq_management",)
+        settings += f"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {management_port}\ncollect_statistics_interval = 500\n"
+    (work / "plugins").write_text(f"[{','.join(plugins)}].\n")
     if definitions:
         (work / "definitions.json").write_text(definitions)
         settings += f"load_definitions = {work / 'definitions.json'}\n"
@@ -47,6 +50,8 @@ def a_rabbitmq(work: Path, *plugins: str, definitions: str = "") -> Iterator[str
             cleanup.callback(kill_group, process)
             until(f"{command} listens", lambda: process.poll() is not None or is_listening(its_port), START_SECONDS_MAX)
             must(f"{command} runs", process.poll() is None, (work / "rabbitmq.log").read_text(errors="replace")[-3000:])
+        if management_port:
+            until("the management API listens", lambda: is_listening(management_port), START_SECONDS_MAX)
         yield f"127.0.0.1:{port}"
 
 

@@ -1,0 +1,224 @@
+#!/usr/bin/python3
+"""The management API and `apply --from-rabbitmq`, with Debian's rabbitmqadmin. `ALIKE` holds for RabbitMQ too.
+
+Example: tests/amqp/gateway/management_test.py --bin build/release/apps
+         tests/amqp/gateway/management_test.py --rabbitmq
+"""
+import base64
+import contextlib
+import http.client
+import json
+import pathlib
+import sys
+import tempfile
+from typing import Any
+
+sys.dont_write_bytecode = True
+from clients import AmqpNode, bodies_of, confirming, connect  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.programs import free_port, parse_bin, run, try_run  # noqa: E402
+from support.rabbitmq import a_rabbitmq  # noqa: E402
+
+
+class Broker:
+    def __init__(self, address: str, port: int, work: pathlib.Path) -> None:
+        self.address, self.port, self.work = address, port, work
+        self.command = ["rabbitmqadmin", "--host", "127.0.0.1", "--port", str(port)]
+
+    def admin(self, *words: object) -> str:
+        return run(*self.command, *words)
+
+    def ask(self, method: str, path: str, body: Any = None, login: str = "guest:guest", **headers: str) -> tuple[int, Any]:
+        headers |= {"Authorization": "Basic " + base64.b64encode(login.encode()).decode(), "Content-Type": "application/json"}
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
+            connection.request(method, "/api/" + path, None if body is None else json.dumps(body), headers)
+            answer = connection.getresponse()
+            return answer.status, json.loads(answer.read() or "null")
+
+    def expect(self, status: int, method: str, path: str, body: Any = None, **more: str) -> Any:
+        found = self.ask(method, path, body, **more)
+        must(f"{method} {path} answers {status}", found[0] == status, found)
+        return found[1]
+
+    def get(self, path: str) -> Any:
+        return self.expect(200, "GET", path)
+
+    def await_fields(self, path: str, **fields: Any) -> None:
+        """RabbitMQ's numbers lag."""
+        until(f"{path} has {fields}", lambda: fields.items() <= self.get(path).items(), details=lambda: self.get(path))
+
+
+def frameworks_find_what_they_check(broker: Broker) -> None:
+    version = broker.get("overview")["rabbitmq_version"]
+    must("the version is 3.10 at least", [int(each) for each in version.split(".")] >= [3, 10], version)
+    must("streams are enabled", {"name": "stream_queue", "state": "enabled"} in [
+        {"name": each["name"], "state": each["state"]} for each in broker.get("feature-flags")])
+    must("the node is alive", broker.get("aliveness-test/%2F") == {"status": "ok"})
+    must("an unknown host is not", broker.expect(404, "GET", "aliveness-test/none")["error"] == "Object Not Found")
+    must("rabbitmqadmin shows the overview", version in broker.admin("show", "overview"))
+
+
+def rabbitmqadmin_declares_and_lists(broker: Broker) -> None:
+    broker.admin("declare", "vhost", "name=shop")
+    for words in (("exchange", "name=events", "type=topic"), ("queue", "name=mail:eu/1", "queue_type=quorum"),
+                  ("queue", "name=jobs", 'arguments={"x-max-priority": 5}'),
+                  ("binding", "source=events", "destination=jobs", "routing_key=user.#"),
+                  ("policy", "name=cap", "pattern=^jobs", 'definition={"max-length": 4}', "apply-to=queues")):
+        broker.admin("--vhost", "shop", "declare", *words)
+    with connect(broker.address, vhost="shop") as shop:
+        channel = confirming(shop)
+        for body in "12345":
+            channel.basic_publish("events", "user.new", body)
+        channel.basic_qos(prefetch_count=1)
+        channel.basic_consume("jobs", lambda *_: None)
+        broker.await_fields("queues/shop/jobs", messages=4, messages_ready=3, messages_unacknowledged=1, consumers=1,
+                            type="classic", arguments={"x-max-priority": 5}, policy="cap",
+                            effective_policy_definition={"max-length": 4})
+        broker.expect(400, "DELETE", "queues/shop/jobs?if-unused=true")
+    must("publishes are counted", broker.get("queues/shop/jobs")["message_stats"]["publish"] == 5)
+
+    def listed(*words: str) -> list[str]:
+        return broker.admin("--vhost", "shop", "--format", "tsv", "--quiet", "list", *words).splitlines()
+
+    found = listed("queues", "name", "type", "--sort", "name", "--sort-reverse")
+    must("the queues are listed", found == ["mail:eu/1\tquorum", "jobs\tclassic"], found)
+    must("the exchanges are", {"events\ttopic", "\tdirect", "amq.fanout\tfanout"} <= set(listed("exchanges")))
+    must("the bindings are", sorted(listed("bindings")) == ["\tjobs\tjobs", "\tmail:eu/1\tmail:eu/1", "events\tjobs\tuser.#"])
+    must("the policies are", listed("policies", "vhost", "name", "apply-to") == ["shop\tcap\tqueues"])
+    must("the hosts are", sorted(listed("vhosts", "name")) == ["/", "shop"])
+    page = broker.get("queues/shop?page=1&page_size=5&use_regex=true&name=%5Ej.b&columns=name")
+    must("a page has the matching queues",
+         (page["items"], page["total_count"], page["page_count"]) == ([{"name": "jobs"}], 2, 1), page)
+
+
+def declarations_have_their_statuses(broker: Broker) -> None:
+    broker.expect(201, "PUT", "queues/shop/plain", {"durable": True})
+    broker.expect(204, "PUT", "queues/shop/plain", {"durable": "true", "arguments": []})
+    reason = broker.expect(400, "PUT", "queues/shop/plain", {"durable": True, "arguments": {"x-max-length": 1}})["reason"]
+    must("a difference is named", "inequivalent arg 'x-max-length'" in reason, reason)
+    broker.expect(201, "PUT", "queues/shop/bare", {})
+    must("a queue is not durable by default", broker.get("queues/shop/bare")["durable"] is False)
+    broker.expect(204, "DELETE", "queues/shop/bare")
+    broker.expect(400, "PUT", "exchanges/shop/odd", {"type": "odd"})
+    broker.expect(400, "PUT", "policies/shop/odd", {"pattern": ".", "definition": {"odd": 1}})
+    broker.expect(404, "PUT", "queues/none/plain", {})
+    broker.expect(400, "GET", "queues?page=0")
+    bindings = "bindings/shop/e/amq.headers/q/plain"
+    for color in "red", "blue":
+        broker.expect(201, "POST", bindings, {"routing_key": "user.#", "arguments": {"x-match": "all", "color": color}})
+    keys = {each["arguments"]["color"]: each["properties_key"] for each in broker.get(bindings)}
+    broker.admin("--vhost", "shop", "delete", "binding", "source=amq.headers", "destination=plain", "destination_type=queue",
+                 "properties_key=" + keys["red"])
+    must("the other binding stays",
+         [each["arguments"].get("color") for each in broker.get("queues/shop/plain/bindings")] == [None, "blue"])
+    broker.expect(400, "DELETE", "queues/shop/jobs?if-empty=true")
+    broker.admin("--vhost", "shop", "purge", "queue", "name=jobs")
+    broker.await_fields("queues/shop/jobs", messages=0)
+    broker.admin("--vhost", "shop", "delete", "queue", "name=plain")
+    broker.expect(404, "DELETE", "queues/shop/plain")
+
+
+def an_export_restores_a_host(broker: Broker) -> None:
+    def exported(*words: str) -> Any:
+        broker.admin(*words, "export", broker.work / "export.json")
+        found = json.loads((broker.work / "export.json").read_text())
+        return {kind: sorted(found[kind], key=str) for kind in ("policies", "exchanges", "queues", "bindings")}
+
+    before = exported()
+    must("the export has the exchange", before["exchanges"] == [
+        {"name": "events", "vhost": "shop", "type": "topic", "durable": True, "auto_delete": False, "internal": False,
+         "arguments": {}}], before)
+    broker.admin("delete", "vhost", "name=shop")
+    broker.expect(404, "GET", "queues/shop")
+    broker.admin("import", broker.work / "export.json")
+    must("all is back", exported() == before)
+    shop = exported("--vhost", "shop")
+    broker.admin("declare", "vhost", "name=copy")
+    broker.admin("--vhost", "copy", "import", broker.work / "export.json")
+    must("one host is copied", exported("--vhost", "copy")["bindings"] == shop["bindings"] != [])
+
+
+ALIKE = (frameworks_find_what_they_check, rabbitmqadmin_declares_and_lists, declarations_have_their_statuses,
+         an_export_restores_a_host)
+
+
+def apply_lists_what_it_cannot_take(node: AmqpNode, broker: Broker) -> None:
+    file = broker.work / "rabbitmq.json"
+    lists: dict[str, Any] = {
+        "users": [{"name": "anna", "password_hash": "x"}],
+        "permissions": [{"user": "anna", "configure": ".*", "write": ".*", "read": ".*"}],
+        "parameters": [{"component": "operator_policy", "name": "cap", "value": {}}],
+        "policies": [{"name": "linked", "pattern": "^far", "priority": 1, "definition": {"federation-upstream-set": "all"}},
+                     {"name": "short", "pattern": "", "definition": {"max-length": 1}}],
+        "exchanges": [{"name": "dice", "type": "x-random"}],
+        "queues": [{"name": "far", "durable": True}, {"name": "amq.gen-1"}],
+        "bindings": [{"source": source, "destination": "far"} for source in ("dice", "amq.rabbitmq.event", "amq.fanout")]}
+    definitions = {"rabbit_version": "3.10.8", **lists}
+    file.write_text(json.dumps(definitions))
+    must("a plain apply names the option", "--from-rabbitmq" in node.waybill.try_call("apply", file)[1])
+    must("an import is refused", "federation-upstream-set" in broker.expect(400, "POST", "definitions", definitions)["reason"])
+    broker.expect(404, "GET", "queues/%2F/far")
+    said = node.waybill.call("apply", "--from-rabbitmq", file, "--vhost", "old")
+    must("the grant is spelled out", "waybill user set anna --manage 'waybill.vhost.old.*'" in said, said)
+    again, = node.waybill.objects("apply", "--from-rabbitmq", file, "--vhost", "old")
+    must("the rest is listed", not again["changes"] and [each["kind"] for each in again["skipped"]] == [
+        "policy key", "exchange", "queue", "binding", "binding", "user", "permission", "parameter"], again)
+    with connect(node.address, vhost="old") as old:
+        channel = confirming(old)
+        for body in "12":
+            channel.basic_publish("amq.fanout", "", body)
+        must("a policy that has lost its keys still keeps the lower one away", bodies_of(channel, "far") == ["1", "2"])
+    for wrong in {"queues": {}}, {"queues": [1]}, {"queues": [{"name": 1}]}, {"vhosts": [{}]}, [], {"topics": []}:
+        broker.expect(400, "POST", "definitions", wrong)
+
+
+def unknown_counts_are_left_out(node: AmqpNode, broker: Broker) -> None:
+    with connect(node.address) as connection:
+        connection.channel().queue_declare("mine", exclusive=True)
+        row = broker.get("queues/%2F/mine")
+        must("a queue in memory has no count", row["exclusive"] and "messages" not in row, row)
+    must("a queue has no delivery limit", broker.get("queues/shop/mail%3Aeu%2F1")["delivery_limit"] == "unlimited")
+    broker.expect(201, "PUT", "policies/shop/limit", {"pattern": "^mail", "definition": {"delivery-limit": 100_000}})
+    must("until a policy gives one", broker.get("queues/shop/mail%3Aeu%2F1")["delivery_limit"] == 100_000)
+
+
+def grants_apply(node: AmqpNode, broker: Broker) -> None:
+    broker.expect(403, "DELETE", "queues/shop/jobs", Origin="http://elsewhere.example")
+    node.waybill.call("user", "add", "root", "--administer", "--local")
+    token = node.waybill.objects("user", "add", "clerk", "--token", "--monitor", "waybill.vhost.shop.jobs")[0]["token"]
+    login = f"clerk:{token}"
+    must("a list has what is granted", broker.expect(200, "GET", "queues?columns=vhost,name,messages", login=login) == [
+        {"vhost": "shop", "name": "jobs", "messages": 0}])
+    for method, path in ("DELETE", "queues/shop/jobs"), ("DELETE", "queues/shop/jobs/contents"), ("GET", "definitions/shop"), \
+            ("PUT", "queues/shop/new"), ("DELETE", "policies/shop/cap"), ("PUT", "vhosts/new"):
+        broker.expect(401, method, path, login=login)
+    status, said = try_run(*broker.command, "--username", "clerk", "--password", "wrong", "list", "queues")
+    must("a wrong password is refused", status == 1 and "Access refused" in said, said)
+
+
+def run_alike(broker: Broker) -> None:
+    for scene in ALIKE:
+        scene(broker)
+        say(scene.__name__.replace("_", " "))
+
+
+def main() -> None:
+    port = free_port()
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder:
+        work = pathlib.Path(folder)
+        if sys.argv[1:] == ["--rabbitmq"]:
+            with a_rabbitmq(work, management_port=port) as address:
+                return run_alike(Broker(address, port, work))
+        binaries, listen = parse_bin(__doc__), f"--http.listen=127.0.0.1:{port}"
+        with AmqpNode(binaries, work, listen) as node:
+            run_alike(Broker(node.address, port, work))
+        with AmqpNode(binaries, work, listen, "--http.access=read-only") as node:
+            Broker(node.address, port, work).expect(401, "DELETE", "queues/shop/jobs")
+        with AmqpNode(binaries, work, listen) as node:
+            for scene in apply_lists_what_it_cannot_take, unknown_counts_are_left_out, grants_apply:
+                scene(node, Broker(node.address, port, work))
+                say(scene.__name__.replace("_", " "))
+
+
+if __name__ == "__main__":
+    main()
