@@ -54,9 +54,11 @@ def a_large_body_reaches_a_consumer_that_holds_others(connection: Any, _: int) -
     channel.basic_ack(0, multiple=True)
 
 
-def line_ends_are_taken_out_of_names(connection: Any, _: int) -> None:
-    channel = confirming(connection)
-    must("the answer has the clean name", channel.queue_declare("jo\nbs\r\n").method.queue == "jobs")
+def line_ends_are_taken_out_of_names(connection: Any, port: int) -> None:
+    channel, client = confirming(connection), bare_amqp.Connection(port)  # pika would wait for an answer with its own name
+    answer = client.call((50, 10), bytes(2) + bare_amqp.short("jo\nbs\r\n") + b"\0" + bare_amqp.NO_TABLE, (50, 11))
+    client.close()
+    must("the answer has the clean name", answer.startswith(bare_amqp.short("jobs")), answer)
     channel.exchange_declare("events\n", "fanout")
     channel.queue_bind("jobs\n", "\revents")
     channel.basic_publish("events", "", "x")
