@@ -6,6 +6,37 @@ import { axeFindsNothing, picture } from "./failure";
 import type { Tests } from "./scene";
 
 export const amqpScreens: Tests = {
+  async "a queue is found by its name, and its message shows AMQP's fields"(scene) {
+    const { page, programs } = scene;
+    const depot = await new Depot(programs).alone();
+    const queue = "mail:<b>welcome";
+    await depot.bash(`waybill amqp declare queue '${queue}'`);
+    const { topic } = JSON.parse(await depot.bash(`waybill topic describe '${queue}' --json`)) as { topic: string };
+    // As a node stores the header tenant=acme and the correlation id c-1.
+    const headers = [
+      { name: "amqp", value: "\x24\0\0\0\0\x10\x06tenantS\0\0\0\x04acme\x03c-1" },
+      { name: "amqp-to", value: "\x06eventsuser.created" },
+    ];
+    await depot.publish(topic, [{ body: "hello", headers }, { body: "plain" }]);
+    const main = page.getByRole("main");
+
+    await open(page, `${depot.origin}/search?q=mail:`);
+    await follow(card(page, "Topics"), queue);
+    await sees(page.getByRole("heading", { level: 1 }), queue);
+    await follow(main, "Messages");
+    await page.getByLabel("Header").fill("tenant=acme");
+    await press(page, "Filter");
+    await sees(main, "1 of 2 messages searched");
+    await sees(row(page, "hello"), "user.created");
+    await follow(main, `${topic}/0/0`);
+    await sees(
+      card(page, "Properties"),
+      /Exchange events Routing key user.created AMQP properties correlation_id: c-1 Headers tenant: acme$/,
+    );
+    await sees(page.getByRole("navigation", { name: "Breadcrumbs" }), queue);
+    await picture(scene, "amqp-message");
+  },
+
   async "a virtual host gets an exchange, a queue, a binding and a policy, and loses them again"(scene) {
     const { page, programs } = scene;
     const depot = await new Depot(programs).alone();
