@@ -289,5 +289,17 @@ TEST_CASE("followers that commits need hold publishing back before their disks o
   CHECK(c.publish() == ec::none);
 }
 
+TEST_CASE("a needed follower with a nearly full disk holds publishing back while it is away",
+          "[stories][room]") {
+  scripted_cluster c;
+  c.follower_node(1).disk->small_bytes = c.follower_node(2).disk->small_bytes = 5'000;
+  for (int confirmed = 0; c.publish(1'000) == ec::none;)
+    REQUIRE(++confirmed < 10);
+  CHECK(c.publish(1'000, [&] {
+    c.follower_node().crash();
+    c.until([&] { return c.lead().rules().followers().following().size() == 1; });
+  }) == ec::disk_full);
+}
+
 } // namespace
 } // namespace waybill::simulation

@@ -375,12 +375,13 @@ std::vector<replica_name> follower_streams::following() const {
   return names;
 }
 
+/// A report holds while the follower is away: it comes back with the same disk, and could never
+/// store what was accepted meanwhile.
 const follower_place* follower_streams::needed_with_full_disk() const {
   const auto& members = leader_.commits().recorded();
   auto with_room = members.size();
   for (const auto& [node, f] : places_)
-    if (f.is_disk_full && f.follows && contains(members, f.name) &&
-        --with_room < leader_.terms().min_in_sync)
+    if (f.is_disk_full && contains(members, f.name) && --with_room < leader_.terms().min_in_sync)
       return &f;
   return nullptr;
 }
