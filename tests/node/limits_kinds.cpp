@@ -72,7 +72,7 @@ void undecided_messages_held() {
 /// Rollbacks alternate with commits that a group has not read, so none can be forgotten.
 void rolled_back_ranges() {
   const std::string key = "delivery.rolled-back-ranges-max";
-  constexpr int ranges = 70'000;
+  constexpr int ranges = 75'000;
   constexpr int round = 5'000; // fewer than `delivery.undecided-max`
   small_house house{{.flags = {flag(key, ranges), checkpoints_soon}}};
   house.admin().create_topic("orders", 1);

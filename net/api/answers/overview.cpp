@@ -50,6 +50,7 @@ WAYBILL_TABLE(
 WAYBILL_TABLE(
     group_row, "GroupRow", "The fields of `waybill group list --json`, plus rates and totals",
     {
+        WAYBILL_JSON(topic, "topic"),
         WAYBILL_JSON(backlog, "*").except("undecided unexamined"),
         WAYBILL_JSON(rates, "*"),
         WAYBILL_JSON(dead_per_s, "dead_per_s", "New dead letters per second"),

@@ -47,7 +47,8 @@ struct topic_row {
 };
 WAYBILL_HAS_TABLE(topic_row);
 struct group_row {
-  admin::backlog_line backlog;
+  std::string topic;
+  group_backlog backlog;
   shown::rates rates;
   double dead_per_s = 0;
   std::optional<std::int64_t> empty_in_s;

@@ -161,7 +161,8 @@ json group_row(const pictured_topic& topic, const pictured_group& group) {
   std::optional<std::int64_t> empty_in_s;
   if (left == 0 || gain > 0)
     empty_in_s = left == 0 ? 0 : std::llround(std::ceil(left / gain));
-  return json_of(shown::group_row{{topic.topic->name, backlog_from(group)},
+  return json_of(shown::group_row{topic.topic->name,
+                                  backlog_from(group),
                                   {shown_rate(topic.in), shown_rate(group.rates.out)},
                                   shown_rate(group.rates.dead),
                                   empty_in_s,
