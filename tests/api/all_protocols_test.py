@@ -127,6 +127,8 @@ def revoked_grant(case: Case) -> None:
     case.publish("before")
     case.work_through(case.followers[0])
     case.set_users("--no-publish", case.topic)
+    for client in case.clients.values():  # an open connection learns of the change a moment later
+        until("the revocation takes effect", lambda: client.publish(case.topic, b"probe") != CONFIRMED)
     case.publish("after")
     case.count_stored("stored", "after")
 

@@ -7,14 +7,15 @@ from nodes import Api
 from support.checks import must
 from support.programs import CommandLine
 
-# A list, and the command whose objects its items begin with.
+# A list, and the command whose objects its items extend.
 COMMANDS = {"/v1/topics": ("topic", "list"), "/v1/groups": ("group", "list"), "/v1/partitions": ("partition", "list"),
             "/v1/nodes": ("node", "list")}
 LISTS = [*COMMANDS, "/v1/overview", "/v1/dead-letters", "/v1/alarms", "/v1/alarms/changes", "/v1/books"]
 
 
-def begins_with(item: dict[str, Any], printed: dict[str, Any]) -> bool:
-    return list(item.items())[:len(printed)] == list(printed.items())
+def extends(item: dict[str, Any], printed: dict[str, Any]) -> bool:
+    """A command's newer fields follow the list's older ones, whose CSV columns keep their positions."""
+    return [each for each in item.items() if each[0] in printed] == list(printed.items())
 
 
 def equals_the_command_line(api: Api, waybill: CommandLine) -> None:
@@ -23,7 +24,7 @@ def equals_the_command_line(api: Api, waybill: CommandLine) -> None:
     for link, words in COMMANDS.items():
         while True:
             printed, items = waybill.objects(*words), api.items(link, limit=2)
-            if printed and len(items) == len(printed) and all(map(begins_with, items, printed)):
+            if printed and len(items) == len(printed) and all(map(extends, items, printed)):
                 break
             must(f"{link} equals `waybill {' '.join(words)} --json`", time.monotonic() < deadline, json.dumps([items, printed]))
 

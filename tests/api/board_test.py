@@ -8,7 +8,7 @@ import pathlib
 from typing import Any
 
 from nodes import Api, Served, a_node, parse_bin
-from board import LISTS, begins_with, bury, equals_the_command_line, shapes
+from board import LISTS, extends, bury, equals_the_command_line, shapes
 from support.checks import must, say, until
 
 FULL = "mailbox ‹id› is full"
@@ -101,7 +101,7 @@ def dead_letters_are_counted_without_a_look(s: Served) -> None:
     bury(s.waybill, "mails", "mailer", ["mailbox anna@example.org is full"])
     until("a new one is counted", lambda: shapes(s.api, "mails", "mailer") == {FULL: 25, MARKUP: 1})
     printed = [json.loads(line) for line in s.waybill.try_call("alarms", "--json")[1].splitlines()]
-    must("counting was no look", any(begins_with(item, each) for item in growing() for each in printed), printed)
+    must("counting was no look", any(extends(item, each) for item in growing() for each in printed), printed)
 
     s.waybill.call("dlq", "purge", "mails", "--group", "mailer", "--reason", "mailbox", "--yes")
     until("those that went are not counted", lambda: shapes(s.api, "mails", "mailer") == {MARKUP: 1})

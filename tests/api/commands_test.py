@@ -36,6 +36,20 @@ def alike(s: Served, words: str, method: str, link: str, body: Any = None, **que
     return answer
 
 
+def filters_and_transactions(s: Served) -> None:
+    link = "/v1/topics/kinds"
+    s.waybill.call("topic", "create", "kinds")
+    publish(s.waybill, "kinds", [{"body": "x", "headers": {"amount": str(each)}} for each in (50, 500)])
+    same("a filter's trial", [s.api.get(f"{link}/groups/g/filter-trial", filter="amount > 100")],
+         s.waybill.objects("group", "set", "kinds", "g", "--filter", "amount > 100", "--dry-run"))
+    for word in ("commit", "rollback"):
+        a, b = (s.api.call("POST", f"{link}/messages", {"prepare": f"shop/{word}-{each}"}, "x")["receipts"][0] for each in "ab")
+        same("the undecided", [each["receipt"] for each in s.api.items(f"{link}/transactions")],
+             [each["receipt"] for each in s.waybill.objects("transaction", "list", "kinds")])
+        same(word, s.api.call("POST", f"{link}/transactions/{word}", body={"receipts": [a]}),
+             s.waybill.objects("transaction", word, b)[-1])
+
+
 def topics_and_groups(s: Served) -> None:
     alike(s, "topic create @ --partitions 2 --keep 1h", "PUT", "topics/@", {"partitions": 2, "keep": "1h"})
     alike(s, "topic set @ --retain-bytes 1GB --keep 60", "PATCH", "topics/@", {"retain_bytes": "1GB", "keep": 60})
@@ -351,7 +365,7 @@ def main() -> None:
     with a_node(binaries) as s:
         s.api.description = Noting(s.api.description.whole)
         for test in (topics_and_groups, listed_letters, wrong_choices, moved_letters, slow_jobs, proofs, browsing, users,
-                     definitions_and_backups, a_node_alone, grants):
+                     definitions_and_backups, a_node_alone, grants, filters_and_transactions):
             test(s)
             say(f"ok: {test.__name__}")
     described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()
