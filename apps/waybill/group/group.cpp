@@ -43,7 +43,7 @@ sums sum_of(const group_info& group) {
   return all;
 }
 
-std::string queue_text(const policy_change& p) {
+std::string queueing_text(const policy_change& p) {
   std::string text;
   if (p.fail_for > milliseconds{0})
     text += ", retried until it has failed for " + to_string(*p.fail_for);
@@ -66,7 +66,7 @@ std::string policy_text(const policy_change& p) {
          fixed(p.factor.value_or(0), 2) + " up to " +
          to_string(p.delay_max.value_or(milliseconds{0})) + ", " +
          fixed(100 * p.jitter.value_or(0), 0) + "% random jitter" +
-         (p.ordered.value_or(false) ? ", ordered by key" : "") + queue_text(p) +
+         (p.ordered.value_or(false) ? ", ordered by key" : "") + queueing_text(p) +
          (p.expires > milliseconds{0}
               ? ", deleted after " + to_string(*p.expires) + " without a consumer"
               : "");
