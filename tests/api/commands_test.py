@@ -46,8 +46,9 @@ def filters_and_transactions(s: Served) -> None:
         a, b = (s.api.call("POST", f"{link}/messages", {"prepare": f"shop/{word}-{each}"}, "x")["receipts"][0] for each in "ab")
         same("the undecided", [each["receipt"] for each in s.api.items(f"{link}/transactions")],
              [each["receipt"] for each in s.waybill.objects("transaction", "list", "kinds")])
+        *outcomes, counts = s.waybill.objects("transaction", word, b)
         same(word, s.api.call("POST", f"{link}/transactions/{word}", body={"receipts": [a]}),
-             s.waybill.objects("transaction", word, b)[-1])
+             counts | {"items": [each | {"receipt": a} for each in outcomes]})
 
 
 def topics_and_groups(s: Served) -> None:

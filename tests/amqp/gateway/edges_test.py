@@ -103,14 +103,14 @@ def topics_name_their_drops(node: EdgeNode, _channel: Channel) -> None:
     node.waybill.call("consume", "read", "--group", "stock", "--max", "4")
     node.fill("unread", 5)
     node.fill("old", 3, "billing")
-    node.fill("left", 4, "instance")
+    node.fill("abandoned", 4, "instance")
     steps = [({"skipped": 10}, ("group", "seek", "read", "billing", "latest")),
              ({"purged": 10}, ("topic", "purge", "read", "--group", "mailer")),
              ({"group-deleted": 10}, ("group", "delete", "read", "search")),
              ({"topic-deleted": 6}, ("topic", "delete", "read")),
              ({"purged": 5}, ("topic", "purge", "unread")),
              ({"topic-deleted": 14}, ("topic", "delete", "orders")),
-             ({"group-expired": 4}, ("group", "set", "left", "instance", "--expires", "1s")),
+             ({"group-expired": 4}, ("group", "set", "abandoned", "instance", "--expires", "1s")),
              ({"retention": 3}, ("topic", "set", "old", "--retain-age", "1s"))]
     for expected, words in steps:
         with node.drops(expected):
