@@ -263,13 +263,15 @@ struct backup_call {
   state_request read{}; ///< a read of the log uses only `after`
   backup_note note{};
 };
-using admin_call = std::variant<
-    create_topic_call, set_topic_call, list_topics_call, describe_topic_call, delete_topic_call,
-    find_leaders_call, list_groups_call, set_group_call, delete_group_call, seek_group_call,
-    purge_topic_call, explain_group_call, saw_dropped_call, list_letters_call, redrive_call,
-    audit_call, audit_edges_call, verify_call, list_alarms_call, node_stats_call, list_nodes_call,
-    move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
-    count_group_call, close_partition_call, tell_alarms_call, finalize_call, backup_call, decide_call, list_undecided_call>;
+using admin_call =
+    std::variant<create_topic_call, set_topic_call, list_topics_call, describe_topic_call,
+                 delete_topic_call, find_leaders_call, list_groups_call, set_group_call,
+                 delete_group_call, seek_group_call, purge_topic_call, explain_group_call,
+                 saw_dropped_call, list_letters_call, redrive_call, audit_call, audit_edges_call,
+                 verify_call, list_alarms_call, node_stats_call, list_nodes_call,
+                 move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call,
+                 browse_call, count_group_call, close_partition_call, tell_alarms_call,
+                 finalize_call, backup_call, decide_call, list_undecided_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
