@@ -42,13 +42,18 @@ message_view view_of(const flat_message& in, format::Message::Reader m) {
   return view;
 }
 
-std::size_t bytes_of(format::Message::Reader m) { // without a view: it runs for every message
-  std::size_t bytes = (m.hasKey() ? m.getKey().size() : 0) + m.getBody().size();
+/// Without a view: it runs for every message.
+std::size_t bytes_beside_body(format::Message::Reader m) {
+  std::size_t bytes = m.hasKey() ? m.getKey().size() : 0;
   if (!m.hasHeaders())
     return bytes;
   for (const auto header : m.getHeaders())
     bytes += header.getName().size() + header.getValue().size();
   return bytes;
+}
+
+std::size_t bytes_of(format::Message::Reader m) {
+  return bytes_beside_body(m) + m.getBody().size();
 }
 
 /// Words that `m` takes at most, so that its builder gets by with one segment.
@@ -265,14 +270,15 @@ result<checked_batch> check_batch(std::string_view batch, const batch_limits& li
     std::uint32_t place = 0;
     for (const auto message : messages) {
       ++place;
-      const auto bytes = bytes_of(message);
+      const auto body = message.getBody().size(); // once: each look counts as traversed
+      const auto bytes = bytes_beside_body(message) + body;
       if (bytes > limits.message_bytes_max)
         return failure{ec::message_too_large,
                        "message " + std::to_string(place) + " of the batch's " + count + " has " +
                            std::to_string(bytes) +
                            " bytes of key, headers and body, and net.message-bytes-max is " +
                            std::to_string(limits.message_bytes_max)};
-      if (message.getBody().size() > message_body_bytes_max)
+      if (body > message_body_bytes_max)
         return failure{ec::message_too_large,
                        "message " + std::to_string(place) + " of the batch's " + count +
                            " has a body above 16 MiB, the most that net.message-bytes-max allows"};
