@@ -3,10 +3,11 @@
 
 namespace waybill::amqp {
 
-/// Connections to different nodes may come from the same address and port.
+/// Many connections share an address, and each process numbers its own from 1.
 std::string client_scope::consumer_prefix() const {
-  const auto& node = all.sessions.node();
-  return "amqp " + socket->address() + (node.cluster.is_clustered ? "@" + node.node : "") + " ";
+  constexpr std::uint64_t processes = 1'000'000'000;
+  return "amqp " + socket->address() + " #" + std::to_string(owner.process.value % processes) +
+         "." + std::to_string(owner.connection) + " ";
 }
 
 task<verdict> client_scope::permit(need what) const {

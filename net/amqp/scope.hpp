@@ -73,7 +73,7 @@ public:
   /// Methods that may give messages a way, in any channel. Later publishes of the connection wait
   /// for them: programs bind on one channel and publish on another without waiting for the answer.
   open_calls declarations{all.on()};
-  open_calls publishes{all.on()}; ///< of all channels
+  open_calls publishes{all.on()}; ///< of all channels; requeues count too
 
   std::uint64_t gathered_bytes = 0;   ///< of messages that are not whole, or not committed by `tx`
   std::uint64_t publishing_bytes = 0; ///< of messages on their way to their queues

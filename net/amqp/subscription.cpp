@@ -182,8 +182,15 @@ frontend::callback<result<void>> subscription::counted_call(open_calls channel_s
 void subscription::send(std::uint32_t partition, settle_request request) {
   const auto among =
       request.kind == settle_kind::ack ? &channel_scope::acks : &channel_scope::unanswered;
+  // A `basic.get` on another channel waits for a requeue as for a publish.
+  const auto requeue = request.kind == settle_kind::nack
+                           ? std::optional{scope_.client.publishes.begin()}
+                           : std::nullopt;
   source_->settle(partition, std::move(request),
-                  [then = counted_call(among)](const result<settle_outcome>& outcome) {
+                  [then = counted_call(among), alive = scope_.alive,
+                   requeue](const result<settle_outcome>& outcome) {
+                    if (requeue && *alive)
+                      (*alive)->client.publishes.end(*requeue);
                     const bool is_settled =
                         outcome && outcome->why.code == ec::none && outcome->lost.empty();
                     then(is_settled ? result<void>{} : failure{ec::lease_lost, {}});

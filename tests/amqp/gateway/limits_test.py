@@ -222,13 +222,17 @@ def a_dead_letter_waits_for_room(node: LimitsNode, connection: Any) -> None:
 def if_empty_protects_what_others_need(node: LimitsNode, connection: Any) -> None:
     channel = confirming(connection)
     declare(channel, "theirs")
+    declare(channel, "rejected")
     declare(channel, "owed", dead_letter_exchange="missing")
-    for queue in "theirs", "owed":
+    for queue in "theirs", "rejected", "owed":
         nacked(channel, queue, "x")
     channel.basic_reject(next_message(channel, "owed")[0].delivery_tag, requeue=False)
     with connect(node.address) as stranger:
-        next_message(stranger.channel(), "theirs")
-        for queue in "theirs", "owed":
+        theirs = stranger.channel()
+        next_message(theirs, "theirs")
+        theirs.basic_reject(next_message(theirs, "rejected")[0].delivery_tag, requeue=False)
+        until("it is a dead letter", lambda: node.letters("rejected"))
+        for queue in "theirs", "rejected", "owed":
             with refused(connection, 406, "not empty") as other:
                 other.queue_delete(queue, if_empty=True)
 
