@@ -71,8 +71,9 @@ def messages_have_fields(node: ToolsNode, topic: str) -> None:
 
 
 def filters_find_the_fields(node: ToolsNode, topic: str) -> None:
-    for condition, offsets in (("tenant = 'acme'", [0]), ("amqp.routing_key LIKE 'user.%'", [0]), ("amqp.exchange = ''", [1]),
-                               ("amqp.delivery_mode = 2", [0]), ("amqp.user_id = 'root'", [])):
+    conditions: dict[str, list[int]] = {"tenant = 'acme'": [0], "amqp.routing_key LIKE 'user.%'": [0],
+                                        "amqp.exchange = ''": [1], "amqp.delivery_mode = 2": [0], "amqp.user_id = 'root'": []}
+    for condition, offsets in conditions.items():
         wanted = [f"{topic}/0/{each}" for each in offsets]
         for found in (node.waybill.objects("browse", QUEUE, "--filter", condition),
                       node.waybill.objects("dlq", "list", QUEUE, "-g", "queue", "--filter", condition),
