@@ -87,6 +87,8 @@ reply post_binding(const request& asked) {
 
 /// Clients do not show the body of a success, so whatever would change a message's way is an error.
 reply post_definitions(const request& asked) {
+  if (asked.vhost) // a mistyped host must not be created
+    static_cast<void>(asked.definitions());
   const auto file = admin::parse_rabbitmq_definitions(asked.body, asked.vhost);
   for (const auto& each : file.skipped)
     if (each.affects_routing)

@@ -168,6 +168,7 @@ def apply_lists_what_it_cannot_take(node: AmqpNode, broker: Broker) -> None:
         for body in "12":
             channel.basic_publish("amq.fanout", "", body)
         must("a policy that has lost its keys still keeps the lower one away", bodies_of(channel, "far") == ["1", "2"])
+    broker.expect(404, "POST", "definitions/none", {"queues": [{"name": "far"}]})
     for wrong in {"queues": {}}, {"queues": [1]}, {"queues": [{"name": 1}]}, {"vhosts": [{}]}, [], {"topics": []}:
         broker.expect(400, "POST", "definitions", wrong)
 
