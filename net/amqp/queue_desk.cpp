@@ -28,15 +28,15 @@ std::optional<failure> too_new_for(const node_context& node, const queue_terms& 
   return std::nullopt;
 }
 
-/// A group that was set up before the cluster was finalized still lacks `fail_for`.
-std::string applied_mark(const queue_record& queue, const node_context& node) {
-  return policy_digest(queue) + (node.is_finalized() ? "+" : "");
-}
-
 /// Only `policy_call` makes such a policy without being asked.
 bool was_queue(const group_policy& of) { return of.factor == 1.0 && of.jitter == 0.0; }
 
 } // namespace
+
+/// A group that was set up before the cluster was finalized still lacks `fail_for`.
+std::string applied_mark(const queue_record& queue, const node_context& node) {
+  return policy_digest(queue) + (node.is_finalized() ? "+" : "");
+}
 
 // ---- Owners -------------------------------------------------------------------------------------
 

@@ -13,6 +13,9 @@ namespace waybill::amqp {
 /// Why the node deletes a queue that no client has asked it to delete.
 enum class removal_cause : std::uint8_t { unused, no_consumer, no_owner };
 
+/// What `queue_record::applied` is once the queue's present policy is in effect.
+[[nodiscard]] std::string applied_mark(const queue_record& queue, const node_context& node);
+
 class queue_desk {
 public:
   /// Asks for a topic in a client's name, so that its limits and the access log apply.

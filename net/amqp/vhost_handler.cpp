@@ -121,9 +121,9 @@ task<result<void>> vhost_handler::remove(std::string name, vhost_removal how) {
 // ---- Policies -----------------------------------------------------------------------------------
 
 task<> vhost_handler::await_applied(std::string vhost) {
-  const auto is_behind = [](const queue_ptr& each) {
+  const auto is_behind = [this](const queue_ptr& each) {
     return each->stage == queue_stage::ready && !each->in_memory &&
-           each->applied != policy_digest(*each);
+           each->applied != applied_mark(*each, bridge_.node());
   };
   const auto until = bridge_.on().now() + policy_awaited;
   while (bridge_.on().now() < until &&

@@ -189,7 +189,8 @@ def an_exchange_feeds_a_partitioned_topic(node: AmqpNode, shop: Any) -> None:
     for key in keys + ["us.1"]:
         channel.basic_publish("sales", key, key)
     must("the group has what matches", sorted(bodies_of(channel, "orders/billing")) == sorted(keys))
-    must("in all partitions", all(node.waybill.audit()[1][topic, number]["published"] for number in range(4)))
+    books = node.waybill.audit()[1]
+    must("in all partitions", all(books[topic, number]["confirmed"] for number in range(4)), books)
     with refused(shop, 404, "no topic") as other:
         other.exchange_bind("waybill.topics", "sales", "#", {"x-waybill-topic": "nothing"})
     node.waybill.call("topic", "delete", topic, "--yes")
