@@ -51,8 +51,9 @@ result<void> check_definitions(const model::amqp_definitions& all, change_kind h
                each.routing_key.size() <= short_text_max && is_table(each.arguments);
   if (is_valid)
     return {};
-  return failure{ec::bad_argument, "AMQP's names must have 1 to 255 bytes, arguments must be field "
-                                   "tables, and only a connection can have an exclusive queue"};
+  return failure{ec::bad_argument,
+                 "a name must have 1 to 255 bytes, a routing key at most 255, and "
+                 "arguments must be a field table; a queue cannot be exclusive"};
 }
 
 /// A policy reaches every queue of its host, and may send their messages to any exchange there.

@@ -7,6 +7,7 @@ from typing import Any
 import pika  # type: ignore[import]
 
 from commands import same
+from commands_test import Noting
 from nodes import Served, a_node, parse_bin
 from support.checks import must, say, until
 from support.programs import free_port
@@ -71,7 +72,9 @@ def bindings_route_until_they_are_deleted(s: Served, channel: Any) -> None:
 def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
     policy = {"pattern": "^mail", "priority": -3, "definition": {"max-length": 2}}
     same("it applies", s.api.call("PUT", "/v1/amqp/policies/short", SHOP, policy)["matches"], 1)
-    same("it is listed as it was given", {name: amqp(s, "policy", "list")[0][name] for name in policy}, policy)
+    [listed] = s.api.items("/v1/amqp/policies")
+    same("it is listed as it was given", {name: listed[name] for name in policy}, policy)
+    same("also by the command", amqp(s, "policy", "list"), [listed])
     for body in "abc":
         channel.basic_publish("", QUEUE, body)
     same("the limit holds", length_of(channel), 2)
@@ -98,11 +101,16 @@ def a_user_manages_only_its_host(s: Served, channel: Any) -> None:
     grants = ["manage waybill.vhost.shop.*", "publish waybill.vhost.shop.*"]
     seller = s.api.with_token(s.api.call("PUT", "/v1/users/seller", body={"grant": grants, "token": True})["token"])
     same("it sees its host", [each["vhost"] for each in seller.items("/v1/amqp/vhosts")], ["shop"])
+    same("the owner sees both", [each["vhost"] for each in s.api.items("/v1/amqp/vhosts")], ["/", "shop"])
     seller.call("PUT", "/v1/amqp/queues/own", SHOP)
     same("and its queue", [each["name"] for each in seller.items("/v1/amqp/queues", **SHOP)], ["own"])
     binding = {"source": "events", "destination": "orders", "destination_type": "topic"}
     seller.call("POST", "/v1/amqp/bind", SHOP, binding)
     seller.call("POST", "/v1/amqp/unbind", SHOP, binding)
+    s.api.call("POST", "/v1/amqp/bind", SHOP, binding)
+    s.api.refused(400, "bad_argument", "DELETE", "/v1/amqp/exchanges/events", SHOP)
+    s.api.call("DELETE", "/v1/amqp/exchanges/events", SHOP | {"confirm": "events"})
+    same("its bindings go with an exchange", seller.items("/v1/amqp/bindings"), [])
     seller.refused(404, "not_found", "DELETE", "/v1/amqp/queues/secret", {"confirm": "secret"})
     seller.refused(403, "not_allowed", "GET", "/v1/amqp/queues")
     seller.refused(403, "not_allowed", "PUT", "/v1/amqp/policies/all", body={"pattern": "", "definition": {"max-length": 0}})
@@ -112,6 +120,7 @@ def a_user_manages_only_its_host(s: Served, channel: Any) -> None:
 def main() -> None:
     port = free_port()
     with a_node(parse_bin(__doc__), f"--amqp.listen=127.0.0.1:{port}") as s:
+        s.api.description = Noting(s.api.description.whole)
         s.api.call("PUT", "/v1/amqp/vhosts/shop")
         connection = pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port, "shop"))
         channel = connection.channel()
@@ -120,6 +129,9 @@ def main() -> None:
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
             test(s, channel)
             say(f"ok: {test.__name__}")
+    described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()
+                 if each["tags"] == ["amqp"]}
+    must("every operation was called", described and described <= Noting.called, described - Noting.called)
 
 
 if __name__ == "__main__":

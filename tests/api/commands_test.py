@@ -370,7 +370,7 @@ def main() -> None:
             test(s)
             say(f"ok: {test.__name__}")
     described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()
-                 if each["tags"][0] not in ("session", "messages", "overview")}
+                 if each["tags"][0] not in ("session", "messages", "overview", "amqp")}  # these have their own tests
     must("every operation of the commands was called", described and described <= Noting.called, described - Noting.called)
     with a_node(binaries, "--http.bodies=false", "--http.access=look", *SMALL_LOG) as s:
         for test in (gaps, only_looking):  # an unsettled message would keep the first part of the log

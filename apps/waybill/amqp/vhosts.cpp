@@ -115,7 +115,7 @@ void add_policy_commands(command_spec& amqp, context& c) {
   add_arguments(set, set_policy_arguments(request));
   set.footer(
       "It also applies to existing queues, so a length limit can drop their messages at once.\n"
-      "Example: waybill amqp policy set retry '^jobs' '{\"dead-letter-exchange\": \"failed\"}'");
+      "Example: waybill amqp policy set short '^jobs' '{\"max-length\": 100000}'");
 
   auto& list = *all.add_subcommand("list", "List policies, and how much each applies to");
   add_arguments(list, amqp_list_arguments(run_with_options(list, c, show_policies)));
