@@ -78,6 +78,8 @@ def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
     for body in "abc":
         channel.basic_publish("", QUEUE, body)
     same("the limit holds", length_of(channel), 2)
+    until("what has overflowed is removed",
+          lambda: not s.waybill.objects("dlq", "list", QUEUE, "--vhost", "shop", "--group", "queue"))
     s.api.call("DELETE", "/v1/amqp/policies/short", SHOP)
     s.api.refused(404, "not_found", "DELETE", "/v1/amqp/policies/short", SHOP)
 

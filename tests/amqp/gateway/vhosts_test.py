@@ -208,6 +208,19 @@ def stream_consumers_leave_no_group(node: AmqpNode, shop: Any) -> None:
     until("the groups are gone", lambda: not node.waybill.objects("group", "list", "waybill.vhost.shop.log"))
 
 
+def a_backup_has_the_host(node: AmqpNode, binaries: pathlib.Path, work: pathlib.Path) -> None:
+    (work / "restored").mkdir()
+    node.waybill.call("backup", "run", work / "archive")
+    node.waybill.call("restore", work / "archive", "--into", work / "restored" / "data")
+    with AmqpNode(binaries, work / "restored") as restored, connect(restored.address, vhost="shop") as shop:
+        must("the definitions are the same",
+             restored.waybill.call("definitions", "export") == node.waybill.call("definitions", "export"))
+        must("the stream has its messages", read_stream(shop, "first", 6) == list(enumerate("abcdef")))
+        channel = confirming(shop)
+        publish(channel, "", "short.b", "89")
+        must("the policy sends dead letters", next_message(channel, "dead")[2] == b"8")
+
+
 def everything_survives_a_crash_and_an_export(node: AmqpNode, work: pathlib.Path) -> None:
     node.kill()
     node.begin()
@@ -259,7 +272,8 @@ def main() -> None:
                                 for each in ("/", "shop")]}
             with a_rabbitmq(work, "rabbitmq_consistent_hash_exchange", definitions=json.dumps(definitions)) as address:
                 return run_alike(address)
-        with AmqpNode(parse_bin(__doc__), work) as node:
+        binaries = parse_bin(__doc__)
+        with AmqpNode(binaries, work) as node:
             host = {"vhosts": [{"name": "shop"}], "policies": policies("apply_to")}
             (work / "shop.json").write_text(json.dumps({"amqp": host}))
             node.waybill.call("apply", work / "shop.json")
@@ -269,6 +283,7 @@ def main() -> None:
                 with connect(node.address, vhost="shop") as shop:
                     scene(node, shop)
                 say(scene.__name__.replace("_", " "))
+            a_backup_has_the_host(node, binaries, work)
             everything_survives_a_crash_and_an_export(node, work)
             grants_stay_in_their_host(node)
 
