@@ -24,6 +24,7 @@ struct peer_relay_state {
     peer_board::link made{
         [other] { return is_reached(caf::actor_cast<caf::strong_actor_ptr>(other)); },
         [own = peer_relay_actor{self}, other](std::string bytes) {
+          const lent_thread here{bytes.size()}; // it writes to the link, and wakes no thread
           caf::send_as(own, other, atom::deliver_v, std::move(bytes));
         }};
     node->peers->update(

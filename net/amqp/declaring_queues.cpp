@@ -44,6 +44,20 @@ verdict objection_to_group(const queue_record& wish) {
                      "arguments, exclusive and auto-delete, or choose another name"};
 }
 
+/// The record of a queue in another node's memory may outlast the queue, so that node is asked.
+task<bool> retire_if_closed(broker& all, queue_ptr queue) {
+  if (!queue || !queue->in_memory || !queue->is_declared() ||
+      !all.sessions.node().peers->find(queue->owner->node).is_up())
+    co_return false;
+  const auto exists = co_await all.out.exists(queue);
+  if (!exists || *exists)
+    co_return false;
+  const close_wish anyway{.if_empty = false};
+  const auto removed =
+      co_await all.at_home(all.queues.retire(queue, anyway, removal_cause::no_owner));
+  co_return static_cast<bool>(removed);
+}
+
 } // namespace
 
 // ---- Finding ------------------------------------------------------------------------------------
@@ -76,7 +90,8 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
   const auto& found = *looked_up;
   if (!found)
     co_return found_queue{nullptr, refusal_of(found.error())};
-  const auto queue = *found;
+  const bool is_closed = co_await retire_if_closed(all_, *found);
+  const auto queue = is_closed ? nullptr : *found;
   const auto needed = queue ? need{to, queue->topic, queue->group} : need_of(to, meant);
   auto why = co_await client_.permit(needed);
   if (!why && !queue)

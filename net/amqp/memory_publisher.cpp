@@ -100,7 +100,8 @@ void memory_publisher::finish(parcel what, memory_outcome outcome) {
   case memory_outcome::no_queue:
     break;
   }
-  if (!node_tag_in(what.to->name).empty()) // a generated name is never used again
+  // A generated name is never used again, and a question is not for a later queue.
+  if (!node_tag_in(what.to->name).empty() || what.item.message.batch.size() == 0)
     return waiter.queue_gone();
   bridge_.on().spawn(on_missing_queue_(std::move(what.to), std::move(what.what)));
 }

@@ -102,6 +102,9 @@ private:
   [[nodiscard]] task<result<close_verdict>> remove_from_memory(queue_ptr queue, close_wish wish);
   [[nodiscard]] task<> retire_each(std::vector<queue_ptr>& left, std::vector<std::string>& gone,
                                    signal& ended);
+  [[nodiscard]] task<> retire_together(std::vector<queue_ptr> queues,
+                                       std::vector<std::string>& gone);
+  [[nodiscard]] task<> remove_records(std::vector<queue_ptr> closed);
   [[nodiscard]] task<> look_after(queue_ptr queue, std::optional<milliseconds> expired);
 
   [[nodiscard]] bool is_connected(std::uint64_t connection);
@@ -136,7 +139,7 @@ private:
                             near_limit{bridge_.node().bounds.amqp.exclusive_bytes_max}};
   std::set<entity_id> changing_; ///< queues in memory whose record is being written
   signal changed_{bridge_.on()}; ///< one of these writes has ended
-  std::list<task<>> chores_;     ///< of `tick`
+  std::list<task<>> chores_;     ///< that no client waits for
 };
 
 } // namespace waybill::amqp

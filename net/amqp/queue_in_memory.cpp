@@ -134,15 +134,36 @@ task<> queue_desk::retire_each(std::vector<queue_ptr>& left, std::vector<std::st
   ended.notify();
 }
 
+/// A queue in memory is gone once it is closed, so a client does not wait for many records.
 task<std::vector<std::string>> queue_desk::retire_all(std::vector<queue_ptr> queues) {
   std::vector<std::string> gone;
+  if (const auto unstored = std::ranges::stable_partition(
+          queues, [](const queue_ptr& each) { return !each->in_memory; });
+      unstored.size() > changes_at_once) {
+    for (const auto& each : unstored) {
+      memory_.close(*each);
+      gone.push_back(each->name);
+    }
+    chores_.emplace_back(remove_records({unstored.begin(), unstored.end()})).start();
+    queues.erase(unstored.begin(), unstored.end());
+  }
+  co_await retire_together(std::move(queues), gone);
+  co_return gone;
+}
+
+/// The keeper finds those that are left.
+task<> queue_desk::remove_records(std::vector<queue_ptr> closed) {
+  std::vector<std::string> gone;
+  co_await retire_together(std::move(closed), gone);
+}
+
+task<> queue_desk::retire_together(std::vector<queue_ptr> queues, std::vector<std::string>& gone) {
   signal ended{bridge_.on()};
   std::vector<task<>> workers;
   while (!queues.empty() && workers.size() < changes_at_once)
     workers.emplace_back(retire_each(queues, gone, ended)).start();
   while (std::ranges::any_of(workers, &task<>::is_running))
     co_await ended.next();
-  co_return gone;
 }
 
 task<> queue_desk::look_after(queue_ptr queue, std::optional<milliseconds> expired) {

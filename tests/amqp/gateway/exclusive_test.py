@@ -61,6 +61,17 @@ def others_publish_and_the_owner_reads(owner: Any, other: Any) -> None:
     must("nor do its bindings stay", fate(sender, "", exchange="amq.fanout") == "returned")
 
 
+def many_names_are_free_after_a_close(owner: Any, other: Any) -> None:
+    """Waybill does not wait for the records of so many."""
+    channel, successor = owner.channel(), confirming(other)
+    queues = [own_queue(channel, f"own-{number}") for number in range(70)]
+    channel.queue_bind(queues[0], "amq.fanout")
+    owner.close()
+    must("the name is free", fate(successor, own_queue(successor, queues[0])) == "confirmed" and ready_in(successor, queues[0]) == 1)
+    must("without the old binding", fate(successor, "", exchange="amq.fanout") == "returned")
+    must("and all are gone", not any(exists(other, queue) for queue in queues[1:]))
+
+
 def arguments_hold(owner: Any, other: Any) -> None:
     channel, sender = owner.channel(), confirming(other)
     short, strict = own_queue(channel, max_length=2), own_queue(channel, max_length_bytes=2, overflow="reject-publish")
@@ -127,7 +138,8 @@ def a_consumer_keeps_its_prefetch(connection: Any, other: Any) -> None:
 
 
 def run_alike(first: str, second: str) -> None:
-    for scene in others_publish_and_the_owner_reads, arguments_hold, replies_reach_their_channel, a_consumer_keeps_its_prefetch:
+    for scene in (others_publish_and_the_owner_reads, many_names_are_free_after_a_close, arguments_hold,
+                  replies_reach_their_channel, a_consumer_keeps_its_prefetch):
         with connect(first) as one, connect(second) as other:
             scene(one, other)
         say(scene.__name__.replace("_", " "))
