@@ -10,7 +10,6 @@ namespace waybill::amqp {
 namespace {
 
 constexpr std::uint32_t stream_attempts = 1'000'000; ///< a failover must not make dead letters
-constexpr std::size_t stream_group_digits = 16;
 
 /// An offset beyond the end means the end, as in RabbitMQ.
 seek_target stream_target(const stream_start& start, message_offset end) {
@@ -67,7 +66,8 @@ task<found_queue> position_consumer(channel_scope& scope, basic_consume what, qu
         nullptr, refusal{reply::precondition_failed,
                          "consumer prefetch count is not set for stream " + named(*queue)}};
   const auto own = std::make_shared<queue_record>(*queue);
-  own->group = "stream-" + digest_text(tls::random_text(22)).substr(0, stream_group_digits);
+  own->group = std::string{stream_group_prefix} +
+               digest_text(tls::random_text(22)).substr(0, stream_group_digits);
   const need needed{need::kind::consume, own->topic, own->group};
   why = co_await scope.client.permit(needed);
   if (why)

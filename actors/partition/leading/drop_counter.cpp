@@ -2,6 +2,7 @@
 #include "actors/partition/leading/drop_counter.hpp"
 
 #include "actors/rules/amqp/names.hpp"
+#include "actors/rules/amqp/streams.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
 
 #include <algorithm>
@@ -37,6 +38,8 @@ void drop_counter::applied(const entry& /*e*/, const applied_entry& changes,
 }
 
 void drop_counter::count(const group_record& record, const applied_entry& changes) {
+  if (amqp::is_stream_group(record.group)) // what a reader passes over stays in the stream
+    return;
   if (record.action == group_action::remove)
     return counters_.count_dropped(is_expiry(record) ? drop_reason::group_expired
                                                      : drop_reason::group_deleted,

@@ -206,6 +206,8 @@ def an_exchange_feeds_a_partitioned_topic(node: AmqpNode, shop: Any) -> None:
 
 def stream_consumers_leave_no_group(node: AmqpNode, shop: Any) -> None:
     until("the groups are gone", lambda: not node.waybill.objects("group", "list", "waybill.vhost.shop.log"))
+    report = node.waybill.call("audit").partition("DROPPED AS")[2]
+    must("what they passed over is not counted as dropped", "overflow" in report and "skipped" not in report, report)
 
 
 def a_backup_has_the_host(node: AmqpNode, binaries: pathlib.Path, work: pathlib.Path) -> None:
