@@ -267,7 +267,7 @@ def native_and_http_producers_meet_the_limit(node: LimitsNode, _: Any) -> None:
     node.waybill.call("group", "set", "jobs", "workers", "--overflow", "dead-letter")
     node.waybill.call("publish", "jobs", "--body", "5")
     found = until("the oldest is a dead letter", lambda: node.waybill.objects("dlq", "list", "jobs", "--group", "workers"))
-    must("and says why", [(each["body"], each["why"]) for each in found] == [("1", "overflow")], found)
+    must("and says why", [(each["id"], each["why"]) for each in found] == [("jobs/0/0", "overflow")], found)
 
 
 def sizes_and_expiry_survive_a_crash(node: LimitsNode) -> None:
