@@ -48,7 +48,8 @@ def a_killed_leader_costs_other_clients_only_time(cluster: LocalCluster, address
     with connect(next(iter(addresses.values()))) as connection:
         connection.channel().queue_declare("jobs", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "raced"})
     leader = cluster.await_in_sync()["jobs", 0]["leader"].rsplit("-", 1)[-1]
-    confirming(connect(addresses[leader])).queue_declare("mine", exclusive=True)
+    owner = connect(addresses[leader])  # named, or the garbage collector closes it
+    owner.channel().queue_declare("mine", exclusive=True)
     cluster.await_in_sync()
     connection = connect(next(address for name, address in addresses.items() if name != leader))
     with refused(connection, 405, "exclusive access") as channel:
