@@ -69,7 +69,7 @@ export function Queues() {
     exclusive && !groups.has(topic) ? (
       <Foreign text={name} />
     ) : (
-      <a href={linkTo("group", { topic, group: "queue" })}>
+      <a href={groups.has(topic) ? linkTo("group", { topic, group: "queue" }) : linkTo("topic", { topic })}>
         <Foreign text={name} />
       </a>
     );
