@@ -52,10 +52,6 @@ std::size_t bytes_beside_body(format::Message::Reader m) {
   return bytes;
 }
 
-std::size_t bytes_of(format::Message::Reader m) {
-  return bytes_beside_body(m) + m.getBody().size();
-}
-
 /// Words that `m` takes at most, so that its builder gets by with one segment.
 std::size_t words_of(const message_view& m) {
   constexpr std::size_t words_of_struct = 3; // its pointers
@@ -494,8 +490,8 @@ result<std::vector<std::uint32_t>> message_sizes(std::string_view batch) {
     const auto messages = in.root<format::Batch>().getMessages();
     std::vector<std::uint32_t> sizes;
     sizes.reserve(messages.size());
-    for (const auto message : messages)
-      sizes.push_back(static_cast<std::uint32_t>(bytes_of(message)));
+    for (const auto each : messages)
+      sizes.push_back(static_cast<std::uint32_t>(bytes_beside_body(each) + each.getBody().size()));
     return sizes;
   };
   return read_flat<std::vector<std::uint32_t>>(batch, ec::damaged, batch_name, read);
