@@ -129,7 +129,9 @@ void amqp_fail_for() {
   small_house house{{.flags = {amqp_anywhere, "--amqp.fail-for=1s"}}};
   amqp_peer peer{amqp_port_of(house)};
   peer.open().declare_queue("jobs");
+  peer.select_confirms();
   peer.publish("jobs", "poison");
+  REQUIRE(peer.next().what == amqp::id::basic_ack);
   rpc_peer native{house.port()};
   peer_consumer from{native, "jobs", "queue"};
   for (std::size_t attempt = 1; attempt <= 21; ++attempt) {

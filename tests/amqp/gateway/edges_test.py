@@ -98,6 +98,10 @@ def queues_name_their_drops(node: EdgeNode, channel: Channel) -> None:
         next_message(channel, "own")
         channel.basic_reject(next_message(channel, "own")[0].delivery_tag, requeue=False)
         channel.queue_delete("own", if_empty=True)
+    channel.queue_declare("in-memory", exclusive=True)
+    with node.drops({"rejected": 1}):
+        channel.basic_publish("", "in-memory", "x")
+        channel.basic_reject(next_message(channel, "in-memory")[0].delivery_tag, requeue=False)
     with node.drops({"expired": 1}):
         channel.basic_publish("", "left", "x", pika.BasicProperties(expiration="1"))
     with node.drops({"dead-letters-purged": 1}):
