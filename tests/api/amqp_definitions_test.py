@@ -87,8 +87,8 @@ def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
 def messages_go_only_after_a_confirmation(s: Served, channel: Any) -> None:
     fails(s, 2, "--yes", "delete", "queue", QUEUE)
     fails(s, 1, "not empty", "delete", "queue", QUEUE, "--if-empty")
-    for link, query in (QUEUE_LINK, SHOP), ("/v1/amqp/vhosts/shop", {}), ("/v1/amqp/vhosts/shop", {"if_empty": "true"}):
-        s.api.refused(400, "bad_argument", "DELETE", link, query)
+    for link in f"{QUEUE_LINK}?vhost=shop", "/v1/amqp/vhosts/shop", "/v1/amqp/vhosts/shop?if_empty":
+        s.api.refused(400, "bad_argument", "DELETE", link)
     tags = [channel.basic_get(QUEUE)[0].delivery_tag for _ in range(2)]
     fails(s, 1, "not empty", "delete", "queue", QUEUE, "--if-empty")
     channel.basic_nack(tags[-1], multiple=True, requeue=False)
