@@ -229,8 +229,8 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"is unsettled in a closed partition"};
   case mistake::last_decision_wins:
     return {"contradicts the first decision"};
-  case mistake::seek_reopens_rollback:
-    return {"a rolled-back message is"};
+  case mistake::seek_reopens_rollback: // the store may have freed the message by then
+    return {"a rolled-back message is", "is not in the store"};
   default: // a log that is not what was confirmed, a rule that finds it so, or nothing goes on
     return {"committed",         "too few disks",         "another log",
             "this must be true", "does not go out again", "nobody leads"};

@@ -150,7 +150,7 @@ TEST_CASE("a key's partition is the published FNV-1a of its bytes, modulo the pa
 
 TEST_CASE("the codes of errors have the names and numbers of the clients' contract", "[nouns]") {
   const auto enumerants = capnp::Schema::from<wire::ErrorCode>().getEnumerants();
-  REQUIRE(enumerants.size() == static_cast<unsigned>(ec::already_decided) + 1);
+  REQUIRE(enumerants.size() == static_cast<unsigned>(ec::queue_full) + 1);
   std::set<std::string_view> names;
   for (const auto enumerant : enumerants) {
     const auto code = static_cast<ec>(enumerant.getOrdinal());
@@ -162,9 +162,9 @@ TEST_CASE("the codes of errors have the names and numbers of the clients' contra
 }
 
 TEST_CASE("a retry is advised only where time or another node may cure the failure", "[nouns]") {
-  const std::set<ec> curable = {ec::not_leader,  ec::overloaded,        ec::storage_failed,
-                                ec::stopping,    ec::timed_out,         ec::disk_full,
-                                ec::unreachable, ec::partition_offline, ec::extension_failed};
+  const std::set<ec> curable = {
+      ec::not_leader, ec::overloaded,  ec::storage_failed,    ec::stopping,         ec::timed_out,
+      ec::disk_full,  ec::unreachable, ec::partition_offline, ec::extension_failed, ec::queue_full};
   for (int number = 0; number < 256; ++number) {
     const auto code = static_cast<ec>(number);
     CAPTURE(number);
