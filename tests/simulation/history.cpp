@@ -492,7 +492,10 @@ void history::calm_down() {
 
 void history::end_well() {
   calm_down();
-  const bool is_well = work_until([this] { return is_settled(); }, recovery_max);
+  const auto recovers = [this] {
+    return work_until([this] { return is_settled(); }, recovery_max);
+  };
+  const bool is_well = recovers() || (enlarge_replaced_disks() && recovers());
   s.time.tell(
       [&] { return is_well ? "all is settled" : "it does not come to rest: " + what_is_left(); });
   demand(who_leads(), "nobody leads after the troubles");

@@ -62,6 +62,7 @@ private:
   void close_amid_troubles();
   void ask_to_close();
   void calm_down();
+  [[nodiscard]] bool enlarge_replaced_disks();
   [[nodiscard]] bool can_lose(const host& some) const;
   void make_groups();
   void drop_some();

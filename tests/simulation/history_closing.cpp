@@ -1,5 +1,5 @@
-// A person who closes the partition if it is empty. A closing is for good, so it comes last: after
-// the usual troubles, and amid further ones.
+// What a person does at the end of a history: adding disk space, and closing the partition if it is
+// empty. A closing is for good, so it comes after the usual troubles, and amid further ones.
 #include "history.hpp"
 
 namespace waybill::simulation {
@@ -10,6 +10,24 @@ constexpr milliseconds ebb_max{2'000};
 constexpr milliseconds troubled_when_closed{400}; ///< enough for another leader
 
 } // namespace
+
+/// No rule can fill a new disk that is smaller than the log which its leader still needs, so a
+/// person adds space. @returns whether there was such a disk
+bool history::enlarge_replaced_disks() {
+  bool was_any = false;
+  for (auto& source : s.hosts) {
+    if (!source.process || !source.process->leads())
+      continue;
+    source.disk->drop_below(s.partition, log_index{UINT64_MAX});
+    for (auto& each : s.hosts)
+      if (&each != &source && each.disk->is_too_small_to_fill_from(*source.disk)) {
+        each.disk->small_bytes = 0;
+        s.seen.saw("new disk too small for the log");
+        was_any = true;
+      }
+  }
+  return was_any;
+}
 
 /// The history ends open if the partition is never found empty.
 void history::close_amid_troubles() {

@@ -110,6 +110,10 @@ bool model_store::is_short_of_room() const {
   return small_bytes > 0 && used_bytes() >= small_bytes;
 }
 
+bool model_store::is_too_small_to_fill_from(const model_store& other) const {
+  return is_replacement_ && small_bytes > 0 && other.used_bytes() >= small_bytes + headroom_bytes;
+}
+
 bool model_store::lacks_room(std::span<const entry> entries) {
   const bool is_in_reserve = small_bytes > 0 && used_bytes() >= small_bytes + headroom_bytes &&
                              std::ranges::any_of(entries, takes_room);

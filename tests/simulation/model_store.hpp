@@ -41,6 +41,8 @@ public:
   /// beyond, it takes no more messages or dead letters. 0: the disk is large.
   std::uint64_t small_bytes = 0;
   [[nodiscard]] bool is_short_of_room() const;
+  /// Whether this disk has replaced another, and cannot hold what is on `other`.
+  [[nodiscard]] bool is_too_small_to_fill_from(const model_store& other) const;
   /// Drops what may be dropped below this index: where generations end is chance.
   virtual void drop_below(partition_id partition, log_index index);
 
@@ -137,6 +139,7 @@ private:
   [[nodiscard]] static std::optional<std::string> fault_of(const filling& f);
   void forget(partition_id partition);
   [[nodiscard]] std::uint64_t used_bytes() const;
+  bool is_replacement_ = false;
   [[nodiscard]] bool lacks_room(std::span<const entry> entries);
 
   std::map<partition_id, copy> copies_;

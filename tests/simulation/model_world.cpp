@@ -208,6 +208,7 @@ log_index model_store::had(partition_id partition, copy_id name) const {
 }
 
 void model_store::follows_on(const model_store& old) {
+  is_replacement_ = true;
   had_ = old.had_;
   small_bytes = old.small_bytes;
   for (const auto& [id, each] : old.copies_)
