@@ -1,22 +1,16 @@
 // Reads the AMQP properties of messages that have any.
 #include "actors/session/user_id_check.hpp"
 
+#include "actors/rules/amqp/message_fields.hpp"
 #include "actors/rules/amqp/names.hpp"
-#include "actors/rules/amqp/properties.hpp"
 
 #include <cstring>
 
 namespace waybill {
 
-namespace {
-
-constexpr std::string_view amqp_properties_header = "amqp";
-
-} // namespace
-
 std::optional<failure> check_user_id(const message_view& message, std::string_view user) {
   for (const auto& [name, value] : message.headers) {
-    if (user.empty() || name != amqp_properties_header)
+    if (user.empty() || name != amqp::message_fields::properties_name)
       continue;
     const auto given = amqp::properties::read(value);
     const auto claimed = given ? (*given)[amqp::property::user_id].value_or(user) : user;
@@ -30,7 +24,7 @@ std::optional<failure> check_user_id(const message_view& message, std::string_vi
 }
 
 std::optional<failure> check_user_ids(std::string_view batch, std::string_view user) {
-  const auto name = amqp_properties_header;
+  const auto name = amqp::message_fields::properties_name;
   if (user.empty() || !memmem(batch.data(), batch.size(), name.data(), name.size()))
     return std::nullopt; // most batches need not be parsed
   const auto messages = read_batch(batch);

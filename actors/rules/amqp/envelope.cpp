@@ -2,6 +2,7 @@
 #include "actors/rules/amqp/envelope.hpp"
 
 #include "actors/rules/amqp/field_table.hpp"
+#include "actors/rules/amqp/message_fields.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,8 +15,8 @@ namespace {
 
 constexpr std::size_t copy_keys_max = 100; ///< each is routed by itself, on the loop of all clients
 constexpr std::string_view log_header = "waybill-log", place_header = "waybill-place";
-constexpr std::string_view properties_header = "amqp";
-constexpr std::string_view address_header = "amqp-to";
+constexpr std::string_view properties_header = message_fields::properties_name;
+constexpr std::string_view address_header = message_fields::address_name;
 constexpr std::string_view count_header = "x-delivery-count";
 constexpr std::string_view delay_header = "x-delay";
 constexpr std::array<std::string_view, 2> copy_headers{"CC", "BCC"};

@@ -1,7 +1,7 @@
 // Reads the priority from a message's headers.
 #include "actors/rules/filter/message_priority.hpp"
 
-#include "actors/rules/amqp/properties.hpp"
+#include "actors/rules/amqp/message_fields.hpp"
 
 #include <algorithm>
 
@@ -26,7 +26,7 @@ std::uint32_t priority_of(const message_view& message) {
   for (const auto& [name, value] : message.headers) {
     if (name == priority_header)
       of_header = priority_in_digits(value);
-    if (name != "amqp")
+    if (name != amqp::message_fields::properties_name)
       continue;
     if (const auto given = amqp::properties::read(value))
       if (const auto& octet = (*given)[amqp::property::priority])
