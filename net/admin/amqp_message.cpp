@@ -118,6 +118,11 @@ std::optional<amqp_view> amqp_view_of(const headers& all) {
   return view;
 }
 
+std::string titled_row(std::string title, const std::string& value, std::size_t column) {
+  title.resize(std::max(column, title.size() + 1), ' ');
+  return title + value + "\n";
+}
+
 header_rows::header_rows(const headers& all) {
   std::set<std::string_view> shown; // a message to a topic has its simple headers twice
   if (const auto found = amqp_fields_in(all)) {
@@ -142,8 +147,7 @@ header_rows::header_rows(const headers& all) {
 std::string header_rows::text(std::size_t column) const {
   std::string lines;
   const auto add = [&](std::string title, const std::string& value) {
-    title.resize(std::max(column, title.size() + 1), ' ');
-    lines += title + value + "\n";
+    lines += titled_row(std::move(title), value, column);
   };
   if (exchange)
     add("Exchange", *exchange);

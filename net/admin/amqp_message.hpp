@@ -15,6 +15,10 @@ WAYBILL_HAS_TABLE(amqp_view);
 /// None: no AMQP client has published the message.
 [[nodiscard]] std::optional<amqp_view> amqp_view_of(const headers& all);
 
+/// A line whose value begins at that column, or a space after a longer title.
+[[nodiscard]] std::string titled_row(std::string title, const std::string& value,
+                                     std::size_t column);
+
 /// For people, in printable text.
 struct header_rows {
   explicit header_rows(const headers& all);

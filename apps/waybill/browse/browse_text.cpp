@@ -41,8 +41,7 @@ std::string whole_text(const std::string& topic, const browsed_message& m,
   const header_rows rows{m.headers};
   const std::size_t column = rows.exchange ? 12 : 11;
   const auto shown_row = [column](std::string title, const std::string& value) {
-    title.resize(column, ' ');
-    return title + value + "\n";
+    return admin::titled_row(std::move(title), value, column);
   };
   auto text = shown_row("Message", message_id(topic, m.partition, m.offset));
   if (!queue.empty())

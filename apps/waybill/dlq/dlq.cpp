@@ -111,8 +111,7 @@ std::string letter_text(const settings& s, const std::string& queue, const dead_
   const std::size_t column = rows.exchange ? 12 : 10;
   std::string text;
   const auto add_row = [&](std::string title, const std::string& value) {
-    title.resize(column, ' ');
-    text += title + value + "\n";
+    text += admin::titled_row(std::move(title), value, column);
   };
   add_row("Message", message_id(s.topic, d.partition, d.offset));
   if (!queue.empty())
