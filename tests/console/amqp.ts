@@ -8,19 +8,19 @@ import type { Tests } from "./scene";
 export const amqpScreens: Tests = {
   async "a queue is found by its name, and its message shows AMQP's fields"(scene) {
     const { page, programs } = scene;
-    const depot = await new Depot(programs).alone();
+    const node = await new Depot(programs).alone();
     const queue = "mail:<b>welcome";
-    await depot.bash(`waybill amqp declare queue '${queue}'`);
-    const { topic } = JSON.parse(await depot.bash(`waybill topic describe '${queue}' --json`)) as { topic: string };
+    await node.bash(`waybill amqp declare queue '${queue}'`);
+    const { topic } = JSON.parse(await node.bash(`waybill topic describe '${queue}' --json`)) as { topic: string };
     // As a node stores the header tenant=acme and the correlation id c-1.
     const headers = [
       { name: "amqp", value: "\x24\0\0\0\0\x10\x06tenantS\0\0\0\x04acme\x03c-1" },
       { name: "amqp-to", value: "\x06eventsuser.created" },
     ];
-    await depot.publish(topic, [{ body: "hello", headers }, { body: "plain" }]);
+    await node.publish(topic, [{ body: "hello", headers }, { body: "plain" }]);
     const main = page.getByRole("main");
 
-    await open(page, `${depot.origin}/search?q=mail:`);
+    await open(page, `${node.origin}/search?q=mail:`);
     await follow(card(page, "Topics"), queue);
     await sees(page.getByRole("heading", { level: 1 }), queue);
     await follow(main, "Messages");
@@ -39,7 +39,7 @@ export const amqpScreens: Tests = {
 
   async "a virtual host gets an exchange, a queue, a binding and a policy, and loses them again"(scene) {
     const { page, programs } = scene;
-    const depot = await new Depot(programs).alone();
+    const node = await new Depot(programs).alone();
     const queue = "mail/<b>welcome</b>";
     const [main, dialog] = [page.getByRole("main"), page.getByRole("dialog")];
     const create = async (kind: string, verb: string, fields: Record<string, string>) => {
@@ -55,7 +55,7 @@ export const amqpScreens: Tests = {
       await row(page, name).waitFor({ state: "detached" });
     };
 
-    await open(page, depot.origin);
+    await open(page, node.origin);
     await toScreen(page, "AMQP");
     await follow(main, "Virtual hosts");
     await create("virtual host", "Create", { Name: "shop" });
@@ -82,7 +82,7 @@ export const amqpScreens: Tests = {
     await follow(main, queue);
     await sees(card(page, "Settings"), "Length limit 7 messages; then dead-letter Priorities up to 5");
 
-    await open(page, `${depot.origin}/bindings?vhost=shop`);
+    await open(page, `${node.origin}/bindings?vhost=shop`);
     await press(row(page, queue), "Unbind …");
     await press(dialog, "Unbind");
     await sees(main, "There is no binding here.");
@@ -92,6 +92,6 @@ export const amqpScreens: Tests = {
     await remove("exchange", "events");
     await follow(main, "Virtual hosts");
     await remove("virtual host", "shop");
-    assert.equal(await depot.bash("waybill amqp policy list --json"), "");
+    assert.equal(await node.bash("waybill amqp policy list --json"), "");
   },
 };

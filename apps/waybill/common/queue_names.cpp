@@ -58,9 +58,9 @@ std::string queue_text(const topic_info& topic) {
               : " in " + printable(topic.vhost, queue_name_characters_max));
 }
 
-std::string queue_text(client& depot, const std::string& topic) {
+std::string queue_text(client& cluster, const std::string& topic) {
   try {
-    return amqp::may_rename_queue(topic) ? queue_text(depot.describe_topic(topic)) : "";
+    return amqp::may_rename_queue(topic) ? queue_text(cluster.describe_topic(topic)) : "";
   } catch (const client_error&) { // the topic's name serves as well
     return {};
   }

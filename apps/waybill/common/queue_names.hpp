@@ -18,6 +18,6 @@ void add_queue_vhost_option(command_spec& command, context& c);
 /// `mail:welcome`, or `jobs in shop`; empty unless it holds a queue of another name.
 [[nodiscard]] std::string queue_text(const topic_info& topic);
 /// Likewise; also empty if the node does not tell.
-[[nodiscard]] std::string queue_text(client& depot, const std::string& topic);
+[[nodiscard]] std::string queue_text(client& cluster, const std::string& topic);
 
 } // namespace waybill::cli
