@@ -86,6 +86,7 @@ TEST_CASE(
                                                  .getOk()
                                                  .getSession();
   std::set<std::string> answered;
+  std::string answers;
   for (const auto method : capnp::Schema::from<wire::Session>().getMethods()) {
     auto request = session.newRequest(method);
     for (const auto field : method.getParamType().getFields())
@@ -101,13 +102,16 @@ TEST_CASE(
     }
     const auto response = request.send().wait(rpc.getWaitScope());
     const std::string name = method.getProto().getName().cStr(), told = kj::str(response).cStr();
-    if (told.find("code = notAllowed") == std::string::npos)
+    if (told.find("code = notAllowed") == std::string::npos) {
       answered.insert(name);
+      answers += name + ": " + told + "\n";
+    }
     if (name == "listTopics" || name == "listUsers")
       CHECK_THAT(told, !Contains("orders") && !Contains("returns"));
     if (name == "auditEdges")
       CHECK_THAT(told, !Contains("waybill-1"));
   }
+  INFO(answers);
   CHECK(answered == std::set<std::string>{"auditEdges", "close", "findNodes", "listTopics",
                                           "listUsers", "ping"});
 }
