@@ -31,8 +31,12 @@ failure failure_of(const refusal& why) {
 }
 
 result<void> check_definitions(const model::amqp_definitions& all, change_kind how) {
-  if (std::max({all.exchanges.size(), all.queues.size(), all.bindings.size(), all.vhosts.size(),
-                all.policies.size()}) > changed_at_once_max)
+  // Each takes effect at once, so a wrong order could drop messages that the whole set keeps.
+  if (all.policies.size() > 1)
+    return failure{ec::bad_argument, "a call can change only one policy; `waybill apply` sets "
+                                     "several in a safe order"};
+  if (std::max({all.exchanges.size(), all.queues.size(), all.bindings.size(), all.vhosts.size()}) >
+      changed_at_once_max)
     return frontend::too_many("definitions of one kind", changed_at_once_max);
   // An empty name would mean the channel's last queue, or one that the node names.
   const auto is_name = [](const std::string& name) {

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """What commands and HTTP requests declare is what AMQP clients meet, and deleting it never drops messages unasked."""
 import json
+import tempfile
 import urllib.parse
 from typing import Any
 
@@ -26,8 +27,27 @@ def fails(s: Served, status: int, text: str, *words: str) -> None:
     must(f"amqp {' '.join(words)} fails with `{text}`", found == status and text in said, (found, said))
 
 
-def length_of(channel: Any) -> int:
-    return int(channel.queue_declare(QUEUE, passive=True).method.message_count)
+def length_of(channel: Any, queue: str = QUEUE) -> int:
+    return int(channel.queue_declare(queue, passive=True).method.message_count)
+
+
+def fill(channel: Any, *queues: str) -> None:
+    for queue in queues:
+        channel.queue_declare(queue)
+        for body in "abcde":
+            channel.basic_publish("", queue, body)
+
+
+def policy_of(name: str, pattern: str, priority: int, definition: dict[str, Any]) -> dict[str, Any]:
+    return SHOP | {"name": name, "pattern": pattern, "priority": priority, "definition": definition}
+
+
+def apply(s: Served, **definitions: list[dict[str, Any]]) -> tuple[int, str]:
+    """Imports them in RabbitMQ's format, without --yes."""
+    with tempfile.NamedTemporaryFile("w") as file:
+        json.dump(definitions, file)
+        file.flush()
+        return s.waybill.try_call("apply", "--from-rabbitmq", file.name)
 
 
 def declarations_match_those_of_clients(s: Served, channel: Any) -> None:
@@ -84,6 +104,26 @@ def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
     s.api.refused(404, "not_found", "DELETE", "/v1/amqp/policies/short", SHOP)
 
 
+def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:
+    def imports(*policies: dict[str, Any]) -> None:
+        status, said = apply(s, policies=list(policies))
+        must("it needs no confirmation", status == 0, said)
+        same("the queues have their messages", [length_of(channel, each) for each in ("in.a", "in.b")], [5, 5])
+
+    roomy = {"max-length": 100}
+    fill(channel, "in.a", "in.b")
+    s.api.call("POST", "/api/definitions", body={"policies": [policy_of("all", "^in", 0, {"max-length": 1}),
+                                                              policy_of("first", "^in", 9, roomy)]})
+    imports()
+    imports(policy_of("first", "^in.a", 9, roomy), policy_of("second", "^in.b", 5, roomy))
+    status, said = apply(s, policies=[policy_of("first", "^in.b", 9, roomy), policy_of("second", "^in.a", 5, roomy)])
+    must("an exchange of patterns has no safe order", status == 1 and "queue 'in.b'" in said, said)
+    imports()
+    status, said = apply(s, policies=[policy_of("first", "^other", 9, {"ha-mode": "all"})])
+    must("uncovering a lower limit needs a confirmation", status == 1 and "--yes" in said, said)
+    imports()
+
+
 def messages_go_only_after_a_confirmation(s: Served, channel: Any) -> None:
     fails(s, 2, "--yes", "delete", "queue", QUEUE)
     fails(s, 1, "not empty", "delete", "queue", QUEUE, "--if-empty")
@@ -128,6 +168,7 @@ def main() -> None:
         channel = connection.channel()
         channel.confirm_delivery()
         for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
+                     no_step_of_an_import_drops_messages,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
             test(s, channel)
             say(f"ok: {test.__name__}")

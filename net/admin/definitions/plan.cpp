@@ -224,6 +224,7 @@ public:
       amqp_.plan_vhost(each);
     for (std::size_t i = 0; i < wanted_.amqp.policies.size(); ++i)
       refuse(place_of("amqp.policies", i), amqp_.plan_policy(wanted_.amqp.policies[i]));
+    refuse("`amqp.policies`: ", amqp_.order_policies());
     for (std::size_t i = 0; i < wanted_.amqp.exchanges.size(); ++i)
       refuse(place_of("amqp.exchanges", i), amqp_.plan_exchange(wanted_.amqp.exchanges[i]));
     for (std::size_t i = 0; i < wanted_.amqp.queues.size(); ++i)

@@ -11,56 +11,8 @@ namespace waybill::admin {
 
 namespace {
 
-amqp::exchange_record record_of(const model::exchange_definition& from) {
-  amqp::exchange_record record{
-      from.name, {}, from.type, from.durable, from.auto_delete, from.internal, from.arguments};
-  record.vhost = from.vhost;
-  return record;
-}
-
-amqp::queue_record record_of(const model::queue_definition& from) {
-  return {.name = from.name,
-          .durable = from.durable,
-          .auto_delete = from.auto_delete,
-          .owner = from.exclusive ? std::optional{amqp::queue_owner{}} : std::nullopt,
-          .arguments = from.arguments,
-          .vhost = from.vhost};
-}
-
 amqp::verdict reserved_name() {
   return amqp::refusal{amqp::reply::access_refused, "the name is reserved: choose another"};
-}
-
-amqp::policy_record policy_record_of(const model::amqp_policy_definition& from) {
-  const auto& names = amqp::policy_target_names;
-  return {.name = from.name,
-          .vhost = from.vhost,
-          .pattern = from.pattern,
-          .target = static_cast<amqp::policy_target>(std::ranges::find(names, from.apply_to) -
-                                                     names.begin()),
-          .priority = from.priority,
-          .definition = from.definition};
-}
-
-/// Whether the policy removes messages, and matches a queue that exists.
-bool can_drop_messages(const model::amqp_policy_definition& policy,
-                       const model::amqp_definitions& now) {
-  const auto has = [&policy](const char* key) {
-    return amqp::find_field(policy.definition, key).has_value();
-  };
-  if (!has("max-length") && !has("max-length-bytes") && !has("message-ttl") && !has("expires") &&
-      !has("max-age"))
-    return false;
-  const amqp::policy_matcher matcher{
-      std::make_shared<const amqp::policy_record>(policy_record_of(policy))};
-  return std::ranges::any_of(now.queues, [&](const model::queue_definition& each) {
-    auto queue = record_of(each);
-    return each.vhost == policy.vhost && !amqp::read_terms(queue) && matcher.applies_to(queue);
-  });
-}
-
-amqp::verdict objection_to(const model::amqp_policy_definition& wanted) {
-  return amqp::check_policy(policy_record_of(wanted));
 }
 
 /// None: the cluster has the policy as it is.
@@ -78,7 +30,7 @@ std::optional<planned_change> policy_change_for(const model::amqp_policy_definit
                         "policy",
                         name_in(wanted.vhost, wanted.name),
                         {"pattern " + wanted.pattern, amqp::shown_arguments(wanted.definition)},
-                        can_drop_messages(wanted, now),
+                        false,
                         model::amqp_definitions{.policies = {wanted}}};
 }
 
@@ -131,11 +83,62 @@ void amqp_planner::plan_vhost(const model::vhost_definition& wanted) {
 amqp::verdict amqp_planner::plan_policy(const model::amqp_policy_definition& wanted) {
   auto why = check_vhost(wanted.vhost);
   if (!why)
-    why = objection_to(wanted);
+    why = amqp::check_policy(record_of(wanted));
   if (auto change = why ? std::nullopt : policy_change_for(wanted, state_.amqp);
       change && (compares_ || change->is_new()))
-    changes_.push_back(*std::move(change));
+    policy_steps_[wanted.vhost].push_back({record_of(wanted), *std::move(change)});
   return why;
+}
+
+policy_preview& amqp_planner::preview_of(const std::string& vhost) {
+  return previews_.try_emplace(vhost, state_.amqp, vhost).first->second;
+}
+
+amqp::verdict amqp_planner::order_policies() {
+  for (auto& [vhost, steps] : policy_steps_)
+    if (auto why = order_policies_of(vhost, std::move(steps)))
+      return why;
+  return std::nullopt;
+}
+
+/// Each policy takes effect at once. With the highest first, a new one reaches only the queues that
+/// keep it. One that is changed may also uncover a lower one, and then has to wait for others.
+amqp::verdict amqp_planner::order_policies_of(const std::string& vhost,
+                                              std::vector<policy_step> steps) {
+  std::ranges::sort(steps, [](const policy_step& a, const policy_step& b) {
+    return std::tie(b.policy.priority, a.policy.name) < std::tie(a.policy.priority, b.policy.name);
+  });
+  policy_preview finished{state_.amqp, vhost};
+  for (const auto& each : steps)
+    finished.replace(each.policy.name, &each.policy);
+  auto& preview = preview_of(vhost);
+  const auto first = preview.state(), last = finished.state();
+  const auto at_risk = queues_at_risk(first, last);
+  for (auto step = steps.begin(); step != steps.end();) {
+    const auto& name = step->policy.name;
+    const auto before = preview.state();
+    const auto replaced = preview.replace(name, &step->policy);
+    const auto after = preview.state();
+    if (const auto exposed = compares_ ? at_risk_between(first, after, last) : std::nullopt) {
+      preview.replace(name, replaced.get());
+      if (++step != steps.end())
+        continue;
+      return amqp::refusal{amqp::reply::precondition_failed,
+                           "while they change one by one, " + *exposed +
+                               " can drop messages: first give it a policy of its own, with a "
+                               "higher priority"};
+    }
+    step->change.can_drop_messages =
+        std::ranges::any_of(queues_at_risk(before, after), [&](const std::string& queue) {
+          return !compares_ || at_risk.contains(queue);
+        });
+    if (step->change.can_drop_messages && !compares_) // it is left out, so it shields no queue
+      preview.replace(name, replaced.get());
+    changes_.push_back(std::move(step->change));
+    steps.erase(step);
+    step = steps.begin();
+  }
+  return std::nullopt;
 }
 
 amqp::verdict amqp_planner::plan_exchange(const model::exchange_definition& wanted) {

@@ -1,9 +1,8 @@
 // The part of a plan that is about AMQP's definitions. Pure.
 #pragma once
 
-#include "actors/rules/amqp/records.hpp"
-#include "actors/rules/amqp/refusal.hpp"
 #include "net/admin/definitions/plan.hpp"
+#include "net/admin/definitions/policy_preview.hpp"
 
 namespace waybill::admin {
 
@@ -20,11 +19,22 @@ public:
 
   void plan_vhost(const model::vhost_definition& wanted);
   [[nodiscard]] amqp::verdict plan_policy(const model::amqp_policy_definition& wanted);
+  /// Adds the changes of all planned policies, in an order in which no step can drop messages that
+  /// neither the cluster's policies nor the planned ones drop.
+  [[nodiscard]] amqp::verdict order_policies();
   [[nodiscard]] amqp::verdict plan_exchange(const model::exchange_definition& wanted);
   [[nodiscard]] amqp::verdict plan_queue(const model::queue_definition& wanted);
   [[nodiscard]] amqp::verdict plan_binding(const model::binding_definition& wanted);
 
 private:
+  struct policy_step {
+    amqp::policy_record policy;
+    planned_change change;
+  };
+
+  [[nodiscard]] amqp::verdict order_policies_of(const std::string& vhost,
+                                                std::vector<policy_step> steps);
+  [[nodiscard]] policy_preview& preview_of(const std::string& vhost);
   [[nodiscard]] amqp::verdict check_vhost(const std::string& name) const;
   [[nodiscard]] const topic_info* find_topic(const std::string& name) const;
 
@@ -37,6 +47,9 @@ private:
   std::map<std::pair<std::string, std::string>, amqp::exchange_record> exchanges_;
   std::map<std::pair<std::string, std::string>, amqp::queue_record> queues_;
   std::set<std::string> vhosts_{std::string{amqp::default_vhost}}, bindings_;
+  // By virtual host.
+  std::map<std::string, std::vector<policy_step>> policy_steps_;
+  std::map<std::string, policy_preview> previews_; ///< with the policies that are ordered so far
 };
 
 } // namespace waybill::admin
