@@ -345,7 +345,8 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
   close_wish wish{.if_empty = what.if_empty, .if_no_letters = what.if_empty};
   if (what.if_unused)
     wish.if_unused_for = milliseconds{0};
-  if (what.if_empty && scope_.client.socket) // an administrative call holds no messages
+  // An administrative call holds no messages, and those of a stream belong to no consumer.
+  if (what.if_empty && scope_.client.socket && !queue->terms.is_stream)
     wish.own_consumers = scope_.client.consumer_prefix();
   auto removal =
       what.if_empty ? all_.queues.remove_if_empty(queue, wish) : all_.queues.remove(queue, wish);

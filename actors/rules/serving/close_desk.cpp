@@ -45,6 +45,9 @@ close_verdict close_desk::judge(const close_wish& wish) const {
   for (const auto& each : groups)
     if (wish.if_no_letters && context_.leases().has_letters(each))
       return close_verdict::not_empty;
+  // Who asks for no messages and no dead letters means the settled ones that `keep` holds too.
+  if (wish.if_empty && wish.if_no_letters && !context_.groups().needed().empty())
+    return close_verdict::not_empty;
   if (wish.if_empty &&
       (lead.log().next_offset() != lead.state().next_offset() || !context_.groups().is_empty()))
     return close_verdict::not_empty;

@@ -204,6 +204,19 @@ def an_exchange_feeds_a_partitioned_topic(node: AmqpNode, shop: Any) -> None:
     channel.basic_publish("sales", "eu.1", "unroutable")
 
 
+def if_empty_counts_all_that_a_stream_keeps(node: AmqpNode, shop: Any) -> None:
+    with confirming(shop) as channel:
+        channel.basic_qos(prefetch_count=2)
+        channel.queue_declare("blank", durable=True, arguments=STREAM)
+        for stream in "log", "blank":
+            channel.basic_consume(stream, print)
+        with refused(shop, 406, "not empty") as other:
+            other.queue_delete("log", if_empty=True)
+        status, said = node.waybill.try_call("amqp", "delete", "queue", "log", "--vhost", "shop", "--if-empty")
+        must("the command refuses too", status == 1 and "not empty" in said, said)
+        shop.channel().queue_delete("blank", if_empty=True)
+
+
 def stream_consumers_leave_no_group(node: AmqpNode, shop: Any) -> None:
     until("the groups are gone", lambda: not node.waybill.objects("group", "list", "waybill.vhost.shop.log"))
     report = node.waybill.call("audit").partition("DROPPED AS")[2]
@@ -281,7 +294,7 @@ def main() -> None:
             node.waybill.call("apply", work / "shop.json")
             run_alike(node.address)
             for scene in (a_policy_reaches_existing_queues_and_leaves_them, an_exchange_feeds_a_partitioned_topic,
-                          stream_consumers_leave_no_group):
+                          if_empty_counts_all_that_a_stream_keeps, stream_consumers_leave_no_group):
                 with connect(node.address, vhost="shop") as shop:
                     scene(node, shop)
                 say(scene.__name__.replace("_", " "))
