@@ -169,7 +169,7 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
   // What a limit of `waybill group set` or of an earlier policy has dropped stays a dead letter.
   const bool drops_head = (queue->terms.max_length || queue->terms.max_bytes) &&
                           queue->terms.overflow == overflow_mode::dead_letter;
-  if (!exchange && !removes_expired && !drops_head)
+  if (!exchange && !removes_expired && !drops_head && queue->owed_below == message_offset{})
     co_return std::nullopt;
   const auto work = std::make_shared<page>(bridge_.on(), reached);
   for (;;) {
@@ -182,7 +182,8 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     if (listed && listed->more)
       known = co_await records_.catch_up();
     if (const auto now = records_.view().queue_of_topic(queue->topic);
-        now && (now->id != queue->id || now->policy != queue->policy))
+        now && (now->id != queue->id || now->policy != queue->policy ||
+                now->owed_below != queue->owed_below))
       co_return held_up{work->waiting ? work->waiting->first : from,
                         "the queue or its policy has just changed"};
     if (!listed)
@@ -196,6 +197,8 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     for (const auto& each : *listed->letters)
       if (exchange)
         send(*queue, each, work);
+      else if (is_owed(each, *queue))
+        work->stays(each.offset, "the queue no longer has a dead-letter exchange");
       else if ((each.why == failed_because::overflow && drops_head) ||
                (each.why == failed_because::expired && removes_expired))
         work->gone.push_back(each.offset);

@@ -142,7 +142,9 @@ admin_call queue_desk::policy_call(const queue_record& queue) const {
 task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
   const failure changed{ec::timed_out, named(*queue) + " has changed meanwhile; try again"};
   const auto wanted = applied_mark(*queue, bridge_.node());
-  if (queue->applied == wanted || queue->in_memory)
+  const bool ends_owing =
+      queue->owed_below == queue_record::all_owed && !queue->terms.dead_letter_exchange;
+  if ((queue->applied == wanted && !ends_owing) || queue->in_memory)
     co_return result<void>{};
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh || current(*queue) != queue)
@@ -150,8 +152,10 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
   const auto key = queue_key(queue->vhost, queue->name);
   auto next = *queue;
   next.applied = "changing";
+  if (queue->begins_owing())
+    next.owed_below = queue_record::all_owed;
   result<bool> begun = true;
-  if (queue->applied != next.applied)
+  if (queue->applied != next.applied || queue->begins_owing())
     begun = co_await records_.write(key, to_text(next), write_wait::view);
   if (!begun || !*begun)
     co_return changed;
@@ -161,7 +165,12 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
     *set = {
         set->topic, set->group,
         fail_for_update_of(queue->terms, bridge_.node().bounds)}; // what an operator has set stays
-  const auto told = co_await bridge_.persist(call);
+  auto told = co_await bridge_.persist(call);
+  const seek_target end{
+      .where = seek_target::kind::latest, .offset = {}, .only_look = true, .for_good = true};
+  const admin_call looking = seek_group_call{queue->topic, queue->group, 0, end};
+  if (ends_owing && !failure_in(told))
+    told = co_await bridge_.persist(looking);
   if (const auto* const why = failure_in(told))
     co_return *why;
   const auto now = current(*queue);
@@ -169,6 +178,8 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
     co_return changed;
   next = *now;
   next.applied = wanted;
+  if (ends_owing && !now->terms.dead_letter_exchange)
+    next.owed_below = std::get<seek_result>(told).offset;
   const auto written = co_await records_.write(key, to_text(next), write_wait::view);
   if (!written || !*written)
     co_return changed;
@@ -308,6 +319,8 @@ task<result<void>> queue_desk::finish_creating(queue_ptr queue, topic_maker make
   ready.stage = queue_stage::ready;
   ready.topic_number = *made;
   ready.applied = mark;
+  if (ready.begins_owing())
+    ready.owed_below = queue_record::all_owed;
   const auto written = co_await records_.write(queue_key(ready.vhost, ready.name), to_text(ready));
   co_return written ? result<void>{} : written.error();
 }

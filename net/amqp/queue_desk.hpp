@@ -122,6 +122,8 @@ private:
   [[nodiscard]] std::vector<topic_id> stored_topics(const std::string& name);
   [[nodiscard]] task<> await_letters(queue_ptr queue, std::uint64_t staying);
   [[nodiscard]] task<std::uint64_t> count_rejected(queue_ptr queue, std::string consumers);
+  /// True also if nobody can tell.
+  [[nodiscard]] task<bool> holds_owed_letters(queue_ptr queue);
   [[nodiscard]] admin_call policy_call(const queue_record& queue) const;
 
   bridge& bridge_;

@@ -12,6 +12,10 @@ constexpr milliseconds return_awaited{30'000};
 constexpr milliseconds letters_again{5'000};
 constexpr milliseconds again_soon{1'000};
 
+bool may_owe_letters(const queue_record& queue) {
+  return queue.terms.dead_letter_exchange || queue.owed_below != message_offset{};
+}
+
 template <class T>
 std::optional<T> earlier(std::optional<T> a, std::optional<T> b) {
   return a && b ? std::min(a, b) : a ? a : b;
@@ -130,8 +134,10 @@ task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, 
   const auto for_policy = applied ? std::nullopt : std::optional{again_soon};
   if (queue->terms.is_stream)
     co_return for_policy;
+  if (records_.view().queue_of_topic(queue->topic) != queue)
+    co_return again_soon; // `changed` asks for the next look
   const auto for_letters = co_await look_at_letters(queue, of);
-  if (for_letters && queue->terms.dead_letter_exchange)
+  if (for_letters && may_owe_letters(*queue))
     co_return earlier(for_policy, for_letters); // the queue stays while they wait
   const auto for_use = co_await look_at_use(queue);
   co_return earlier(for_policy, earlier(for_letters, for_use));
@@ -155,8 +161,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
     of.alarm->take_back("the dead letters of " + queue->topic + " have been forwarded");
     of.alarm.reset();
   }
-  if (of.waiting_letters && queue->terms.dead_letter_exchange &&
-      (!of.alarm || reason != of.reason)) {
+  if (of.waiting_letters && may_owe_letters(*queue) && (!of.alarm || reason != of.reason)) {
     if (!of.alarm)
       of.alarm.emplace(bridge_.alarms(), "amqp-letters-waiting", queue->topic, alarm_level::notice);
     of.alarm->raise("dead letters of " + queue->topic + " cannot be forwarded: " + reason);

@@ -4,6 +4,7 @@
 
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/coordination/known_topics.hpp"
+#include "actors/rules/amqp/deaths.hpp"
 
 namespace waybill::amqp {
 
@@ -11,6 +12,7 @@ namespace {
 
 constexpr milliseconds removal_pause{5};
 constexpr milliseconds settlement_timeout{250};
+constexpr std::uint32_t letters_listed_at_once = 1'000;
 /// Dead letters that do not become fewer for so long have no way on.
 constexpr milliseconds letters_patience{1'000};
 
@@ -183,9 +185,8 @@ task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish)
 
 /// The dead letters that these consumers have rejected, up to the first one of another consumer.
 task<std::uint64_t> queue_desk::count_rejected(queue_ptr queue, std::string consumers) {
-  constexpr std::uint32_t page_size = 1'000;
   std::uint64_t own = 0;
-  list_letters_call listing{queue->topic, queue->group, 0, {}, page_size, false};
+  list_letters_call listing{queue->topic, queue->group, 0, {}, letters_listed_at_once, false};
   for (const auto until = bridge_.deadline(); bridge_.on().now() < until;) {
     const admin_call call = listing;
     const auto told = co_await bridge_.ask(call);
@@ -195,13 +196,29 @@ task<std::uint64_t> queue_desk::count_rejected(queue_ptr queue, std::string cons
     for (const auto& each : *listed->letters) {
       if (each.why != failed_because::nack)
         continue;
-      if (!each.consumer.starts_with(consumers))
+      if (!each.consumer.starts_with(consumers) || is_owed(each, *queue))
         co_return own;
       ++own;
     }
     listing.from = listed->next;
   }
   co_return own;
+}
+
+task<bool> queue_desk::holds_owed_letters(queue_ptr queue) {
+  list_letters_call listing{queue->topic, queue->group, 0, {}, letters_listed_at_once, false};
+  for (const auto until = bridge_.deadline(); bridge_.on().now() < until;) {
+    const admin_call call = listing;
+    const auto told = co_await bridge_.ask(call);
+    const auto* const listed = std::get_if<letters_page>(&told);
+    if (!listed || !listed->more)
+      co_return !listed;
+    for (const auto& each : *listed->letters)
+      if (is_owed(each, *queue))
+        co_return true;
+    listing.from = listed->next;
+  }
+  co_return true;
 }
 
 /// A settlement on another channel of the connection may not be committed yet.
@@ -225,13 +242,20 @@ task<result<close_verdict>> queue_desk::remove_if_empty(queue_ptr queue, close_w
 /// A rejection or an expiry that is not committed yet delays the closing for a moment.
 task<result<close_verdict>> queue_desk::retire(queue_ptr queue, close_wish wish,
                                                removal_cause cause) {
-  wish.if_no_letters = queue->terms.dead_letter_exchange.has_value();
   const auto before = current(*queue);
+  if (before)
+    queue = before; // a consumer has the record from when it began
+  wish.if_no_letters = queue->terms.dead_letter_exchange || queue->owed_below != message_offset{};
   const auto until = bridge_.on().now() + letters_patience;
   auto removed = co_await remove(queue, wish);
   while (removed && *removed == close_verdict::not_empty && bridge_.on().now() < until) {
     co_await bridge_.sleep(removal_pause);
     removed = co_await remove(queue, wish);
+  }
+  if (removed && *removed == close_verdict::not_empty && !queue->terms.dead_letter_exchange) {
+    wish.if_no_letters = co_await holds_owed_letters(queue);
+    if (!wish.if_no_letters && current(*queue) == queue)
+      removed = co_await remove(queue, wish);
   }
   if (!removed)
     co_return removed;

@@ -120,6 +120,23 @@ task<result<void>> vhost_handler::remove(std::string name, vhost_removal how) {
 
 // ---- Policies -----------------------------------------------------------------------------------
 
+/// A leader's node may miss a policy that comes and goes, so what it leaves behind is written
+/// first.
+task<result<void>> vhost_handler::record_owing(std::string vhost) {
+  const auto queues = values_in_vhost(records_.view().queues(), vhost);
+  for (const auto& each : queues)
+    for (auto now = records_.view().find_queue(vhost, each->name); now && now->begins_owing();
+         now = records_.view().find_queue(vhost, each->name)) {
+      auto next = *now;
+      next.owed_below = queue_record::all_owed;
+      const auto written =
+          co_await records_.write(queue_key(vhost, next.name), to_text(next), write_wait::view);
+      if (!written)
+        co_return written.error();
+    }
+  co_return result<void>{};
+}
+
 task<> vhost_handler::await_applied(std::string vhost) {
   const auto is_behind = [this](const queue_ptr& each) {
     return each->stage == queue_stage::ready && !each->in_memory &&
@@ -139,6 +156,9 @@ task<result<void>> vhost_handler::set_policy(policy_record what) {
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh)
     co_return catalog::out_of_step();
+  auto recorded = co_await record_owing(what.vhost);
+  if (!recorded)
+    co_return recorded;
   const auto& view = records_.view();
   for (;;) {
     if (view.find_vhost(what.vhost) == entity_id{})
@@ -166,7 +186,9 @@ task<result<void>> vhost_handler::remove_policy(std::string vhost, std::string n
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh)
     co_return catalog::out_of_step();
-  auto removed = co_await remove_record(policy_key(vhost, name));
+  auto removed = co_await record_owing(vhost);
+  if (removed)
+    removed = co_await remove_record(policy_key(vhost, name));
   if (removed)
     co_await await_applied(vhost);
   co_return removed;

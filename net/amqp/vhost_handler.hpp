@@ -28,6 +28,7 @@ public:
 private:
   [[nodiscard]] task<result<void>> remove_record(std::string key);
   [[nodiscard]] task<result<void>> remove_contents(std::string vhost);
+  [[nodiscard]] task<result<void>> record_owing(std::string vhost);
   [[nodiscard]] task<> await_applied(std::string vhost);
 
   bridge& bridge_;

@@ -114,6 +114,21 @@ std::string_view reason_of(const dead_letter& letter, const queue_terms& in) {
                                                                            : "delivery_limit";
 }
 
+bool is_owed(const dead_letter& letter, const queue_record& in) {
+  if (in.terms.dead_letter_exchange || letter.offset < in.owed_below)
+    return true;
+  if (in.owed_below == message_offset{} || letter.why != failed_because::expired)
+    return false;
+  // A message that was on its way during the change still has the old policy's time to live.
+  if (in.terms.message_ttl && letter.died - letter.published >= *in.terms.message_ttl)
+    return false;
+  const auto stored = read_message(letter.message);
+  if (!stored)
+    return true;
+  const opened_message message{*stored, in.topic, 1};
+  return !(*properties::read(message.properties))[property::expiration];
+}
+
 envelope dead_lettered(const dead_letter& letter, const message_view& stored,
                        const queue_record& from) {
   const opened_message message{stored, from.topic, 1};

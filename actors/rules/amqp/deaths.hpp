@@ -11,6 +11,8 @@ inline constexpr std::string_view rejected_reason = "rejected by an AMQP client"
 
 /// `rejected`, `expired`, `filter` or `delivery_limit`.
 [[nodiscard]] std::string_view reason_of(const dead_letter& letter, const queue_terms& in);
+/// Whether the letter is meant for a dead-letter exchange that the queue has, or has had.
+[[nodiscard]] bool is_owed(const dead_letter& letter, const queue_record& in);
 
 /// @param stored the letter's message @pre the queue has a dead-letter exchange
 [[nodiscard]] envelope dead_lettered(const dead_letter& letter, const message_view& stored,

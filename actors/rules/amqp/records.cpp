@@ -96,7 +96,8 @@ any_record parse_queue(const line_reader& in) {
                      .was_consumed = in.flag("consumed"),
                      .arguments = in.text("arguments"),
                      .vhost = in.vhost(),
-                     .applied = in.text("applied")};
+                     .applied = in.text("applied"),
+                     .owed_below = message_offset{in.number("owed-below")}};
   if (!in.text("node").empty())
     found.owner = {in.text("node"), process_id{in.number("process")}, in.number("connection")};
   found.in_memory = found.owner && in.flag("memory");
@@ -230,6 +231,8 @@ std::string to_text(const queue_record& what) {
       .number("consumed", what.was_consumed);
   if (!what.applied.empty())
     to.text("applied", what.applied);
+  if (what.owed_below != message_offset{})
+    to.number("owed-below", what.owed_below.value);
   if (what.in_memory)
     to.number("memory", 1);
   if (what.owner)

@@ -129,7 +129,16 @@ struct queue_record {
       applied{}; ///< the `policy_digest` that its group, or a stream's topic, has been set to
   /// It has no topic: its messages are in the memory of its owner's node.
   bool in_memory = false;
+  /// Messages before this offset came while a policy gave the queue a dead-letter exchange, or
+  /// earlier. Their dead letters stay when that exchange is taken away.
+  message_offset owed_below{};
 
+  /// `owed_below`, until the leader's node has seen that the exchange is gone.
+  static constexpr message_offset all_owed{UINT64_MAX};
+  /// Whether `owed_below` has yet to become `all_owed`.
+  [[nodiscard]] bool begins_owing() const {
+    return policy && terms.dead_letter_exchange && !in_memory && owed_below != all_owed;
+  }
   [[nodiscard]] bool is_declared() const { return id != entity_id{}; }
 };
 using queue_ptr = std::shared_ptr<const queue_record>;

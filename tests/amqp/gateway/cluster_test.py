@@ -96,6 +96,25 @@ def limits_and_order_outlast_their_leader(cluster: LocalCluster, addresses: dict
     cluster.await_in_sync()
 
 
+def owed_letters_outlast_their_policy_and_their_leader(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+    cluster.call("amqp", "policy", "set", "owed", "^owed$", '{"dead-letter-exchange": "missing"}')
+    with connect(addresses["1"]) as connection:
+        channel = confirming(connection)
+        channel.queue_declare("owed", arguments={"x-max-length": 1})
+        for body in "12":
+            channel.basic_publish("", "owed", body)
+    cluster.call("amqp", "policy", "delete", "owed")
+    leader = cluster.await_in_sync()["owed", 0]["leader"].rsplit("-", 1)[-1]
+    cluster.act("kill", leader)
+    with connect(next(address for name, address in addresses.items() if name != leader)) as connection:
+        channel = confirming(connection)
+        for body in "34":
+            channel.basic_publish("", "owed", body)
+    until("only the later message is dropped", lambda: len(cluster.objects("dlq", "list", "owed", "--group", "queue")) == 2)
+    cluster.act("start", leader)
+    cluster.await_in_sync()
+
+
 def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: LocalCluster, address: str) -> None:
     channel = confirming(connect(address))
     cluster.act("pause", ZOOKEEPER)
@@ -138,6 +157,7 @@ def main() -> None:
         a_killed_leader_costs_other_clients_only_time(cluster, addresses)
         say("a killed leader loses and doubles nothing")
         limits_and_order_outlast_their_leader(cluster, addresses)
+        owed_letters_outlast_their_policy_and_their_leader(cluster, addresses)
         status, said = cluster.try_call("audit", "--json")
         must("the books balance", status == 0, said)
         edges = json.loads(said.splitlines()[-1])["edges"]

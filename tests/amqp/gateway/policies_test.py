@@ -1,0 +1,115 @@
+#!/usr/bin/python3
+"""What a change of policy does to the messages that a queue already has.
+
+Example: tests/amqp/gateway/policies_test.py --bin build/release/apps
+"""
+import concurrent.futures
+import json
+import pathlib
+import sys
+import tempfile
+from typing import Any
+
+import pika  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from clients import AmqpNode, Channel, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.programs import parse_bin  # noqa: E402
+
+TO_NOWHERE = {"dead-letter-exchange": "missing"}
+
+
+def set_policy(node: AmqpNode, queue: str, definition: dict[str, Any], priority: int = 0) -> None:
+    node.waybill.call("amqp", "policy", "set", f"{queue}-{priority}", f"^{queue}$", json.dumps(definition),
+                      "--priority", str(priority))
+
+
+def publish(channel: Channel, queue: str, bodies: str) -> None:
+    for body in bodies:
+        channel.basic_publish("", queue, body)
+
+
+def await_expiry(channel: Channel, milliseconds: int) -> None:
+    """Returns once a message with this time to live has expired, and the node has dealt with it."""
+    channel.queue_declare("rung")
+    channel.queue_declare("timer", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "rung"})
+    channel.basic_publish("", "timer", "", pika.BasicProperties(expiration=str(milliseconds)))
+    next_message(channel, "rung", True)
+
+
+def owed_letters_outlast_an_outranked_policy(node: AmqpNode, channel: Channel) -> None:
+    channel.queue_declare("owed", arguments={"x-max-length": 2})
+    set_policy(node, "owed", TO_NOWHERE)
+    publish(channel, "owed", "1234")
+    set_policy(node, "owed", {"delivery-limit": 100}, priority=1)
+    publish(channel, "owed", "5678")
+    until("only what came after the change is dropped", lambda: len(node.letters("owed")) == 4)
+    until("the alarm says why", lambda: "no longer has a dead-letter exchange" in node.waybill.try_call("alarms")[1])
+    channel.queue_declare("found")
+    set_policy(node, "owed", {"dead-letter-exchange": "", "dead-letter-routing-key": "found"}, priority=2)
+    until("the next exchange gets them", lambda: ready_in(channel, "found") == 4)
+    must("all that came before the change", bodies_of(channel, "found") == list("1234"))
+
+
+def only_owed_letters_keep_a_queue(node: AmqpNode, channel: Channel) -> None:
+    for queue in "kept", "free":
+        channel.queue_declare(queue, auto_delete=True)
+        set_policy(node, queue, TO_NOWHERE)
+        publish(channel, queue, "1")
+        channel.basic_get(queue, True)
+    publish(channel, "kept", "2")
+    for queue in "kept", "free":
+        node.waybill.call("amqp", "policy", "delete", f"{queue}-0")
+    publish(channel, "free", "2")
+    for queue in "kept", "free":
+        channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
+        channel.basic_cancel(channel.basic_consume(queue, print))
+    until("a later rejection does not keep its queue", lambda: "free" not in node.topics())
+    with refused(channel.connection, 406, "not empty") as other:
+        other.queue_delete("kept", if_empty=True)
+    must("an earlier one does", len(node.letters("kept")) == 1)
+
+
+def messages_in_flight_outlast_a_deleted_policy(node: AmqpNode, channel: Channel) -> None:
+    set_policy(node, "busy", TO_NOWHERE | {"message-ttl": 200})
+    channel.queue_declare("busy")
+    hasty, sent = channel.connection.channel(), 0
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        deleted = pool.submit(node.waybill.call, "amqp", "policy", "delete", "busy-0")
+        while not deleted.done() and sent < 5000:
+            publish(hasty, "busy", "x")
+            sent += 1
+        deleted.result()
+    hasty.close()
+    await_expiry(channel, 400)
+    until("each is waiting or a dead letter", lambda: ready_in(channel, "busy") + len(node.letters("busy")) == sent)
+
+
+def waiting_messages_outlast_a_deleted_policy_and_a_crash(node: AmqpNode, channel: Channel) -> None:
+    set_policy(node, "delay", TO_NOWHERE | {"message-ttl": 1500})
+    channel.queue_declare("delay")
+    publish(channel, "delay", "123")
+    node.waybill.call("amqp", "policy", "delete", "delay-0")
+    node.kill()
+    node.begin()
+    with connect(node.address) as connection:
+        await_expiry(confirming(connection), 1500)
+    until("they are dead letters", lambda: len(node.letters("delay")) == 3)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
+        for scene in (
+            owed_letters_outlast_an_outranked_policy,
+            only_owed_letters_keep_a_queue,
+            messages_in_flight_outlast_a_deleted_policy,
+            waiting_messages_outlast_a_deleted_policy_and_a_crash,
+        ):
+            scene(node, confirming(connect(node.address)))
+            say(scene.__name__.replace("_", " "))
+
+
+if __name__ == "__main__":
+    main()
