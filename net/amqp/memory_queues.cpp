@@ -47,6 +47,8 @@ std::uint64_t memory_queue::bytes() const {
 
 void memory_queue::update(const queue_ptr& record) {
   const std::lock_guard lock{guard_};
+  if (record->terms.expires != record_->terms.expires)
+    used_at_ = steady_time(); // the time before a policy does not count as idle
   record_ = record;
   state_.set_options(memory_options_of(record_->terms), steady_time());
   finish_change();

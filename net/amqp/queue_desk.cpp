@@ -159,6 +159,12 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
     begun = co_await records_.write(key, to_text(next), write_wait::view);
   if (!begun || !*begun)
     co_return changed;
+  if (queue->terms.expires) { // the time before the policy does not count as idle
+    const count_wish use{.group = {}, .is_use = true};
+    const auto counted = co_await count(queue, use);
+    if (!counted)
+      co_return counted.error();
+  }
   auto call = policy_call(*queue);
   if (auto* const set = std::get_if<set_group_call>(&call);
       set && queue->applied == policy_digest(*queue))

@@ -178,7 +178,9 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
   auto owner = queue_desk::life::alive;
   if (queue->owner)
     owner = co_await queues_.life_of(*queue->owner);
-  auto span = queue->terms.expires;
+  // A policy's `expires` counts from when `apply_policy` has restarted the idle time.
+  const bool is_applied = !queue->policy || queue->applied == applied_mark(*queue, bridge_.node());
+  auto span = is_applied ? queue->terms.expires : std::nullopt;
   if ((queue->auto_delete && queue->was_consumed) || owner == queue_desk::life::absent)
     span = earlier<milliseconds>(span, return_awaited);
   const auto for_owner = queue->owner ? std::optional{return_awaited} : std::nullopt;

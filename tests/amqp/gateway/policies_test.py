@@ -8,6 +8,7 @@ import json
 import pathlib
 import sys
 import tempfile
+import time
 from typing import Any
 
 import pika  # type: ignore[import]
@@ -98,6 +99,17 @@ def waiting_messages_outlast_a_deleted_policy_and_a_crash(node: AmqpNode, channe
     until("they are dead letters", lambda: len(node.letters("delay")) == 3)
 
 
+def expires_counts_from_the_policy(node: AmqpNode, channel: Channel) -> None:
+    channel.queue_declare("idle.stored")
+    channel.queue_declare("idle.memory", exclusive=True)
+    await_expiry(channel, 1500)
+    began = time.monotonic()
+    set_policy(node, "idle.*", {"expires": 1500})
+    until("one has expired", lambda: sum(each["queue"].startswith("idle.") for each in node.waybill.objects("amqp", "queues")) < 2)
+    must("not before its time", time.monotonic() - began >= 1.5)
+    until("both have expired", lambda: "idle." not in node.waybill.call("amqp", "queues"))
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
@@ -106,6 +118,7 @@ def main() -> None:
             only_owed_letters_keep_a_queue,
             messages_in_flight_outlast_a_deleted_policy,
             waiting_messages_outlast_a_deleted_policy_and_a_crash,
+            expires_counts_from_the_policy,
         ):
             scene(node, confirming(connect(node.address)))
             say(scene.__name__.replace("_", " "))
