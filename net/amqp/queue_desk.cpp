@@ -2,6 +2,7 @@
 #include "net/amqp/queue_desk.hpp"
 
 #include "actors/coordination/cluster_records.hpp"
+#include "actors/rules/amqp/arguments.hpp"
 #include "net/amqp/queue_settings.hpp"
 
 namespace waybill::amqp {
@@ -30,6 +31,12 @@ std::optional<failure> too_new_for(const node_context& node, const queue_terms& 
 
 /// Only `policy_call` makes such a policy without being asked.
 bool was_queue(const group_policy& of) { return of.factor == 1.0 && of.jitter == 0.0; }
+
+bool discards_backlog(const queue_record& queue) {
+  const auto& terms = queue.terms;
+  return queue.owner || queue.auto_delete || terms.expires ||
+         ((terms.max_length || terms.max_bytes) && terms.overflow == overflow_mode::dead_letter);
+}
 
 } // namespace
 
@@ -194,7 +201,8 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
 
 /// A queue's topic outlives its record if the coordinator forgets. Such a topic is taken over with
 /// its messages. Any other one is not: deleting the queue would take the messages of its groups.
-/// A person's topic with just the group `queue` is taken over, but by no queue that goes by itself.
+/// A person's topic with just the group `queue` is taken over, but by no queue whose arguments or
+/// policy would discard its messages.
 /// @errors `unknown_topic`, `topic_exists`
 task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& topic = wish.topic;
@@ -206,10 +214,11 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& first = found.partitions.front();
   if (first.state != "leading")
     co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; try again"};
+  wish.policy = records_.view().policy_for(wish);
+  (void)read_terms(wish); // arguments and policy were each checked
   if (!wish.terms.is_stream && found.partitions.size() == 1 && first.groups.size() == 1 &&
       first.groups.front().group == queue_group &&
-      (was_queue(first.groups.front().policy) ||
-       !(wish.owner || wish.auto_delete || wish.terms.expires)))
+      (was_queue(first.groups.front().policy) || !discards_backlog(wish)))
     co_return found.id;
   co_return failure{ec::topic_exists,
                     "the topic " + topic + " exists and is not a queue: consume '" + topic +

@@ -110,6 +110,21 @@ def expires_counts_from_the_policy(node: AmqpNode, channel: Channel) -> None:
     until("both have expired", lambda: "idle." not in node.waybill.call("amqp", "queues"))
 
 
+def no_queue_takes_over_a_topic_to_discard_it(node: AmqpNode, channel: Channel) -> None:
+    node.waybill.call("topic", "create", "mine")
+    node.waybill.call("group", "set", "mine", "queue")
+    publish(channel, "mine", "123")
+    with refused(channel.connection, 406, "is not a queue") as other:
+        other.queue_declare("mine", arguments={"x-max-length": 1})
+    for definition in {"expires": 1000}, {"max-length": 1}, {"max-length-bytes": 1}:
+        set_policy(node, "mine", definition)
+        with refused(channel.connection, 406, "is not a queue") as other:
+            other.queue_declare("mine")
+    set_policy(node, "mine", {"max-length": 1, "overflow": "reject-publish"})
+    channel.queue_declare("mine")
+    must("a limit that refuses takes it over whole", bodies_of(channel, "mine") == list("123"))
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
@@ -119,6 +134,7 @@ def main() -> None:
             messages_in_flight_outlast_a_deleted_policy,
             waiting_messages_outlast_a_deleted_policy_and_a_crash,
             expires_counts_from_the_policy,
+            no_queue_takes_over_a_topic_to_discard_it,
         ):
             scene(node, confirming(connect(node.address)))
             say(scene.__name__.replace("_", " "))
