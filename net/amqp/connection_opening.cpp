@@ -79,7 +79,10 @@ verdict connection::take_opening(const method& what) {
   if (!opening || state_ != state::vhost)
     return refusal{reply::command_invalid, "a method was received out of order on channel 0"};
   client_.vhost = opening->vhost;
-  if (client_.vhost == default_vhost) {
+  // `/` needs no grant, except from a user who has grants in other hosts.
+  if (client_.vhost == default_vhost &&
+      (client_.user().may(need{need::kind::enter, {}}) ||
+       !client_.user().may(need{need::kind::enter, std::string{vhost_topics}}))) {
     finish_opening();
     return std::nullopt;
   }

@@ -60,8 +60,12 @@ task<verdict> declaring::serve(exchange_declare what) {
     why = missing(named("exchange", what.name, scope_.client.vhost), known);
   else if (!found)
     why = co_await create(wish);
-  else if (!what.passive)
-    why = difference(*found, wish);
+  else if (!what.passive && difference(*found, wish)) {
+    // The difference names the exchange's type or arguments.
+    why = co_await client_.permit(need_of(need::kind::know, what.name));
+    if (!why)
+      why = difference(*found, wish);
+  }
   if (!why && !what.no_wait)
     scope_.answer(id::exchange_declare_ok);
   co_return why;

@@ -51,7 +51,7 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
         lambda c: c.queue_delete("bank"), lambda c: c.exchange_delete("bank"), lambda c: c.queue_declare("other"),
         lambda c: c.queue_bind("shop.orders", "bank"), lambda c: c.queue_bind("bank", "shop.events"),
         lambda c: c.exchange_bind("bank", "shop.events"), lambda c: c.exchange_bind("shop.events", "bank"),
-        lambda c: c.queue_declare("shop.dying", arguments=to_bank),
+        lambda c: c.exchange_declare("bank", "topic"), lambda c: c.queue_declare("shop.dying", arguments=to_bank),
         lambda c: c.exchange_declare("shop.rest", arguments={"alternate-exchange": "bank"})]
     for attempt in attempts:
         with refused(shop, 403, "waybill user set shop --") as channel:
@@ -69,6 +69,8 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
         asker.channel().basic_consume("amq.rabbitmq.reply-to", print, True)
         with refused(asker, 403, "--publish") as channel:
             channel.queue_bind("bank", "bank")
+    with connect(node.address, "probe", token_of(node, "probe")) as probe:  # neither needs a grant
+        probe.channel().exchange_declare("bank", "fanout")
     must("nothing has reached the other queue", bodies_of(owner, "bank") == [])
     must("the access log has the changes", "amqp exchange declare shop.events" in pathlib.Path(node.log.name).read_text())
 

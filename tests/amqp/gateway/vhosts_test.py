@@ -267,6 +267,8 @@ def grants_stay_in_their_host(node: AmqpNode) -> None:
     ends_connection("530", lambda: connect(node.address, "seller", seller, "shop.test"))
     with connect(node.address, "wide", everywhere) as root, refused(root, 403, "may not publish") as channel:
         channel.basic_publish("waybill.topics", "waybill.vhost.shop.same", "x")
+    ends_connection("530", lambda: connect(node.address, "seller", seller))
+    node.waybill.call("user", "set", "seller", "--publish", "other")
     with connect(node.address, "seller", seller) as root, refused(root, 403, "may not") as channel:
         channel.basic_get("same")
     with connect(node.address, "seller", seller, "shop") as shop:
