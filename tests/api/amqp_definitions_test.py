@@ -112,8 +112,8 @@ def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:
 
     roomy = {"max-length": 100}
     fill(channel, "in.a", "in.b")
-    s.api.call("POST", "/api/definitions", body={"policies": [policy_of("all", "^in", 0, {"max-length": 1}),
-                                                              policy_of("first", "^in", 9, roomy)]})
+    both = [policy_of("all", "^in", 0, {"max-length": 1}), policy_of("first", "^in", 9, roomy)]
+    same("the lower one comes first in the file", s.api.unchecked("POST", "/api/definitions", {"policies": both}).status, 204)
     imports()
     imports(policy_of("first", "^in.a", 9, roomy), policy_of("second", "^in.b", 5, roomy))
     status, said = apply(s, policies=[policy_of("first", "^in.b", 9, roomy), policy_of("second", "^in.a", 5, roomy)])
@@ -122,6 +122,16 @@ def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:
     status, said = apply(s, policies=[policy_of("first", "^other", 9, {"ha-mode": "all"})])
     must("uncovering a lower limit needs a confirmation", status == 1 and "--yes" in said, said)
     imports()
+
+
+def a_queue_takes_over_a_topic_only_without_limits(s: Served, channel: Any) -> None:
+    s.waybill.call("topic", "create", "waybill.vhost.shop.mine")
+    s.waybill.call("group", "set", "waybill.vhost.shop.mine", "queue")
+    queue = SHOP | {"name": "mine", "durable": True, "auto_delete": False, "arguments": {}}
+    for status, said in (apply(s, queues=[queue | {"arguments": {"x-max-length": 2}}]),
+                         apply(s, queues=[queue], policies=[policy_of("mine", "^mine", 0, {"expires": 1000})])):
+        must("a limit needs a confirmation", status == 1 and "can drop messages: create queue mine" in said, said)
+    same("a queue without one needs none", apply(s, queues=[queue])[0], 0)
 
 
 def messages_go_only_after_a_confirmation(s: Served, channel: Any) -> None:
@@ -145,7 +155,7 @@ def a_user_manages_only_its_host(s: Served, channel: Any) -> None:
     same("it sees its host", [each["vhost"] for each in seller.items("/v1/amqp/vhosts")], ["shop"])
     same("the owner sees both", [each["vhost"] for each in s.api.items("/v1/amqp/vhosts")], ["/", "shop"])
     seller.call("PUT", "/v1/amqp/queues/own", SHOP)
-    same("and its queue", [each["name"] for each in seller.items("/v1/amqp/queues", **SHOP)], ["own"])
+    same("and its queues", [each["name"] for each in seller.items("/v1/amqp/queues", **SHOP)], ["in.a", "in.b", "mine", "own"])
     binding = {"source": "events", "destination": "orders", "destination_type": "topic"}
     seller.call("POST", "/v1/amqp/bind", SHOP, binding)
     seller.call("POST", "/v1/amqp/unbind", SHOP, binding)
@@ -168,7 +178,7 @@ def main() -> None:
         channel = connection.channel()
         channel.confirm_delivery()
         for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
-                     no_step_of_an_import_drops_messages,
+                     no_step_of_an_import_drops_messages, a_queue_takes_over_a_topic_only_without_limits,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
             test(s, channel)
             say(f"ok: {test.__name__}")

@@ -183,13 +183,13 @@ amqp::verdict amqp_planner::plan_queue(const model::queue_definition& wanted) {
     why = "this name means a group of topic " + parts->topic + ": move it to `groups`";
   if (why)
     return amqp::refusal{amqp::reply::precondition_failed, *why};
-  // Such a queue takes over the topic's messages, which its arguments may then expire.
-  const bool can_expire = topic && (record.terms.message_ttl || record.terms.expires);
+  // Such a queue takes over the topic's messages, and its arguments and policy then apply to them.
+  const bool can_drop = topic && can_drop_messages({}, preview_of(wanted.vhost).terms_of(record));
   changes_.push_back({"create",
                       "queue",
                       name_in(wanted.vhost, wanted.name),
                       {},
-                      can_expire,
+                      can_drop,
                       model::amqp_definitions{.queues = {wanted}}});
   return std::nullopt;
 }
