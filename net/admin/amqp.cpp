@@ -5,6 +5,8 @@
 #include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/document.hpp"
+#include "net/admin/definitions/policy_preview.hpp"
+#include "net/admin/text.hpp"
 #include "net/client/ask.hpp"
 
 #include <algorithm>
@@ -163,6 +165,24 @@ model::binding_definition binding_from(const amqp_binding_request& request) {
   return binding;
 }
 
+model::amqp_policy_definition policy_from(const amqp_policy_request& request) {
+  auto policy = request.policy;
+  policy.definition = table_from_text(request.definition, "definition");
+  return policy;
+}
+
+/// @param policy null: it is deleted
+std::optional<std::string> warning_of_change(policy_preview& preview, const std::string& name,
+                                             const amqp::policy_record* policy) {
+  const auto before = preview.state();
+  preview.replace(name, policy);
+  const auto queues = queues_at_risk(before, preview.state());
+  if (queues.empty())
+    return std::nullopt;
+  return "can drop messages of the queue '" + amqp::escaped(*queues.begin()) + "'" +
+         (queues.size() > 1 ? " and " + counted(queues.size() - 1, "other") : "");
+}
+
 } // namespace
 
 // ---- Lists --------------------------------------------------------------------------------------
@@ -227,6 +247,21 @@ std::vector<amqp_binding_view> list_bindings(admin_api& cluster, const amqp_sele
   return found;
 }
 
+// ---- Warnings -----------------------------------------------------------------------------------
+
+std::optional<std::string> policy_warning(admin_api& cluster, const amqp_policy_request& request) {
+  const auto policy = record_of(policy_from(request));
+  if (amqp::check_policy(policy)) // the node refuses it, and says why
+    return std::nullopt;
+  policy_preview preview{granted_in(cluster, {}), policy.vhost};
+  return warning_of_change(preview, policy.name, &policy);
+}
+
+std::optional<std::string> policy_warning(admin_api& cluster, const amqp_removal& request) {
+  policy_preview preview{granted_in(cluster, {}), request.vhost};
+  return warning_of_change(preview, request.name, nullptr);
+}
+
 // ---- Declaring ----------------------------------------------------------------------------------
 
 amqp_vhost_view create_vhost(admin_api& cluster, const std::string& name) {
@@ -235,8 +270,7 @@ amqp_vhost_view create_vhost(admin_api& cluster, const std::string& name) {
 }
 
 amqp_policy_view set_policy(admin_api& cluster, const amqp_policy_request& request) {
-  auto policy = request.policy;
-  policy.definition = table_from_text(request.definition, "definition");
+  const auto policy = policy_from(request);
   ask(cluster, model::declare_amqp_request{{.policies = {policy}}});
   return policy_view(policy, granted_in(cluster, {}));
 }

@@ -51,6 +51,13 @@ WAYBILL_HAS_TABLE(amqp_deleted);
 [[nodiscard]] std::vector<amqp_binding_view> list_bindings(admin_api& cluster,
                                                            const amqp_selection& only);
 
+/// What the caller should confirm before a policy is set or deleted, such as `can drop messages of
+/// the queue 'jobs'`. None: no existing queue is at risk.
+[[nodiscard]] std::optional<std::string> policy_warning(admin_api& cluster,
+                                                        const amqp_policy_request& request);
+[[nodiscard]] std::optional<std::string> policy_warning(admin_api& cluster,
+                                                        const amqp_removal& request);
+
 amqp_vhost_view create_vhost(admin_api& cluster, const std::string& name);
 amqp_policy_view set_policy(admin_api& cluster, const amqp_policy_request& request);
 amqp_declared declare_exchange(admin_api& cluster, const amqp_exchange_request& request);

@@ -91,7 +91,8 @@ def bindings_route_until_they_are_deleted(s: Served, channel: Any) -> None:
 
 def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
     policy = {"pattern": "^mail", "priority": -3, "definition": {"max-length": 2}}
-    same("it applies", s.api.call("PUT", "/v1/amqp/policies/short", SHOP, policy)["matches"], 1)
+    s.api.refused(400, "bad_argument", "PUT", "/v1/amqp/policies/short", SHOP, policy)
+    same("it applies", s.api.call("PUT", "/v1/amqp/policies/short", SHOP, policy | {"confirm": "short"})["matches"], 1)
     [listed] = s.api.items("/v1/amqp/policies")
     same("it is listed as it was given", {name: listed[name] for name in policy}, policy)
     same("also by the command", amqp(s, "policy", "list"), [listed])
@@ -122,6 +123,27 @@ def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:
     status, said = apply(s, policies=[policy_of("first", "^other", 9, {"ha-mode": "all"})])
     must("uncovering a lower limit needs a confirmation", status == 1 and "--yes" in said, said)
     imports()
+
+
+def a_policy_drops_messages_only_after_a_confirmation(s: Served, channel: Any) -> None:
+    """`second` keeps the limit of `all` from the queue in.b."""
+    def setting(definition: dict[str, Any], pattern: str = "^in.b") -> list[str]:
+        return ["policy", "set", "second", pattern, json.dumps(definition), "--priority", "5"]
+
+    refusing = {"max-length": 1, "overflow": "reject-publish"}
+    amqp(s, *setting(refusing | {"dead-letter-exchange": "events"}))
+    for words in (setting(refusing), setting({"max-length": 1, "dead-letter-exchange": "events"}),
+                  setting(refusing | {"expires": 1, "dead-letter-exchange": "events"})):
+        fails(s, 2, "can drop messages of the queue 'in.b'", *words)
+    amqp(s, *setting(refusing), "--yes")
+    for words in setting(refusing, "^other"), ["policy", "delete", "second"]:
+        fails(s, 2, "can drop messages of the queue 'in.b'", *words)
+    s.api.refused(400, "bad_argument", "DELETE", "/v1/amqp/policies/second", SHOP)
+    same("nothing is dropped so far", length_of(channel, "in.b"), 5)
+    s.api.call("DELETE", "/v1/amqp/policies/second", SHOP | {"confirm": "second"})
+    amqp(s, "policy", "delete", "first", "--yes")
+    until("the lower limit holds", lambda: [length_of(channel, each) for each in ("in.a", "in.b")] == [1, 1])
+    until("what has overflowed is removed", lambda: not [each for each in s.api.items("/v1/dead-letters") if each["dead"]])
 
 
 def a_queue_takes_over_a_topic_only_without_limits(s: Served, channel: Any) -> None:
@@ -178,7 +200,8 @@ def main() -> None:
         channel = connection.channel()
         channel.confirm_delivery()
         for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
-                     no_step_of_an_import_drops_messages, a_queue_takes_over_a_topic_only_without_limits,
+                     no_step_of_an_import_drops_messages, a_policy_drops_messages_only_after_a_confirmation,
+                     a_queue_takes_over_a_topic_only_without_limits,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
             test(s, channel)
             say(f"ok: {test.__name__}")

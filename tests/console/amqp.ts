@@ -73,7 +73,8 @@ export const amqpScreens: Tests = {
     await create("binding", "Bind", { "From the exchange": "events", Destination: queue, "Routing key": "user.new" });
     await sees(row(page, queue), `events user.new ${queue} queue`);
     await follow(main, "Policies");
-    await create("policy", "Save", { Name: "short", Pattern: "^mail", Definition: '{"max-length": 7}' });
+    const policy = { Name: "short", Pattern: "^mail", Definition: '{"max-length": 7}' };
+    await create("policy", "Save", { ...policy, Confirmation: "short" });
     await sees(row(page, "short"), "^mail all 0 1 max-length=7");
     await picture(scene, "policies-of-a-host");
     await follow(main, "Queues");

@@ -46,8 +46,20 @@ status run_delete_vhost(context& c, const amqp_removal_options& options) {
 
 // ---- Policies -----------------------------------------------------------------------------------
 
-status run_set_policy(context& c, const amqp_policy_request& request) {
+struct set_policy_options : amqp_policy_request {
+  bool yes = false;
+};
+
+template <class Options>
+bool is_policy_change_confirmed(admin_api& cluster, const Options& options) {
+  const auto warning = options.yes ? std::nullopt : policy_warning(cluster, options);
+  return !warning || confirmed_by_user("This " + *warning + ". Continue?");
+}
+
+status run_set_policy(context& c, const set_policy_options& request) {
   auto cluster = c.connect();
+  if (!is_policy_change_confirmed(cluster, request))
+    return status::failed;
   const auto done = set_policy(cluster, request);
   answer(c, json_of(done),
          "Set the policy " + amqp_name_text(done.policy, done.vhost) +
@@ -70,8 +82,10 @@ status show_policies(context& c, const amqp_selection& only) {
   return print_views(c, all, t.empty() ? "There are no policies.\n" : t.text());
 }
 
-status run_delete_policy(context& c, const amqp_removal& request) {
+status run_delete_policy(context& c, const amqp_removal_options& request) {
   auto cluster = c.connect();
+  if (!is_policy_change_confirmed(cluster, request))
+    return status::failed;
   answer(c, json_of(delete_policy(cluster, request)),
          "Deleted the policy " + amqp_name_text(request.name, request.vhost) + ".\n");
   return status::done;
@@ -113,9 +127,9 @@ void add_policy_commands(command_spec& amqp, context& c) {
   auto& request = run_with_options(set, c, run_set_policy);
   set.add_option("POLICY", request.policy.name, "Its name")->required();
   add_arguments(set, set_policy_arguments(request));
-  set.footer(
-      "It also applies to existing queues, so a length limit can drop their messages at once.\n"
-      "Example: waybill amqp policy set short '^jobs' '{\"max-length\": 100000}'");
+  set.add_flag("-y,--yes", request.yes, "Do not ask for confirmation");
+  set.footer("It also applies to existing queues, and asks first if it can drop their messages.\n"
+             "Example: waybill amqp policy set short '^jobs' '{\"max-length\": 100000}'");
 
   auto& list = *all.add_subcommand("list", "List policies, and how much each applies to");
   add_arguments(list, amqp_list_arguments(run_with_options(list, c, show_policies)));
@@ -125,7 +139,10 @@ void add_policy_commands(command_spec& amqp, context& c) {
   auto& removal = run_with_options(remove, c, run_delete_policy);
   remove.add_option("POLICY", removal.name, "Its name")->required();
   add_arguments(remove, delete_policy_arguments(removal));
-  remove.footer("Example: waybill amqp policy delete retry");
+  remove.add_flag("-y,--yes", removal.yes, "Do not ask for confirmation");
+  remove.footer(
+      "Its queues get the next matching policy. It asks first if that can drop messages.\n"
+      "Example: waybill amqp policy delete retry");
 }
 
 } // namespace waybill::cli

@@ -23,10 +23,19 @@ admin::amqp_binding_request amqp_binding_of(const call& c) {
   return request;
 }
 
+template <class Request>
+void confirm_policy_change(call& c, const std::string& name, const Request& request) {
+  if (c.text("confirm") == name)
+    return;
+  if (const auto warning = admin::policy_warning(c.depot(), request))
+    throw bad_argument("this " + *warning + ": repeat it with confirm=" + name);
+}
+
 reply put_amqp_policy(call& c) {
   admin::amqp_policy_request request;
   request.policy.name = c.required("policy");
   c.read(admin::set_policy_arguments(request));
+  confirm_policy_change(c, request.policy.name, request);
   return json_of(admin::set_policy(c.depot(), request));
 }
 
@@ -55,6 +64,7 @@ reply delete_amqp_vhost(call& c) {
 reply delete_amqp_policy(call& c) {
   admin::amqp_removal request{c.required("policy")};
   c.read(admin::delete_policy_arguments(request));
+  confirm_policy_change(c, request.name, request);
   return json_of(admin::delete_policy(c.depot(), request));
 }
 

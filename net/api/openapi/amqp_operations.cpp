@@ -15,6 +15,7 @@ argument_list vhost_parameter() {
 
 void add_vhost_and_policy_operations(operation_table& table) {
   admin::amqp_selection only;
+  constexpr std::string_view if_it_drops = "The policy's name, if the change can drop messages";
   admin::amqp_policy_request policy;
   admin::amqp_removal removal;
   table.add("GET /v1/amqp/vhosts", "listAmqpVhosts", "List the virtual hosts")
@@ -37,9 +38,11 @@ void add_vhost_and_policy_operations(operation_table& table) {
            "Create or replace a policy; it also applies to existing queues and exchanges")
       .with_query(vhost_parameter())
       .with_body(admin::set_policy_arguments(policy))
+      .confirmed_in_body(if_it_drops)
       .returns("AmqpPolicy");
   table.add("DELETE /v1/amqp/policies/{policy}", "deleteAmqpPolicy", "Delete a policy")
       .with_query(admin::delete_policy_arguments(removal))
+      .confirmed(if_it_drops)
       .returns("AmqpDeleted");
 }
 

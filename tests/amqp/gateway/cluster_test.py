@@ -133,7 +133,7 @@ def a_host_and_its_policy_hold_on_every_node(cluster: LocalCluster, addresses: l
     channels = [confirming(connect(each, vhost="shop")) for each in addresses]
     for number, channel in enumerate(channels):
         channel.queue_declare(f"short-{number}")
-    status, said = cluster.try_call("amqp", "policy", "set", "one", "^short", '{"max-length": 1}', "--vhost", "shop")
+    status, said = cluster.try_call("amqp", "policy", "set", "one", "^short", '{"max-length": 1}', "--vhost", "shop", "-y")
     must("the policy is set", status == 0, said)
     for number, channel in enumerate(channels):
         for body in "12":

@@ -15,11 +15,18 @@ type Changed = (answer: unknown) => void;
 
 const targets = ["all", "queues", "exchanges", "classic_queues", "quorum_queues", "streams"] as const;
 
+const Confirmation = () => (
+  <>
+    <p>A change that can drop messages is refused unless you confirm it with the name of the policy.</p>
+    <Field label="Confirmation" name="confirm" />
+  </>
+);
+
 /** Without `row`, a new one. */
 function SetPolicy({ vhost, row, changed }: { vhost?: string; row?: Policy; changed: Changed }) {
-  const set = async ({ policy = "", pattern = "", target, priority, table }: Entered) => {
+  const set = async ({ policy = "", pattern = "", target, priority, table, confirm }: Entered) => {
     const body = { pattern, apply_to: targets.find((each) => each === target), priority, definition: tableIn(table) };
-    changed(await send("put", "/v1/amqp/policies/{policy}", { policy, vhost }, body));
+    changed(await send("put", "/v1/amqp/policies/{policy}", { policy, vhost, confirm }, body));
   };
   return (
     <Action
@@ -29,7 +36,7 @@ function SetPolicy({ vhost, row, changed }: { vhost?: string; row?: Policy; chan
       whyNot={whyReadOnly()}
       run={set}
     >
-      <p>It also applies to existing queues, so a length limit can drop their messages at once.</p>
+      <p>It also applies to existing queues and exchanges.</p>
       <Field label="Name" name="policy" required readOnly={!!row} defaultValue={row?.policy} />
       <Field label="Pattern, a regular expression" name="pattern" placeholder="^jobs\." defaultValue={row?.pattern} />
       <SelectField label="Apply to" name="target" of={[...targets]} chosen={row?.apply_to} />
@@ -39,6 +46,7 @@ function SetPolicy({ vhost, row, changed }: { vhost?: string; row?: Policy; chan
         example='{"dead-letter-exchange": "failed"}'
         value={row && JSON.stringify(row.definition)}
       />
+      <Confirmation />
     </Action>
   );
 }
@@ -57,11 +65,14 @@ export function Policies() {
         title="Delete the policy"
         verb="Delete the policy"
         whyNot={whyReadOnly()}
-        run={() => send("delete", "/v1/amqp/policies/{policy}", { policy: row.policy, vhost: row.vhost }).then(changed)}
+        run={({ confirm }) =>
+          send("delete", "/v1/amqp/policies/{policy}", { policy: row.policy, vhost: row.vhost, confirm }).then(changed)
+        }
       >
         <p>
           The queues and exchanges of <Foreign text={row.policy} /> get the next policy that matches, or none.
         </p>
+        <Confirmation />
       </Action>
     </span>
   );
